@@ -1,13 +1,11 @@
 /** The scheduler and the controllers of a voter that is measured. Its boards exist as Nodes only. */
-import { hash } from "node:crypto";
+
 import type { ApiServer } from "../../src/apiserver/api-server.ts";
-import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
 import type { Environment } from "../../src/client/controller.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
-import { schedulerController } from "../../src/scheduler/scheduler.ts";
+import { runControllers } from "../../src/controllers/start-controllers.ts";
+import { offlineLeader } from "../../test/support/offline-leader.ts";
 
 const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
 
@@ -28,19 +26,13 @@ export class LeaderWork {
   start(term: number, onBug: (error: unknown) => void): void {
     const client = new ApiClient(this.#apiServer.asTransport(identity, term));
     const context = { ...this.#environment, client, informers: new SharedInformers(client, this.#environment) };
-    const controllers = makeControllers(context, {
-      kinds: builtInKinds,
-      presence: { state: () => "present", isSilent: () => false, onChange: () => () => {} },
-      podCidr: "10.42.0.0/16",
+    const { controllers, scheduler } = offlineLeader(context, {
       caPem: this.#caPem,
       apiServers: { current: () => ({ addresses: ["127.0.0.1"], port: 6443 }), onChange: () => {} },
       timeMs: () => this.#environment.clock.nowMs(),
-      sha256: (text: string) => hash("sha256", text),
-      certificateFault: () => undefined,
-      certificateAuthority: new SimulatedAuthority(),
     });
     this.#ending = new AbortController();
-    this.#ended = runControllers(context, [...controllers, schedulerController(context)], this.#ending.signal);
+    this.#ended = runControllers(context, [...controllers, scheduler()], this.#ending.signal);
     this.#ended.catch(onBug);
   }
 

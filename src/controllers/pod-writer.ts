@@ -2,7 +2,6 @@
 
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { controllerOf } from "../api/meta/owner.ts";
-import type { ComposeServices } from "../capabilities/compose/leader/image-volumes/compose-services.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import type { EventRecorder } from "../client/event-recorder.ts";
 import { objectKey } from "../client/object-cache.ts";
@@ -21,10 +20,16 @@ const writesMax = 32;
 const prefixLengthMax = 58;
 const failedOwnersMax = 1000;
 
+/** Changes new pods, or refuses them. */
+export interface PodCreator {
+  /** Calls `create` with the pod as it is to be stored. Throws `ApiError` to refuse the pod. */
+  createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod>;
+}
+
 export class PodWriter {
   readonly #context: ControllerContext;
   readonly #recorder: EventRecorder;
-  readonly #services: ComposeServices | undefined;
+  readonly #creator: PodCreator | undefined;
   /**
    * Suffixes of the names of pods that could not be created, by their owner's uid. The next try uses them again: if the
    * pod was created although the reply was lost, it is found by its name. And an equal error message raises the count of
@@ -32,9 +37,8 @@ export class PodWriter {
    */
   readonly #failedSuffixes = new Map<string, readonly string[]>();
 
-  /** With `services`, pods of Compose services get the claims for their images' VOLUMEs. */
-  constructor(context: ControllerContext, recorder: EventRecorder, services?: ComposeServices) {
-    this.#services = services;
+  constructor(context: ControllerContext, recorder: EventRecorder, creator?: PodCreator) {
+    this.#creator = creator;
     this.#context = context;
     this.#recorder = recorder;
   }
@@ -120,7 +124,7 @@ export class PodWriter {
     const pod = podOf(suffix);
     const create = (complete: Pod) => client.create(podResource, complete, signal);
     try {
-      return await (this.#services?.createPod(pod, create, signal) ?? create(pod));
+      return await (this.#creator?.createPod(pod, create, signal) ?? create(pod));
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
       const holder = await client.find(podResource, pod.metadata, signal);

@@ -4,7 +4,6 @@ import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import type { ImageOrigin } from "../api/rules/images/image-name.ts";
 import type { NamespaceLabels } from "../api/rules/scheduling/other-pods.ts";
 
 export interface Candidate {
@@ -20,15 +19,8 @@ export interface Placement {
   /** Absent if no volume has to be found or created for the pod. */
   readonly unbound?: UnboundClaims;
   readonly namespaceLabels: NamespaceLabels;
-  /** The pod's images whose architectures are known. */
-  readonly images?: readonly KnownImage[];
-}
-
-export interface KnownImage {
-  /** As the pod writes it. */
-  readonly image: string;
-  readonly origin: ImageOrigin;
-  readonly architectures: readonly string[];
+  /** Further rules for this pod, from the scheduler's plugins. */
+  readonly filters?: readonly Filter[];
 }
 
 /** Claims that get a volume on the board of their first pod: one that a person made, or a new one. */

@@ -9,7 +9,6 @@ import { claimsOfPod, foreignClaim } from "../api/pod-claims.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
 import { notServedText, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
-import { restoreRequestOf } from "../capabilities/backups/contract/restoring.ts";
 import type { NewVolume } from "./candidate.ts";
 
 export interface ClaimLookup {
@@ -19,6 +18,8 @@ export interface ClaimLookup {
   storageClass(name: string | undefined): StorageClass | undefined;
   /** Pods that have a board and use the claim. */
   users(namespace: string, claim: string): readonly Pod[];
+  /** See `SchedulerPlugin`. */
+  isFilledOnBoard?(claim: PersistentVolumeClaim): boolean;
 }
 
 export type ClaimsDecision =
@@ -86,8 +87,8 @@ function whyNotUsable(pod: Pod, claim: PersistentVolumeClaim, lookup: ClaimLooku
   const { name, namespace = "", deletionTimestamp, annotations } = metadata;
   if (deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`;
   const copying = annotations?.[copyingAnnotation];
-  // A claim that is restored gets its volume where its pod is placed, and the pod waits there.
-  const waitsOnBoard = spec.volumeName === undefined && restoreRequestOf(claim) !== undefined;
+  // Such a claim gets its volume where its pod is placed, and the pod waits there.
+  const waitsOnBoard = spec.volumeName === undefined && lookup.isFilledOnBoard?.(claim) === true;
   if (copying !== undefined && !waitsOnBoard) return `persistentvolumeclaim "${name}" is being copied (${copying})`;
   if (spec.accessModes?.includes("ReadWriteOncePod") !== true) return undefined;
   const isTaken = lookup

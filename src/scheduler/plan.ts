@@ -1,6 +1,5 @@
 /** Chooses a board for one pod: filters, then scores. Explains why if no board fits. Pure. */
 
-import { imagesBuilt } from "../capabilities/images/leader/images-built.ts";
 import type { Candidate, Filter, FleetRule, Placement, Score } from "./candidate.ts";
 import { awayFromPods, keptAwayByPods } from "./filters/away-from-pods.ts";
 import { evenlySpread } from "./filters/evenly-spread.ts";
@@ -23,16 +22,19 @@ import { spreadByOwner } from "./scores/spread-by-owner.ts";
 /**
  * Cheap and selective filters come first. Of each board, only the reasons of the first filter that fails are reported.
  */
-const filters: readonly Filter[] = [
-  schedulable,
-  nodeMatches,
-  taintsTolerated,
-  imagesBuilt,
-  hostPortsFree,
-  volumesReachable,
-  volumesAvailable,
-  resourcesFit,
-];
+function filtersFor({ filters = [] }: Placement): readonly Filter[] {
+  return [
+    schedulable,
+    nodeMatches,
+    taintsTolerated,
+    ...filters,
+    hostPortsFree,
+    volumesReachable,
+    volumesAvailable,
+    resourcesFit,
+  ];
+}
+
 const fleetFilters: readonly FleetRule<Filter>[] = [evenlySpread, nearPods, awayFromPods, keptAwayByPods];
 const scores: readonly Score[] = [leastAllocated, preferredAffinity, spreadByOwner, imageLocality, diskSpace];
 const fleetScores: readonly FleetRule<Score>[] = [preferredPods, preferredSpread];
@@ -47,7 +49,7 @@ export type SchedulingDecision =
  * single one if the pod names it, and neither the pod nor any other has rules about other pods.
  */
 export function planPlacement(placement: Placement, candidates: readonly Candidate[]): SchedulingDecision {
-  const rules = withFleetRules(filters, fleetFilters, placement, candidates);
+  const rules = withFleetRules(filtersFor(placement), fleetFilters, placement, candidates);
   const fitting = candidates.filter((candidate) => rules.every((rule) => rule.check(placement, candidate)));
   if (fitting.length === 0) return { kind: "unschedulable", message: explainNoFit(placement, candidates, rules) };
   const rates = withFleetRules(scores, fleetScores, placement, candidates);
@@ -66,6 +68,7 @@ export function planPlacement(placement: Placement, candidates: readonly Candida
  * pods on other boards are ignored.
  */
 export function fits(placement: Placement, candidate: Candidate, fleet?: readonly Candidate[]): boolean {
+  const filters = filtersFor(placement);
   const rules = fleet === undefined ? filters : withFleetRules(filters, fleetFilters, placement, fleet);
   return rules.every((rule) => rule.check(placement, candidate));
 }

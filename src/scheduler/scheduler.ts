@@ -18,12 +18,6 @@ import { claimsOfPod } from "../api/pod-claims.ts";
 import { storageBytes } from "../api/rules/volumes/matching-volume.ts";
 import { storageClassNamed } from "../api/rules/volumes/storage-class-name.ts";
 import { boardLabel } from "../api/volume-names.ts";
-import { deviceResource } from "../capabilities/devices/contract/device.ts";
-import { refusedDevice, withDeviceAdvice } from "../capabilities/devices/leader/scheduling.ts";
-import { imagePinResource } from "../capabilities/images/contract/image-pin.ts";
-import { loadedImageResource } from "../capabilities/images/contract/loaded-image.ts";
-import { ImagePinner, type LookUpImage, noRegistry } from "../capabilities/images/leader/image-pinner.ts";
-import { imagesToLookUp, knownImages } from "../capabilities/images/leader/known-images.ts";
 import { type Controller, done, type Outcome } from "../client/controller.ts";
 import type { ControllerContext } from "../client/controller-context.ts";
 import { defineController, watch } from "../client/define-controller.ts";
@@ -47,7 +41,7 @@ import {
 } from "./other-pods.ts";
 import { planPlacement } from "./plan.ts";
 import { planPreemption, priorityOf } from "./preemption.ts";
-import { awaitedApps, ownApp, whyPodWaits } from "./starts-after.ts";
+import type { SchedulerExtension } from "./scheduler-plugin.ts";
 
 const schedulerName = "default-scheduler";
 /** Number of bindings at the same time: enough for the log to store many with one write to the disk. */
@@ -67,11 +61,12 @@ const pending = (pod: Pod): readonly Waiting[] => {
 const withAntiAffinity = (pod: Pod): readonly string[] =>
   hasRequiredAntiAffinity(pod) && byBoard(pod).length > 0 ? ["anti-affinity"] : [];
 
-/**
- * The scheduler as a controller. It runs beside the others, on the same informers. Without `lookUpImage`, it knows the
- * architectures of pulled images only after a board has asked for them.
- */
-export function schedulerController(context: ControllerContext, lookUpImage: LookUpImage = noRegistry): Controller {
+/** The scheduler as a controller. It runs beside the others, on the same informers. */
+export function schedulerController(
+  context: ControllerContext,
+  extensions: readonly SchedulerExtension[] = [],
+): Controller {
+  const plugins = extensions.flatMap(({ scheduling }) => scheduling ?? []);
   const { client, informers, clock } = context;
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
@@ -80,18 +75,14 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   const classes = informers.for(storageClassResource);
   const namespaces = informers.for(namespaceResource);
   const budgets = informers.for(podDisruptionBudgetResource);
-  const devices = informers.for(deviceResource);
   const podsByBoard = pods.cache.indexBy(byBoard);
   const pendingPods = pods.cache.indexBy(pending);
   const podsByClaim = pods.cache.indexBy(byClaim);
-  const podsByApp = pods.cache.indexBy(ownApp);
-  const podsByAwaitedApp = pods.cache.indexBy((pod) => (isPending(pod) ? awaitedApps(pod) : []));
   const volumesByBoard = volumes.cache.indexBy(byDisk);
   const antiAffinityPods = pods.cache.indexBy(withAntiAffinity);
   const recorder = new EventRecorder(client, eventResource, schedulerName, context);
   const assumed = new AssumedPods();
   const nominations = new Nominations();
-  const pinner = new ImagePinner({ ...context, lookUpImage });
 
   const lookup: ClaimLookup = {
     claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
@@ -104,6 +95,7 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
       ...podsByClaim.get(`${namespace}/${claim}`),
       ...assumed.filter((pod) => byClaim(pod).includes(`${namespace}/${claim}`)),
     ],
+    isFilledOnBoard: (claim) => plugins.some((plugin) => plugin.isFilledOnBoard?.(claim)),
   };
 
   function unboundClaims(newVolumes: readonly NewVolume[]): Pick<Placement, "unbound"> {
@@ -119,29 +111,27 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
-    const unknown = imagesToLookUp(pod, nodes.cache.list(), pinner);
-    // If a registry does not answer, the pod's board finds out what it can, and says so.
-    if (unknown.length > 0) await Promise.allSettled(unknown.map((use) => pinner.pin(pod, use, signal)));
+    const preparing = plugins.flatMap((plugin) => plugin.prepare?.(pod, signal) ?? []);
+    if (preparing.length > 0) await Promise.allSettled(preparing);
     return place(key, signal);
   }
 
   async function place(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
-    const waits = whyPodWaits(pod, (app) => podsByApp.get(app));
+    const [waits] = plugins.flatMap((plugin) => plugin.whyWaits?.(pod) ?? []);
     if (waits !== undefined) return report(pod, waits, signal);
-    const refusal = refusedDevice(pod, devices.cache);
-    if (refusal !== undefined) return report(pod, refusal, signal);
     const claimed = claimsOf(pod, lookup);
     if (claimed.kind === "wait") return report(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
-    const needs = { volumes: claimed.volumes, ...unboundClaims(claimed.newVolumes), ...knownImages(pod, pinner) };
-    const placement = { pod, namespaceLabels, ...needs };
+    const filters = plugins.flatMap((plugin) => plugin.filterFor?.(pod) ?? []);
+    const placement = { pod, namespaceLabels, filters, volumes: claimed.volumes, ...unboundClaims(claimed.newVolumes) };
     const fleet = candidates(pod);
     const decision = planPlacement(placement, fleet);
     if (decision.kind === "unschedulable") {
       const promised = await preempt(placement, fleet, signal);
-      return report(pod, withDeviceAdvice(decision.message, pod, devices.cache, fleet), signal, promised);
+      const advice = plugins.flatMap((plugin) => plugin.advice?.(pod, fleet) ?? []);
+      return report(pod, [decision.message, ...advice].join(" "), signal, promised);
     }
     nominations.forget(pod);
     assumed.add(pod, decision.nodeName);
@@ -247,8 +237,6 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
       if (freesSpace(change)) keys.push(...waitingPods("for anything"));
       else if (type === "updated" && isNewNeighbour(change.old, object)) keys.push(...waitingPods("for pods"));
     }
-    if (isBound || type === "deleted")
-      keys.push(...ownApp(object).flatMap((app) => podsByAwaitedApp.get(app).map(objectKey)));
     if (isPending(object) && isNews(change)) keys.push(key);
     return keys;
   };
@@ -263,9 +251,8 @@ export function schedulerController(context: ControllerContext, lookUpImage: Loo
       watch(volumes, anyWaiting),
       watch(classes, anyWaiting),
       watch(namespaces, anyWaiting),
-      watch(devices, anyWaiting),
-      watch(informers.for(loadedImageResource), anyWaiting),
-      watch(informers.for(imagePinResource), anyWaiting),
+      ...plugins.flatMap(({ retriesOn = [] }) => retriesOn).map((kind) => watch(informers.for(kind), anyWaiting)),
+      ...plugins.flatMap(({ watches = [] }) => watches),
     ],
     reconcile,
   });
@@ -282,7 +269,8 @@ function isNews(change: Change<Pod>): boolean {
   );
 }
 
-function isPending(pod: Pod): boolean {
+/** Whether the pod waits for this scheduler. */
+export function isPending(pod: Pod): boolean {
   return (
     pod.spec.nodeName === undefined &&
     pod.metadata.deletionTimestamp === undefined &&

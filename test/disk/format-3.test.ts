@@ -18,7 +18,6 @@ import type { Resource } from "../../src/api/resource.ts";
 import { loadedImage } from "../../src/capabilities/images/board/choose-build.ts";
 import { BlobStore } from "../../src/capabilities/images/board/store/blob-store.ts";
 import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.ts";
-import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { volumeRecordSchema } from "../../src/capabilities/volumes/board/copies/ports.ts";
 import { ownDirectory } from "../../src/capabilities/volumes/board/own-directory.ts";
 import { boundVolume } from "../../src/capabilities/volumes/board/persistent-volume.ts";
@@ -27,8 +26,7 @@ import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import type { ApiClient } from "../../src/client/api-client.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
-import { makeControllers, runControllers } from "../../src/controllers/start-controllers.ts";
-import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
+import { runControllers } from "../../src/controllers/start-controllers.ts";
 import { silentLogger as log } from "../../src/lib/logger.ts";
 import { eventually } from "../../src/lib/testing/eventually.ts";
 import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
@@ -37,6 +35,7 @@ import { systemClock as clock } from "../../src/platform/host/system-clock.ts";
 import { boardCipher } from "../../src/platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../src/platform/level/level-slice-store.ts";
 import { sliceKey } from "../../src/protocol/board-link.ts";
+import { offlineLeader } from "../support/offline-leader.ts";
 import { askVoter, fixtures, unpackFixture } from "./stored-fleet.ts";
 
 const text = "kept since 0.6.0\n";
@@ -126,17 +125,11 @@ it("today's controllers restart no pod and start no rollout, nor does applying t
     const before = await running(client);
     const environment = { clock, random, log };
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
-    const controllers = makeControllers(context, {
-      kinds: builtInKinds,
-      presence: { state: () => "present", isSilent: () => false, onChange: () => () => {} },
-      podCidr: "10.42.0.0/16",
+    const { controllers } = offlineLeader(context, {
       caPem: readFileSync(join(b1, "pki/ca.crt"), "utf8"),
       apiServers: { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} },
       // So that the CronJob makes no pod for the nights since.
       timeMs: () => undefined,
-      sha256: (content) => hash("sha256", content),
-      certificateFault: () => undefined,
-      certificateAuthority: new SimulatedAuthority(),
     });
     const ending = new AbortController();
     const ended = runControllers(context, controllers, ending.signal);

@@ -1,16 +1,13 @@
 /** A real voter in virtual time. Its connections, its disk and the boards' container engines are simulated. */
 
-import { hash } from "node:crypto";
+import { offlineLeader } from "../../../test/support/offline-leader.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
-import { SimulatedAuthority } from "../../capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { Environment } from "../../client/controller.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
-import { makeControllers, runControllers } from "../../controllers/start-controllers.ts";
-import { builtInKinds } from "../../daemon/lists/kinds.ts";
+import { runControllers } from "../../controllers/start-controllers.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { schedulerController } from "../../scheduler/scheduler.ts";
 import { FleetPresence } from "../presence/fleet-presence.ts";
 import type { PresenceChannel } from "../presence/presence-reporter.ts";
 import { startBoards } from "../start-boards.ts";
@@ -82,19 +79,9 @@ export class SmallFleet {
     presence.lead(signal);
     const context = { ...environment, client, informers: new SharedInformers(client, environment) };
     const apiServers = { current: () => ({ addresses: ["10.99.0.1"], port: 6443 }), onChange: () => {} };
-    const facts = {
-      kinds: builtInKinds,
-      presence,
-      podCidr: "10.42.0.0/16",
-      caPem: "the CA of a fleet under test\n",
-      apiServers,
-      timeMs: this.timeMs,
-      sha256: (text: string) => hash("sha256", text),
-      certificateFault: () => undefined,
-      certificateAuthority: new SimulatedAuthority(),
-    };
-    const controllers = [...makeControllers(context, facts), schedulerController(context)];
-    this.#led = runControllers(context, controllers, signal);
+    const caPem = "the CA of a fleet under test\n";
+    const { controllers, scheduler } = offlineLeader(context, { presence, caPem, apiServers, timeMs: this.timeMs });
+    this.#led = runControllers(context, [...controllers, scheduler()], signal);
   }
 
   /** Aborts the controllers at any point, and starts others that continue from the state in the API. */

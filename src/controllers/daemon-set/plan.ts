@@ -1,20 +1,18 @@
 /** One pod per matching board, replaced board by board. Pure: the same snapshot always yields the same plan. */
+
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { templateHash, versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
-import { isNoticePod } from "../../capabilities/rollouts/contract/notice-pod.ts";
-import { wentBackReason } from "../../capabilities/rollouts/contract/trial.ts";
-import { type Annotating, annotationsFor } from "../../capabilities/rollouts/leader/daemon-set/fetch-first.ts";
-import { type Notice, planNotice } from "../../capabilities/rollouts/leader/daemon-set/notice.ts";
-import type { Gate } from "../../capabilities/rollouts/leader/stages/gate.ts";
+import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
+import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { unreachable } from "../../lib/assert.ts";
 import { type BoardView, type Times, viewBoards } from "./board-view.ts";
 import { canSurge, isSurging, planRollout } from "./rollout.ts";
+import type { DaemonSetRules } from "./rules.ts";
 import { daemonSetStatus } from "./status.ts";
-import { type Staging, type Target, targetsOf } from "./targets.ts";
+import { targetsOf } from "./targets.ts";
 
 export interface DaemonSetSnapshot extends Times {
   readonly set: DaemonSet;
@@ -23,19 +21,17 @@ export interface DaemonSetSnapshot extends Times {
   readonly pods: readonly Pod[];
   /** How much longer each board keeps its failed pod, so that a pod that cannot run is not recreated in a loop. */
   readonly failedPodsWaitMs: ReadonlyMap<string, number>;
-  readonly staging?: Staging | undefined;
+  readonly gate?: DaemonSetRules | undefined;
+  /** Finds the template of an earlier version that the gate chooses. */
+  readonly templateOf?: (version: string) => PodTemplateSpec | undefined;
 }
 
 export interface DaemonSetPlan {
   readonly hash: string;
+  readonly boards: readonly BoardView[];
   /** Boards that need a pod. */
   readonly create: readonly string[];
-  /** The versions of all boards, by their names. */
-  readonly targets: ReadonlyMap<string, Target>;
   readonly remove: readonly Pod[];
-  readonly annotate: readonly Annotating[];
-  /** The pod that is to show a failed download; it exists already if `pod` is given. */
-  readonly notice: Notice | undefined;
   /** Boards on which one of the removed pods had failed. */
   readonly failed: readonly string[];
   readonly status: DaemonSetStatus;
@@ -44,11 +40,9 @@ export interface DaemonSetPlan {
 }
 
 export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
-  const { set, nodes, staging } = snapshot;
-  const gate = staging?.gate;
-  const pods = snapshot.pods.filter((pod) => !isNoticePod(pod));
+  const { set, nodes, pods, gate, templateOf } = snapshot;
   const hash = templateHash(set);
-  const { boards, withoutBoard } = viewBoards(targetsOf(set, hash, staging), nodes, pods, snapshot);
+  const { boards, withoutBoard } = viewBoards(targetsOf(set, hash, gate, templateOf), nodes, pods, snapshot);
   const create: string[] = [];
   const failed: string[] = [];
   // The pod garbage collector removes bound pods of boards that no longer exist.
@@ -63,7 +57,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
         if (board.pods.length === 0 && !board.away) create.push(board.name);
         remove.push(...board.live.filter((pod) => !keepers(board, canSurge(set)).includes(pod)));
         const waitMs = snapshot.failedPodsWaitMs.get(board.name) ?? 0;
-        const finished = finishedPods(board).filter((pod) => !awaitsVerdict(board, pod, gate));
+        const finished = finishedPods(board).filter((pod) => !gate?.keepsFinished(board, pod));
         if (finished.length > 0 && waitMs > 0) waitsMs.push(waitMs);
         else if (finished.length > 0) {
           failed.push(board.name);
@@ -83,22 +77,14 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
     }
   }
   const rollout = planRollout(set, boards, gate);
-  const notices = snapshot.pods.filter(isNoticePod);
-  const notice = planNotice(boards, notices);
-  remove.push(...notices.filter((pod) => pod !== notice?.pod));
   remove.push(...rollout.replace);
   create.push(...rollout.surge);
   if (rollout.recheckMs !== undefined) waitsMs.push(rollout.recheckMs);
-  const removed = new Set(remove);
   return {
     hash,
+    boards,
     create,
-    targets: new Map(boards.map(({ name, target }) => [name, target])),
-    remove: Array.from(removed).filter((pod) => !isTerminating(pod)),
-    annotate: boards
-      .flatMap((board) => annotationsFor(board, gate))
-      .filter(({ pod }) => isTerminating(pod) || !removed.has(pod)),
-    notice,
+    remove: Array.from(new Set(remove)).filter((pod) => !isTerminating(pod)),
     failed,
     status: daemonSetStatus(set, boards, rollout, snapshot.nowMs),
     recheckMs: waitsMs.length === 0 ? undefined : Math.min(...waitsMs),
@@ -121,8 +107,4 @@ function keeper(updated: Pod | undefined, live: readonly Pod[]): Pod | undefined
 
 function finishedPods(board: BoardView): readonly Pod[] {
   return board.pods.filter((pod) => !isTerminating(pod) && !board.live.includes(pod));
-}
-
-function awaitsVerdict({ name }: BoardView, pod: Pod, gate: Gate | undefined): boolean {
-  return pod.status.reason === wentBackReason && gate?.awaitsVerdict(name, versionOfPod(pod)) === true;
 }

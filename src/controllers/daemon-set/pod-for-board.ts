@@ -8,19 +8,14 @@ import type { NodeSelectorTerm } from "../../api/kinds/node-selector.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { daemonPodTolerations } from "../../api/rules/daemon-set/daemon-tolerations.ts";
 import { hashLabel } from "../../api/rules/daemon-set/template-hash.ts";
-import { trialAnnotation } from "../../capabilities/rollouts/contract/trial.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 
 /** The pod of `set` for the board `nodeName`. Its affinity lets the scheduler bind it only there. */
-export function podForBoard(set: DaemonSet, nodeName: string, hash: string, name: string, trial?: string): Pod {
+export function podForBoard(set: DaemonSet, nodeName: string, hash: string, name: string): Pod {
   const pod = podFromTemplate(set, set.spec.template, name);
   return {
     ...pod,
-    metadata: {
-      ...pod.metadata,
-      labels: { ...pod.metadata.labels, [hashLabel]: hash },
-      ...(trial !== undefined && { annotations: { ...pod.metadata.annotations, [trialAnnotation]: trial } }),
-    },
+    metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [hashLabel]: hash } },
     spec: { ...pod.spec, affinity: pinned(pod.spec.affinity, nodeName), tolerations: daemonPodTolerations(set) },
   };
 }

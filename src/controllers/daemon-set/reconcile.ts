@@ -7,13 +7,8 @@ import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { affectsPlacement } from "../../api/rules/daemon-set/placement.ts";
-import { hashLabel, templateHash, versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
+import { hashLabel, versionOfPod } from "../../api/rules/daemon-set/template-hash.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { ComposeServices } from "../../capabilities/compose/leader/image-volumes/compose-services.ts";
-import { trialText } from "../../capabilities/rollouts/leader/daemon-set/fetch-first.ts";
-import { type Notice, noticePod, noticeStatus } from "../../capabilities/rollouts/leader/daemon-set/notice.ts";
-import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
-import type { RolloutGates } from "../../capabilities/rollouts/leader/stages/gates.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -22,6 +17,7 @@ import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { earliest } from "../earliest.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
@@ -29,6 +25,8 @@ import { LastingEvents } from "../lasting-events.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { RevisionKeeper } from "../revision-keeper.ts";
 import { StatusWriter } from "../status-writer.ts";
+import type { DaemonSetGate } from "../update-gates.ts";
+import type { BoardView } from "./board-view.ts";
 import { type DaemonSetPlan, planDaemonSet } from "./plan.ts";
 import { podForBoard } from "./pod-for-board.ts";
 
@@ -40,7 +38,10 @@ const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
  */
 const gatherMsOf = (boardCount: number) => Math.max(20, boardCount / 5);
 
-export function daemonSetController(context: ControllerContext, gates: RolloutGates): Controller {
+export function daemonSetController(
+  context: ControllerContext,
+  { gates, podCreator }: ControllerHooks = {},
+): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(daemonSetResource);
   const pods = informers.for(podResource);
@@ -49,8 +50,7 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
   const orphans = pods.cache.indexBy(byOrphanage);
   const recorder = new EventRecorder(client, eventResource, "daemonset-controller", context);
   const lasting = new LastingEvents(recorder);
-  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
-  const noticeWriter = new StatusWriter(client, podResource, pods);
+  const podWriter = new PodWriter(context, recorder, podCreator);
   const statusWriter = new StatusWriter(client, daemonSetResource, sets);
   const revisions = new RevisionKeeper(context, daemonSetResource, hashLabel);
   const backoff = new KeyedBackoff(failedPodBackoff);
@@ -61,26 +61,28 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
     await adoptAndRelease(set, signal);
-    const gate = gates.of(set, () => templateHash(set));
-    if (gate === "pending") return done;
     const uid = set.metadata.uid ?? "";
+    const owned = podsByController.get(uid);
+    const gate = gates?.daemonSet(set, owned);
+    if (gate === "pending") return done;
     const boards = nodes.cache.list();
     const waitMs = (board: string) => backoff.waitMs(`${uid} ${board}`, clock.monotonicMs());
     const plan = planDaemonSet({
       set,
       nodes: boards,
-      pods: podsByController.get(uid),
+      pods: gate?.pods ?? owned,
       failedPodsWaitMs: new Map(boards.map(({ metadata: { name } }) => [name, waitMs(name)])),
       nowMs: clock.nowMs(),
       awayMs: away.awayMs(clock.monotonicMs()),
-      staging: gate && { gate, templateOf: (version) => revisions.find(set, version)?.template },
+      gate,
+      templateOf: (version) => revisions.find(set, version)?.template,
     });
     for (const board of plan.failed) backoff.failed(`${uid} ${board}`, clock.monotonicMs());
     let collisionCount = {};
     try {
       await carryOut(set, plan, gate, signal);
       const { collisions } = await keepRevisions(set, plan, gate, signal);
-      await showNotice(set, plan.notice, signal);
+      await gate?.after(plan, podWriter, lasting, signal);
       if (collisions > 0) collisionCount = { collisionCount: collisions };
     } catch (error) {
       // The status must be up to date even if no pod can be created, because it shows how many boards wait for one.
@@ -88,26 +90,20 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
       throw error;
     }
     const isBehind = plan.status.updatedNumberScheduled !== plan.status.desiredNumberScheduled;
-    const recheckMs = earliest([plan.recheckMs, gate && isBehind ? gates.hoursRecheckMs(gate) : undefined]);
+    const recheckMs = earliest([plan.recheckMs, isBehind ? gate?.recheckMs() : undefined]);
     return statusWriter.write(set, { ...plan.status, ...collisionCount }, recheckMs, signal);
   }
 
-  async function carryOut(set: DaemonSet, plan: DaemonSetPlan, gate: TimedGate | undefined, signal: AbortSignal) {
-    await podWriter.annotate(plan.annotate, signal);
+  async function carryOut(set: DaemonSet, plan: DaemonSetPlan, gate: DaemonSetGate | undefined, signal: AbortSignal) {
+    await gate?.before(plan, podWriter, signal);
     await podWriter.remove(set, plan.remove, signal);
-    const podOf = (board: string, name: string) => {
-      const { set: versioned, hash } = plan.targets.get(board) ?? { set, hash: plan.hash };
-      return podForBoard(versioned, board, hash, name, trialText(gate, hash));
+    const byName = new Map(plan.boards.map((board) => [board.name, board]));
+    const lacking = plan.create.flatMap((name) => byName.get(name) ?? []);
+    const podOf = ({ name: board, target }: BoardView, name: string) => {
+      const pod = podForBoard(target.set, board, target.hash, name);
+      return gate?.completePod(pod) ?? pod;
     };
-    await podWriter.create(set, plan.create, podOf, signal);
-  }
-
-  async function showNotice(set: DaemonSet, notice: Notice | undefined, signal: AbortSignal): Promise<void> {
-    lasting.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
-    if (notice === undefined) return;
-    // The new pod causes another reconcile, which gives it its status.
-    if (notice.pod === undefined) await podWriter.create(set, [notice], noticePod, signal);
-    else await noticeWriter.write(notice.pod, noticeStatus(notice.pod, notice.message), undefined, signal);
+    await podWriter.create(set, lacking, podOf, signal);
   }
 
   function adoptAndRelease(set: DaemonSet, signal: AbortSignal): Promise<void> {
@@ -119,7 +115,12 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     return carryOutClaims(client, { resource: daemonSetResource, object: set }, claimed, claims, signal);
   }
 
-  function keepRevisions(set: DaemonSet, { hash }: DaemonSetPlan, gate: TimedGate | undefined, signal: AbortSignal) {
+  function keepRevisions(
+    set: DaemonSet,
+    { hash }: DaemonSetPlan,
+    gate: DaemonSetGate | undefined,
+    signal: AbortSignal,
+  ) {
     const needed = new Set([
       ...podsByController.get(set.metadata.uid ?? "").map(versionOfPod),
       ...(gate?.versions ?? []),
@@ -139,7 +140,7 @@ export function daemonSetController(context: ControllerContext, gates: RolloutGa
     adopts: (set, { metadata }) => matchesLabelSelector(set.spec.selector, metadata.labels),
     gatherMs,
     watches: [
-      ...gates.watches(daemonSetResource.kind, sets),
+      ...(gates?.watches(daemonSetResource.kind, sets) ?? []),
       watch(
         nodes,
         (change) =>

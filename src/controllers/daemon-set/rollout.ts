@@ -2,14 +2,14 @@
  * Chooses the boards to update now. The limits apply to boards without a working pod, or, with `maxSurge`, to boards that
  * run an old and a new one.
  */
+
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { isZeroShare } from "../../api/validation/share.ts";
-import { isOutdated, maySwitch } from "../../capabilities/rollouts/leader/daemon-set/fetch-first.ts";
-import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
 import { rolloutTimeoutMs } from "../boards-reached.ts";
 import type { BoardView } from "./board-view.ts";
+import type { DaemonSetRules } from "./rules.ts";
 
 export interface Rollout {
   /** Pods of older templates to delete now. */
@@ -28,7 +28,7 @@ export interface Rollout {
  * Boards that were away before their update do not count and are not waited for: they get the new pod when they return.
  * A board that vanished during its update counts as unavailable for as long as `rolloutTimeoutMs` says.
  */
-export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: TimedGate | undefined): Rollout {
+export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: DaemonSetRules | undefined): Rollout {
   const wanted = boards.filter((board) => board.placement === "run");
   const vanished = wanted.filter((board) => board.vanishedDuringUpdate);
   const timeoutMs = rolloutTimeoutMs(vanished.length);
@@ -36,7 +36,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: 
   if (set.spec.updateStrategy.type !== "RollingUpdate") return nothing;
 
   const reachable = wanted.filter((board) => !board.away);
-  const outdated = reachable.filter((board) => isOutdated(board) && maySwitch(board, gate));
+  const outdated = reachable.filter((board) => isOutdated(board) && (gate?.mayReplace(board) ?? true));
   const broken = outdated.filter((board) => !board.available);
   const working = outdated.filter((board) => board.available);
   const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
@@ -52,6 +52,16 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: 
   if (awaited.length === 0 || working.length <= budget) return { ...nothing, ...begun };
   const recheckMs = timeoutMs - Math.max(...awaited.map((board) => board.awayMs));
   return { ...nothing, ...begun, awaited, recheckMs };
+}
+
+/** Whether the board runs another version than it should. */
+export function isOutdated({ placement, live, updated, target }: BoardView): boolean {
+  return (
+    placement === "run" &&
+    live.length > 0 &&
+    updated === undefined &&
+    target.set.spec.updateStrategy.type === "RollingUpdate"
+  );
 }
 
 /** Whether new pods start beside old ones. This is impossible with host ports, because two pods cannot share one. */

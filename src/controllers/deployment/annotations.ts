@@ -2,11 +2,6 @@
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { failureAnnotation, revisionKey } from "../../api/rules/deployment/names.ts";
-import {
-  approvedAnnotation,
-  pausedAnnotation,
-  undoneAnnotation,
-} from "../../capabilities/rollouts/contract/annotations.ts";
 
 /** Earlier revision numbers of a ReplicaSet that was rolled back to: `1,3`. */
 export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";
@@ -23,15 +18,17 @@ const ownKeys: ReadonlySet<string> = new Set([
   revisionHistoryKey,
   desiredReplicasKey,
   maxReplicasKey,
-  approvedAnnotation,
   failureAnnotation,
-  pausedAnnotation,
-  undoneAnnotation,
 ]);
 
 /** The annotations that a ReplicaSet copies from its Deployment, such as the cause of a change. */
 export function inheritedAnnotations({ metadata }: ApiObject): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(metadata.annotations ?? {}).filter(([key]) => !ownKeys.has(key)));
+}
+
+export function withoutAnnotations<T extends ApiObject>(object: T, keys: readonly string[]): T {
+  const kept = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => !keys.includes(key));
+  return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
 }
 
 /** 0 if the ReplicaSet has no valid revision number. Kubernetes counts in 64 bits. */

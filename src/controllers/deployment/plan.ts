@@ -1,16 +1,12 @@
 /** Decides the next change of a Deployment's ReplicaSets. Pure: the same snapshot always yields the same plan. */
+
 import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
-import {
-  inEmptyingOrder,
-  type Staging,
-  stagedSizes,
-  versionOf,
-} from "../../capabilities/rollouts/leader/deployment-staging.ts";
 import { earliest } from "../earliest.ts";
+import type { DeploymentGate } from "./gate.ts";
 import { newReplicaSet } from "./new-replica-set.ts";
 import { observeOldPods } from "./old-pods.ts";
 import { isComplete, progressOf } from "./progress.ts";
@@ -20,6 +16,7 @@ import { isRescaled, rescaledSizes } from "./scaling.ts";
 import { changesOf, type SetChange, sizedReplicaSet } from "./set-changes.ts";
 import { isIdle } from "./sizes.ts";
 import { deploymentStatus, figuresOf } from "./status.ts";
+import { templateVersion } from "./template-text.ts";
 
 export interface DeploymentSnapshot {
   readonly deployment: Deployment;
@@ -31,7 +28,7 @@ export interface DeploymentSnapshot {
   /** How long the rollout has made no progress, by a monotonic clock. */
   readonly stalledMs: number;
   readonly nowMs: number;
-  readonly staging?: Staging | undefined;
+  readonly gate?: DeploymentGate | undefined;
 }
 
 export interface DeploymentPlan {
@@ -49,9 +46,8 @@ export interface DeploymentPlan {
 }
 
 export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
-  const { deployment, sets, nowMs, staging } = snapshot;
-  // Stages wait on purpose, and have a deadline of their own.
-  const stalledMs = staging?.gate.isProgressing ? 0 : snapshot.stalledMs;
+  const { deployment, sets, nowMs, gate } = snapshot;
+  const stalledMs = gate?.suspendsDeadline ? 0 : snapshot.stalledMs;
   const { paused: isPaused = false, strategy } = deployment.spec;
   const { current, old } = generationsOf(deployment, sets);
   const isRolling = strategy.type === "RollingUpdate";
@@ -61,13 +57,15 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   const oldPods = observeOldPods(podsOf(old, snapshot.pods), snapshot.boardsAway, nowMs);
   const isClear = isRolling || (!oldPods.mayRun && old.every(isIdle));
   const draft = current ?? newReplicaSet(deployment);
+  const rank = (set: ReplicaSet) => (gate?.emptiesFirst(set) ? 0 : 1);
+  const inEmptyingOrder = old.toSorted((one, other) => rank(one) - rank(other));
   const wanted = standsStill
     ? rescaledSizes(deployment, current, old)
     : isRolling
-      ? rollingSizes(deployment, draft, inEmptyingOrder(old, staging))
+      ? rollingSizes(deployment, draft, inEmptyingOrder)
       : recreatedSizes(deployment, draft, old, isClear);
-  const step = { sizes: wanted, isRescaling: isRescaled(deployment, sets) };
-  const sizes = staging === undefined ? wanted : stagedSizes(deployment, { current: draft, old }, step, staging);
+  const sizes =
+    gate?.limit({ current: draft, old, sizes: wanted, isRescaling: isRescaled(deployment, sets) }) ?? wanted;
   const isNew = current === undefined && !standsStill && isClear;
   const create = isNew ? sizedReplicaSet(deployment, draft, old, sizes.get(draft) ?? 0) : undefined;
   const change = changesOf(deployment, current, new Map([...sizes].filter(([set]) => sets.includes(set))), standsStill);
@@ -80,7 +78,9 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   return {
     create,
     change,
-    remove: isSettled ? surplusSets(deployment, old).filter((set) => !staging?.gate.versions.has(versionOf(set))) : [],
+    remove: isSettled
+      ? surplusSets(deployment, old).filter((set) => !gate?.versions.has(templateVersion(set.spec.template)))
+      : [],
     status: deploymentStatus(deployment, sizes, figures, progress, nowMs),
     revision: promoted ?? (create ?? current ?? deployment).metadata.annotations?.[revisionKey],
     isMoving: progress.isMoving,

@@ -1,14 +1,11 @@
 /** Changes the ReplicaSets of each Deployment as planned, and updates its status. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { type Deployment, deploymentResource } from "../../api/kinds/apps/deployment.ts";
 import { type ReplicaSet, replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
-import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
-import { versionOf } from "../../capabilities/rollouts/leader/deployment-staging.ts";
-import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
-import type { RolloutGates } from "../../capabilities/rollouts/leader/stages/gates.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
@@ -16,17 +13,18 @@ import { isAlreadyExists } from "../../client/refusal.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { earliest } from "../earliest.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
+import { withoutAnnotations } from "./annotations.ts";
 import { type DeploymentPlan, planDeployment } from "./plan.ts";
 import { selects, watchForRecreate } from "./recreate-watches.ts";
 import { ReplicaSetWriter } from "./replica-set-writer.ts";
 import { RolloutTimes } from "./rollout-times.ts";
 import { failedCreation } from "./status.ts";
-import { templateVersion } from "./template-text.ts";
 
-export function deploymentController(context: ControllerContext, gates: RolloutGates): Controller {
+export function deploymentController(context: ControllerContext, { gates }: ControllerHooks = {}): Controller {
   const { client, informers, clock } = context;
   const deployments = informers.for(deploymentResource);
   const sets = informers.for(replicaSetResource);
@@ -53,19 +51,18 @@ export function deploymentController(context: ControllerContext, gates: RolloutG
     const claimed = { resource: replicaSetResource, informer: sets };
     await carryOutClaims(client, workload, claimed, claims, signal);
 
-    const gate = gates.of(deployment, () => templateVersion(deployment.spec.template));
-    if (gate === "pending") return done;
     const owned = setsByController.get(uid);
-    const staging = gate && { gate, isClosed: isClosedFor(deployment, owned, gate) };
+    const gate = gates?.deployment(deployment, owned);
+    if (gate === "pending") return done;
     const isRecreated = deployment.spec.strategy.type === "Recreate";
     const plan = planDeployment({
-      deployment,
+      deployment: withoutAnnotations(deployment, gates?.annotations ?? []),
       sets: owned,
       pods: isRecreated ? owned.flatMap(({ metadata }) => podsByController.get(metadata.uid ?? "")) : [],
       boardsAway: isRecreated ? boardsAway(nodes.cache.values()) : new Set(),
       stalledMs: times.stalledMs(key, uid, clock.monotonicMs()),
       nowMs: clock.nowMs(),
-      staging,
+      gate,
     });
     await setWriter.change(deployment, plan.change, signal);
     await setWriter.remove(plan.remove, signal);
@@ -73,17 +70,8 @@ export function deploymentController(context: ControllerContext, gates: RolloutG
     if (refusal !== undefined) return refusal;
     const waitMs = times.statusWaitMs(key, deployment.status, plan, clock.monotonicMs());
     if (waitMs > 0) return { kind: "after", delayMs: waitMs };
-    const recheckMs = earliest([plan.recheckMs, staging?.isClosed ? gates.hoursRecheckMs(staging.gate) : undefined]);
+    const recheckMs = earliest([plan.recheckMs, gate?.recheckMs()]);
     return writeStatus(deployment, { ...plan, recheckMs }, signal);
-  }
-
-  /** Any old pod may be the next to go, so the hours must be open on all their boards. */
-  function isClosedFor({ spec }: Deployment, owned: readonly ReplicaSet[], { closedFor }: TimedGate): boolean {
-    return owned
-      .filter((set) => versionOf(set) !== templateVersion(spec.template))
-      .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
-      .filter((pod) => !isTerminating(pod) && !isPodFinished(pod))
-      .some(({ spec: { nodeName: name = "" } }) => closedFor(nodes.cache.get(name)) !== undefined);
   }
 
   /** Returns the outcome if the API refuses the ReplicaSet. */
@@ -139,7 +127,7 @@ export function deploymentController(context: ControllerContext, gates: RolloutG
     adopts: selects,
     watches: [
       ...watchForRecreate({ deployments, sets, pods, nodes }),
-      ...gates.watches(deploymentResource.kind, deployments),
+      ...(gates?.watches(deploymentResource.kind, deployments) ?? []),
     ],
     reconcile,
   });

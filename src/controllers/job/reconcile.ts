@@ -6,7 +6,6 @@ import { eventResource } from "../../api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { ComposeServices } from "../../capabilities/compose/leader/image-volumes/compose-services.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, defineController, watch } from "../../client/define-controller.ts";
@@ -14,6 +13,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import type { Change } from "../../client/informer.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -32,7 +32,7 @@ const gatherMs = 20;
 /** Largest number of steps in one reconcile. Then other Jobs can continue. */
 const stepsMax = 20;
 
-export function jobController(context: ControllerContext): Controller {
+export function jobController(context: ControllerContext, { podCreator }: ControllerHooks = {}): Controller {
   const { client, informers, clock } = context;
   const jobs = informers.for(jobResource);
   const pods = informers.for(podResource);
@@ -41,7 +41,7 @@ export function jobController(context: ControllerContext): Controller {
   const podsByNode = pods.cache.indexBy(byNodeName);
   const orphans = pods.cache.indexBy(byOrphanage);
   const recorder = new EventRecorder(client, eventResource, "job-controller", context);
-  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
+  const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
   const time = new ActiveTime(clock);
 

@@ -10,8 +10,8 @@ import { doublingMs } from "../../lib/backoff.ts";
  * restarts it after 5 s. Other boards detect an unreachable board themselves, and sooner.
  */
 const restartMs = 20_000;
-/** The same while it tries a new version: if that one hangs, the old one is back within 90 s. */
-const trialMs = 120_000;
+/** The same for a slow restart. If a new version of the program hangs, the old one is back within 90 s. */
+const slowRestartMs = 120_000;
 /** Only losses within this time count. */
 const memoryMs = 600_000;
 const holds = { delayMsMin: 10_000, delayMsMax: 300_000 };
@@ -40,9 +40,9 @@ export class RecentLosses {
   }
 
   /** How much longer the pods of a lost board stay ready; 0 if the board was lost before this leader was elected. */
-  restartMs(board: string, nowMs: number, isTrying = false): number {
+  restartMs(board: string, nowMs: number, isSlow = false): number {
     const lossMs = this.#lossesMs.get(board)?.at(-1);
-    return lossMs === undefined ? 0 : Math.max(0, lossMs + (isTrying ? trialMs : restartMs) - nowMs);
+    return lossMs === undefined ? 0 : Math.max(0, lossMs + (isSlow ? slowRestartMs : restartMs) - nowMs);
   }
 
   forget(board: string): void {

@@ -1,16 +1,17 @@
 /** Updates the Node and the pods of a board that is lost or returns. */
+
 import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { mayBeTrying } from "../../capabilities/upgrades/contract/board-report.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, type Watch, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { byNodeName } from "../indexes.ts";
 import { isMostLost, RecentLosses } from "./eviction-hold.ts";
 import { type BoardState, isUsable, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
@@ -29,7 +30,11 @@ export interface PresenceSource {
 
 const podWritesMax = 16;
 
-export function nodeLifecycleController(context: ControllerContext, presence: PresenceSource): Controller {
+export function nodeLifecycleController(
+  context: ControllerContext,
+  presence: PresenceSource,
+  { mayRestartSlowly = () => false }: ControllerHooks = {},
+): Controller {
   const { client, informers, clock } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
@@ -47,9 +52,9 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
     const state = presence.state(name);
     const nowMs = clock.monotonicMs();
     const holdMs = state === "lost" ? losses.waitMs(name, nowMs) : 0;
-    const isTrying = mayBeTrying(node);
-    const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs, isTrying) : 0;
-    const stayBound = isMostAway || holdMs > 0 || (isTrying && restartMs > 0);
+    const isSlow = mayRestartSlowly(node);
+    const restartMs = state === "lost" && !presence.isSilent(name) ? losses.restartMs(name, nowMs, isSlow) : 0;
+    const stayBound = isMostAway || holdMs > 0 || (isSlow && restartMs > 0);
     const kept = { stayBound, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
     const plan = planNodeLifecycle(node, podsByNode.get(name), state, formatTime(clock.nowMs()), kept);
     // Pods before taints: endpoints depend on the readiness of pods.
@@ -116,8 +121,8 @@ export function nodeLifecycleController(context: ControllerContext, presence: Pr
       if (board === undefined) {
         for (const node of nodes.cache.values()) {
           const { metadata, status } = node;
-          // The previous leader may have begun to wait for the end of a trial.
-          const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayBeTrying(node);
+          // The previous leader may have begun to wait for the end of a slow restart.
+          const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayRestartSlowly(node);
           if (isNews && presence.state(metadata.name) === "lost") losses.lost(metadata.name, clock.monotonicMs());
           note(metadata.name);
         }

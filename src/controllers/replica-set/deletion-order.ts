@@ -10,8 +10,8 @@ export interface BoardFacts {
   readonly away: ReadonlySet<string>;
   /** The number of similar pods on each board, including pods of the same Deployment's other ReplicaSets. */
   readonly siblings: ReadonlyMap<string, number>;
-  /** Whether the board is in the current stage of the Deployment's rollout: its old pods go first. */
-  readonly isStaged?: (board: string) => boolean;
+  /** Whether pods on this board are deleted before those on others. */
+  readonly emptiesFirst?: ((board: string) => boolean) | undefined;
 }
 
 const phases = ["Pending", "Unknown", "Running"];
@@ -24,7 +24,7 @@ export function inDeletionOrder(pods: readonly Pod[], boards: BoardFacts, nowMs:
 }
 
 /** Compares number by number: the first difference decides, and the lower number is deleted first. */
-function ranksOf(pod: Pod, { away, siblings, isStaged }: BoardFacts, nowMs: number): readonly number[] {
+function ranksOf(pod: Pod, { away, siblings, emptiesFirst }: BoardFacts, nowMs: number): readonly number[] {
   const { nodeName } = pod.spec;
   const isReady = isPodReady(pod) && !away.has(nodeName ?? "");
   const readySince = isReady ? findCondition(pod.status.conditions, "Ready")?.lastTransitionTime : undefined;
@@ -32,7 +32,7 @@ function ranksOf(pod: Pod, { away, siblings, isStaged }: BoardFacts, nowMs: numb
     nodeName === undefined ? 0 : 1,
     phases.indexOf(pod.status.phase ?? "Pending"),
     isReady ? 1 : 0,
-    isStaged?.(nodeName ?? "") ? 0 : 1,
+    emptiesFirst?.(nodeName ?? "") ? 0 : 1,
     deletionCostOf(pod),
     -(siblings.get(nodeName ?? "") ?? 0),
     ageBucket(readySince, nowMs),

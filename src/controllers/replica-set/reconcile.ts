@@ -10,8 +10,6 @@ import { replicationControllerResource } from "../../api/kinds/replication-contr
 import { controllerOf } from "../../api/meta/owner.ts";
 import type { Resource } from "../../api/resource.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import { ComposeServices } from "../../capabilities/compose/leader/image-volumes/compose-services.ts";
-import type { RolloutGates } from "../../capabilities/rollouts/leader/stages/gates.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
@@ -20,14 +18,13 @@ import { assert } from "../../lib/assert.ts";
 import { boardsAway } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
-import { templateVersion } from "../deployment/template-text.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { byControllerUid, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { StatusWriter } from "../status-writer.ts";
 import type { BoardFacts } from "./deletion-order.ts";
-import { onBoards } from "./on-boards.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
 import { type Replicated, selectorOf } from "./replicated.ts";
 import { knownFailure, observeReplicas, type ReplicaFailure } from "./status.ts";
@@ -37,12 +34,17 @@ const refusalBackoff = { delayMsMin: 1000, delayMsMax: 30_000 };
 /** Delay after changes of pods: the pods of a set start together, and each reconcile counts all of them. */
 const gatherMs = 20;
 
-export function replicaSetController(context: ControllerContext, gates: RolloutGates): Controller {
-  return replicaController(context, replicaSetResource, "replica-set", "replicaset-controller", gates);
+export function replicaSetController(context: ControllerContext, hooks: ControllerHooks = {}): Controller {
+  return replicaController(context, replicaSetResource, "replica-set", "replicaset-controller", hooks);
 }
 
-export function replicationControllerController(context: ControllerContext): Controller {
-  return replicaController(context, replicationControllerResource, "replication-controller", "replication-controller");
+/** Only ReplicaSets have gates. */
+export function replicationControllerController(
+  context: ControllerContext,
+  { gates: _, ...hooks }: ControllerHooks = {},
+): Controller {
+  const name = "replication-controller";
+  return replicaController(context, replicationControllerResource, name, name, hooks);
 }
 
 function replicaController<T extends Replicated>(
@@ -50,7 +52,7 @@ function replicaController<T extends Replicated>(
   resource: Resource<T>,
   name: string,
   component: string,
-  gates?: RolloutGates,
+  { gates, podCreator }: ControllerHooks,
 ): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(resource);
@@ -60,7 +62,7 @@ function replicaController<T extends Replicated>(
   const podsByController = pods.cache.indexBy(byControllerUid);
   const orphans = pods.cache.indexBy(byOrphanage);
   const recorder = new EventRecorder(client, eventResource, component, context);
-  const podWriter = new PodWriter(context, recorder, new ComposeServices(context));
+  const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
   const statusWriter = new StatusWriter(client, resource, sets);
 
@@ -116,11 +118,7 @@ function replicaController<T extends Replicated>(
     try {
       if (plan.type === "delete") await podWriter.remove(set, plan.pods, signal);
       if (plan.type === "create") {
-        const stage = gates?.stageOf(set);
-        const placed =
-          stage !== undefined && stage.version === templateVersion(template)
-            ? onBoards(template, stage.nodes)
-            : template;
+        const placed = gates?.replicaSet(set)?.place(template) ?? template;
         const templates = Array.from({ length: plan.count }, () => placed);
         const podOf = (of: typeof template, podName: string) => podFromTemplate(set, of, podName);
         await podWriter.create(set, templates, podOf, signal, { isCautious: knownFailure(set) !== undefined });
@@ -141,9 +139,7 @@ function replicaController<T extends Replicated>(
         const { nodeName } = pod.spec;
         if (nodeName !== undefined && isPodActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
       }
-    const staged = gates?.stageOf(set)?.nodes;
-    const isStaged = (board: string) => matchesLabelSelector(staged, nodes.cache.get(board)?.metadata.labels);
-    return { away: boardsAway(nodes.cache.values()), siblings, isStaged };
+    return { away: boardsAway(nodes.cache.values()), siblings, emptiesFirst: gates?.replicaSet(set)?.emptiesFirst };
   }
 
   return defineController(context, {

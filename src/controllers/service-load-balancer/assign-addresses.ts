@@ -2,7 +2,6 @@
 
 import type { Service } from "../../api/kinds/service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
-import { classOfService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
 import { compareAge, requestedAddress, sharingKey, sharingObstacle } from "./address-wishes.ts";
@@ -23,6 +22,7 @@ export function assignAddresses(
   services: readonly Service[],
   ranges: readonly AddressRange[],
   boards: ReadonlySet<string>,
+  isProxyService: (service: Service) => boolean = () => false,
 ): ReadonlyMap<string, Assignment> {
   const assignments = new Map<string, Assignment>();
   const holders = new Map<string, readonly Service[]>();
@@ -53,8 +53,7 @@ export function assignAddresses(
   const free = freeAddresses(ranges, (address) => !boards.has(address) && !holders.has(address));
   const shared = (service: Service) =>
     sharingKey(service) && holders.keys().find((address) => obstacle(service, address) === undefined);
-  const isOfIngresses = (service: Service) => classOfService(service) !== undefined;
-  for (const service of [...waiting.filter((each) => !isOfIngresses(each)), ...waiting.filter(isOfIngresses)]) {
+  for (const service of [...waiting.filter((each) => !isProxyService(each)), ...waiting.filter(isProxyService)]) {
     if (requestedAddress(service) !== undefined) continue;
     const address: string | undefined = shared(service) ?? free.next().value;
     if (address !== undefined) take(service, address);

@@ -1,5 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { conditionsWith, lanAddressOf } from "../../api/services/lan-address.ts";
+import { isIngressService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { makeNode, makeService } from "../../client/testing/objects.ts";
 import { parseRanges } from "./address-ranges.ts";
 import { assignAddresses } from "./assign-addresses.ts";
@@ -64,7 +65,7 @@ describe("assignAddresses", () => {
   const ranges = parseRanges("192.168.1.240-192.168.1.241, 192.168.1.0/31");
   const assign = (services: Parameters<typeof assignAddresses>[0], boards: string[] = []) => {
     if (typeof ranges === "string") throw new Error(ranges);
-    const assignments = assignAddresses(services, ranges, new Set(boards));
+    const assignments = assignAddresses(services, ranges, new Set(boards), isIngressService);
     return Object.fromEntries(
       Array.from(assignments, ([uid, each]) => [uid, each.kind === "assigned" ? each.address : each.reason]),
     );
@@ -134,7 +135,9 @@ describe("a Service's own address", () => {
   });
 
   it("is the only one at which the Ingresses' Service leads to the boards' proxies", () => {
-    expect(planLoadBalancer(ofIngresses, ["10.99.0.1"], undefined, now)).toEqual({ loadBalancer: {} });
+    expect(planLoadBalancer(ofIngresses, ["10.99.0.1"], undefined, now, isIngressService)).toEqual({
+      loadBalancer: {},
+    });
   });
 
   it("is none if a leader of an older release shows the boards instead", () => {

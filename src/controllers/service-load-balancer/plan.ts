@@ -3,7 +3,6 @@ import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
 import { conditionsWith } from "../../api/services/lan-address.ts";
-import { classOfService } from "../../capabilities/ingress/leader/address/plan.ts";
 import type { Assignment } from "./assign-addresses.ts";
 
 /** Kubernetes' label for nodes that do not serve load balancers. */
@@ -34,13 +33,14 @@ export function planLoadBalancer(
   boards: readonly string[],
   assignment: Assignment | undefined,
   now: string,
+  isProxyService: (service: Service) => boolean = () => false,
 ): Service["status"] {
   const { spec, status } = service;
   if (spec.type === "LoadBalancer" && !isBalanced(service)) return status;
   const isTyped = spec.type === "LoadBalancer";
   const own = isTyped && assignment?.kind === "assigned" ? assignment.address : undefined;
   // At the boards' own addresses, the Service of the Ingresses would take the ports from the proxies that it routes to.
-  const mayUseBoards = isTyped && assignment === undefined && classOfService(service) === undefined;
+  const mayUseBoards = isTyped && assignment === undefined && !isProxyService(service);
   const addresses = own !== undefined ? [own] : mayUseBoards ? boards : [];
   const { conditions: _, ...others } = status;
   const conditions = conditionsWith(status.conditions, own, now);

@@ -1,5 +1,6 @@
 import { afterAll, expect, it } from "vitest";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { isIngressService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { silentLogger } from "../../lib/logger.ts";
@@ -12,7 +13,11 @@ const ending = new AbortController();
 const client = new ApiClient(server.api.asTransport(administrator));
 const environment = { clock: server.clock, random: seededRandom(1), log: silentLogger };
 const context = { ...environment, client, informers: new SharedInformers(client, environment) };
-const running = runControllers(context, [serviceLoadBalancerController(context, [22])], ending.signal);
+const running = runControllers(
+  context,
+  [serviceLoadBalancerController(context, [22], { isProxyService: isIngressService })],
+  ending.signal,
+);
 afterAll(async () => {
   ending.abort();
   await running;

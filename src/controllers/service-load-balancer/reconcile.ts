@@ -12,7 +12,6 @@ import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
 import { ingressPortsAnnotation } from "../../capabilities/ingress/contract/ingress-class.ts";
-import { classOfService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
@@ -20,6 +19,7 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import type { Change } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { sameJson } from "../../lib/same-json.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { parseRanges } from "./address-ranges.ts";
@@ -40,6 +40,7 @@ const adviceWithoutRange = `the fleet has no addresses for Services, so the boar
 export function serviceLoadBalancerController(
   context: ControllerContext,
   keptPorts: readonly number[] = [],
+  { isProxyService = () => false }: ControllerHooks = {},
 ): Controller {
   const { client, clock, informers } = context;
   const services = informers.for(serviceResource);
@@ -63,16 +64,16 @@ export function serviceLoadBalancerController(
     const assignment = ranges === undefined ? undefined : assignmentOf(service, ranges);
     const refusal = refusalOf(service, assignment);
     events.report(service, { type: "Warning", reason: "AllocationFailed" }, refusal);
-    const yields = classOfService(service) !== undefined && requestedAddress(service) === undefined;
+    const yields = isProxyService(service) && requestedAddress(service) === undefined;
     const leftMs = yields ? untilFree(service, assignment) : 0;
     if (leftMs > 0) return { kind: "after", delayMs: leftMs };
-    const next = planLoadBalancer(service, boards, assignment, formatTime(clock.nowMs()));
+    const next = planLoadBalancer(service, boards, assignment, formatTime(clock.nowMs()), isProxyService);
     return status.write(service, next, undefined, signal);
   }
 
   function conflictOf(service: Service): PortConflict | undefined {
     if (!isBalanced(service)) return undefined;
-    const rivals = balanced().filter((each) => classOfService(each) === undefined);
+    const rivals = balanced().filter((each) => !isProxyService(each));
     const held = {
       ingress: new Set(Array.from(nodes.cache.values()).flatMap(ingressPortsOf)),
       kept: new Set(keptPorts),
@@ -118,7 +119,7 @@ export function serviceLoadBalancerController(
     if (!isBalanced(service)) return undefined;
     const boards = Array.from(nodes.cache.values()).flatMap((node) => node.status.addresses ?? []);
     const taken = new Set(boards.map(({ address }) => address));
-    return assignAddresses(balanced(), ranges, taken).get(service.metadata.uid ?? "");
+    return assignAddresses(balanced(), ranges, taken, isProxyService).get(service.metadata.uid ?? "");
   }
 
   const all = () => balanced().map(objectKey);

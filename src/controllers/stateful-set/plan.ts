@@ -5,13 +5,12 @@
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
-import { type Staging, withoutStages } from "../../capabilities/rollouts/leader/stateful-set-staging.ts";
 import type { Claim } from "../claims.ts";
 import { earliest } from "../earliest.ts";
 import { isLeaving, planClaimOwner } from "./claim-owners.ts";
 import { claimNames, identityLabels, memberClaims, memberName, memberPod, type Revision } from "./identity.ts";
 import { blocksOthers, type Member, type Members, type MembersSnapshot, viewMembers } from "./members.ts";
-import { isBelowPartition, isDue, planRollout } from "./rollout.ts";
+import { isBelowPartition, isDue, planRollout, type Staging, withoutStages } from "./rollout.ts";
 
 export interface StatefulSetSnapshot extends MembersSnapshot {
   /** The templates before and after the current update. */

@@ -13,9 +13,6 @@ import { unreachedBoardsText } from "../../api/rules/daemon-set/boards-reached.t
 import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { templateOf } from "../../api/rules/template-revision.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import type { TimedGate } from "../../capabilities/rollouts/leader/stages/gate.ts";
-import type { RolloutGates } from "../../capabilities/rollouts/leader/stages/gates.ts";
-import { inStages, type Staging } from "../../capabilities/rollouts/leader/stateful-set-staging.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, defineController, versionsOf, watch } from "../../client/define-controller.ts";
@@ -24,15 +21,26 @@ import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
 import { carryOutClaims } from "../claim-writer.ts";
 import { planClaims } from "../claims.ts";
+import type { ControllerHooks } from "../controller-hooks.ts";
 import { earliest } from "../earliest.ts";
 import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { type KeptRevisions, RevisionKeeper } from "../revision-keeper.ts";
 import { StatusWriter } from "../status-writer.ts";
-import { claimNames, ordinalOf, parseMemberName, type Revision, revisionHashLabel, revisionLabel } from "./identity.ts";
+import type { StatefulSetGate } from "../update-gates.ts";
+import {
+  claimNames,
+  memberName,
+  ordinalOf,
+  parseMemberName,
+  type Revision,
+  revisionHashLabel,
+  revisionLabel,
+} from "./identity.ts";
 import { MemberWriter } from "./member-writer.ts";
 import { planStatefulSet, type StatefulSetPlan } from "./plan.ts";
+import type { Staging } from "./rollout.ts";
 import { statefulSetStatus } from "./status.ts";
 
 /** How long a failed pod is kept before it is created again. */
@@ -40,7 +48,7 @@ const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 /** Delay after changes of pods: those of a parallel set start together. */
 const gatherMs = 20;
 
-export function statefulSetController(context: ControllerContext, gates: RolloutGates): Controller {
+export function statefulSetController(context: ControllerContext, { gates }: ControllerHooks = {}): Controller {
   const { client, informers, clock } = context;
   const sets = informers.for(statefulSetResource);
   const pods = informers.for(podResource);
@@ -63,7 +71,7 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
     await takeAndRelease(set, signal);
-    const gate = gates.of(set, () => templateHash(set));
+    const gate = gates?.statefulSet(set);
     if (gate === "pending") return done;
     const kept = await keepRevisions(set, gate, signal);
     const revisions = revisionsOf(set, kept);
@@ -91,8 +99,8 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
       const observed = { current: current.name, update: update.name, collisions: kept.collisions };
       const status = statefulSetStatus({ ...members(), ...observed });
       explain(set, plan, status);
-      const hoursMs = gate && status.updatedReplicas !== status.replicas ? gates.hoursRecheckMs(gate) : undefined;
-      return statusWriter.write(set, status, earliest([plan.recheckMs, hoursMs]), signal);
+      const gateMs = status.updatedReplicas !== status.replicas ? gate?.recheckMs() : undefined;
+      return statusWriter.write(set, status, earliest([plan.recheckMs, gateMs]), signal);
     };
     try {
       await carryOut(set, plan, signal);
@@ -119,18 +127,25 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
     return carryOutClaims(client, { resource: statefulSetResource, object: set }, claimed, taken, signal);
   }
 
-  function stagingOf(set: StatefulSet, gate: TimedGate, { owned }: KeptRevisions, update: Revision): Staging {
+  function stagingOf(set: StatefulSet, gate: StatefulSetGate, { owned }: KeptRevisions, update: Revision): Staging {
     const versions = new Map(owned.map(({ metadata }) => [metadata.name, metadata.labels?.[revisionHashLabel]]));
-    return inStages(set, {
-      gate,
-      update,
-      revisionOf: (version) => (version === versions.get(update.name) ? update : revisionKeeper.find(set, version)),
-      versionOf: ({ metadata }) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "",
-      nodeOf: ({ spec }) => nodes.cache.get(spec.nodeName ?? ""),
-    });
+    const versionOf = ({ metadata }: Pod) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "";
+    return {
+      revisionOf(ordinal, pod) {
+        const hasCurrent = pod?.metadata.labels?.[revisionLabel] === update.name;
+        const version = gate.versionFor(memberName(set, ordinal), hasCurrent);
+        return version === versions.get(update.name) ? update : (revisionKeeper.find(set, version) ?? update);
+      },
+      mayReplace: (pod) => gate.mayReplace(pod, versionOf(pod)),
+      isGivenUp: (pod) => gate.isGivenUp(pod, versionOf(pod)),
+    };
   }
 
-  function keepRevisions(set: StatefulSet, gate: TimedGate | undefined, signal: AbortSignal): Promise<KeptRevisions> {
+  function keepRevisions(
+    set: StatefulSet,
+    gate: StatefulSetGate | undefined,
+    signal: AbortSignal,
+  ): Promise<KeptRevisions> {
     const inUse = new Set(podsOf(set).map(({ metadata }) => metadata.labels?.[revisionLabel]));
     inUse.add(set.status.currentRevision);
     const isNeeded = ({ metadata: { name, labels } }: ApiObject) =>
@@ -187,7 +202,7 @@ export function statefulSetController(context: ControllerContext, gates: Rollout
     adopts: (set, orphan) => ordinalOf(set, orphan) !== undefined,
     gatherMs,
     watches: [
-      ...gates.watches(statefulSetResource.kind, sets),
+      ...(gates?.watches(statefulSetResource.kind, sets) ?? []),
       watch(claims, ({ type, object }) => (type === "deleted" ? setsOfClaim(object) : [])),
       watch(nodes, (change) => {
         const states = versionsOf(change).map(isNodeReady);

@@ -4,9 +4,21 @@ import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
-import type { Staging } from "../../capabilities/rollouts/leader/stateful-set-staging.ts";
-import { revisionLabel } from "./identity.ts";
+import { type Revision, revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
+
+/** The revision that each number is to have, and when its pod may be replaced. */
+export interface Staging {
+  /** `pod` is the number's present one. */
+  revisionOf(ordinal: number, pod: Pod | undefined): Revision;
+  mayReplace(pod: Pod): boolean;
+  /** Whether the pod's version has been given up, so that nothing waits for it to work. */
+  isGivenUp(pod: Pod): boolean;
+}
+
+export function withoutStages(update: Revision): Staging {
+  return { revisionOf: () => update, mayReplace: () => true, isGivenUp: () => false };
+}
 
 /**
  * Whether the update will replace the pod, now or later. `updateRevision` is the name of the current template's

@@ -6,7 +6,6 @@ import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { OperationsOptions } from "../../apiserver/operations/operations.ts";
 import { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { startBoards } from "../../boards/start-boards.ts";
-import { backupPorts } from "../../capabilities/backups/linux/backup-ports.ts";
 import type { Environment } from "../../client/controller.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
 import { messageOf } from "../../lib/errors.ts";
@@ -87,18 +86,7 @@ export function startVoterWork(
     signal,
   );
   void removed.follow({ reader: store.reader, clock, log: log.with({ room: "joining" }) }, signal);
-  const leading = leadWhenElected({
-    board,
-    store,
-    replicated,
-    keyring,
-    apiServer: api.server,
-    boardStreams: api.boardStreams,
-    backups: backupPorts(board, state, api.boardStreams),
-    presence,
-    metrics,
-    fail,
-  });
+  const leading = leadWhenElected({ board, state, api, presence, metrics, fail });
   opened.defer(() => leading.stop());
   serveDestinationsWhenElected(board, published, { store, informers, apiServer: api.server, fail }, signal);
   return {

@@ -1,4 +1,5 @@
 /** The leader in the simulation of rollouts: the real planners, whose plans are applied to objects in memory. */
+
 import type { ControllerRevision } from "../../../src/api/kinds/apps/controller-revision.ts";
 import type { DaemonSet } from "../../../src/api/kinds/apps/daemon-set.ts";
 import type { Node } from "../../../src/api/kinds/node.ts";
@@ -10,7 +11,11 @@ import type { RolloutPolicy } from "../../../src/capabilities/rollouts/contract/
 import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
 import { closedBy } from "../../../src/capabilities/rollouts/contract/stages/switch-hours.ts";
 import { termsOf } from "../../../src/capabilities/rollouts/contract/stages/terms.ts";
-import { trialText } from "../../../src/capabilities/rollouts/leader/daemon-set/fetch-first.ts";
+import {
+  daemonSetRules,
+  planAnnotations,
+  withTrial,
+} from "../../../src/capabilities/rollouts/leader/daemon-set/fetch-first.ts";
 import { gateOf } from "../../../src/capabilities/rollouts/leader/stages/gate.ts";
 import { RolloutJudge } from "../../../src/capabilities/rollouts/leader/stages/judge.ts";
 import { undone } from "../../../src/capabilities/rollouts/leader/stages/undo.ts";
@@ -70,9 +75,10 @@ export class ModelLeader {
       nodes: Array.from(nodes.values()),
       awayMs: this.#away.awayMs(nowMs),
       failedPodsWaitMs: new Map(),
-      staging: { gate, templateOf: (version) => find(version)?.template() },
+      gate: daemonSetRules(templateHash(set), gate),
+      templateOf: (version) => find(version)?.template(),
     });
-    for (const { pod, annotations } of plan.annotate) {
+    for (const { pod, annotations } of planAnnotations(plan, gate)) {
       const merged = Object.entries({ ...pod.metadata.annotations, ...annotations });
       this.#change(pod, {
         annotations: Object.fromEntries(merged.flatMap(([key, value]) => (value === null ? [] : [[key, value]]))),
@@ -82,9 +88,9 @@ export class ModelLeader {
       this.#change(pod, { deletionTimestamp: formatTime(nowMs + 30_000), deletionGracePeriodSeconds: 30 });
     if (dies()) return;
     for (const board of plan.create) {
-      const target = plan.targets.get(board) ?? { set, hash: plan.hash };
+      const target = plan.boards.find(({ name }) => name === board)?.target ?? { set, hash: plan.hash };
       const uid = `web-${stored.podsMade++}`;
-      const { metadata, spec, ...pod } = podForBoard(target.set, board, target.hash, uid, trialText(gate, target.hash));
+      const { metadata, spec, ...pod } = withTrial(podForBoard(target.set, board, target.hash, uid), gate);
       stored.pods.set(board, {
         ...pod,
         metadata: { ...metadata, uid, creationTimestamp: formatTime(nowMs) },

@@ -21,13 +21,12 @@ export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
     .find(Boolean);
 }
 
-/** `message` says that no board fits. */
-export function withDeviceAdvice(message: string, pod: Pod, devices: Devices, fleet: readonly Candidate[]): string {
-  const advice = devicesOfPod(pod.spec).flatMap((name) => {
+/** Sentences for a pod that fits on no board. */
+export function deviceAdvice(pod: Pod, devices: Devices, fleet: readonly Candidate[]): readonly string[] {
+  return devicesOfPod(pod.spec).flatMap((name) => {
     const device = devices.get(name);
     return (device && adviceOn(device, pod, fleet)) ?? [];
   });
-  return [message, ...advice].join(" ");
 }
 
 function adviceOn({ metadata: { name }, spec }: Device, pod: Pod, fleet: readonly Candidate[]): string | undefined {

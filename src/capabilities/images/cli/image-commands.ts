@@ -1,6 +1,8 @@
 /** `bramble image`: gives images to the fleet, lists them, and forgets them. */
+
 import type { Command } from "commander";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { imagesOfNode } from "../../../api/kinds/node-images.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { fullImageName, shortDigest, shortImageName, withDigest } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
@@ -13,7 +15,6 @@ import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
-import { imagesOfNode } from "../contract/image-pins.ts";
 import {
   copiedCondition,
   copiesMax,

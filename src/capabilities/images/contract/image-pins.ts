@@ -1,6 +1,7 @@
 /** Decides for how long an ImagePin holds. */
 
 import type { Node } from "../../../api/kinds/node.ts";
+import { imagesOfNode } from "../../../api/kinds/node-images.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import { fullImageName, imageOrigins } from "../../../api/rules/images/image-name.ts";
@@ -28,11 +29,6 @@ export function isAhead({ spec }: ImagePin): boolean {
 export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
   return pods.find((pod) => isPodActive(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
 }
-
-/** The full names of the images that a board's engine has. */
-export const imagesOfNode = memoize(
-  ({ status }: Node) => new Set((status.images ?? []).flatMap(({ names = [] }) => names.map(fullImageName))),
-);
 
 /**
  * A pin holds while one of its `pods` runs the build, or is the one for which it was made. So deleting all pods of a rollout

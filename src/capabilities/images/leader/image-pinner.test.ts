@@ -1,4 +1,5 @@
 /** Pins and the scheduler's knowledge of architectures, against a real API server. */
+
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
@@ -15,6 +16,7 @@ import { nextPodOf } from "../../rollouts/contract/next-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
+import { imagesLeader } from "./images-leader.ts";
 
 const digestOf = (build: number) => `sha256:${`${build}`.repeat(64)}`;
 let server: TestApi;
@@ -43,7 +45,7 @@ beforeEach(async () => {
   end = new AbortController();
   running = runControllers(
     context,
-    [imagePinController(context), schedulerController(context, lookUpImage)],
+    [imagePinController(context), schedulerController(context, [imagesLeader(context, lookUpImage)])],
     end.signal,
   );
   await informers.whenSynced(end.signal);

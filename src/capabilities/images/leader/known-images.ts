@@ -1,21 +1,23 @@
 /** Finds out for which architectures a pod's images are built. */
+
 import type { Node } from "../../../api/kinds/node.ts";
+import { imagesOfNode } from "../../../api/kinds/node-images.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { fullImageName } from "../../../api/rules/images/image-name.ts";
 import { type ImageUse, imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import type { KnownImage, Placement } from "../../../scheduler/candidate.ts";
+import type { Filter } from "../../../scheduler/candidate.ts";
 import { takesAnyArchitecture } from "../contract/architectures.ts";
-import { imagesOfNode } from "../contract/image-pins.ts";
 import type { ImagePinner } from "./image-pinner.ts";
-import { architectureOf } from "./images-built.ts";
+import { architectureOf, imagesBuilt, type KnownImage } from "./images-built.ts";
 
 type Pinner = Pick<ImagePinner, "loaded" | "find">;
 
-export function knownImages(pod: Pod, pinner: Pinner): Pick<Placement, "images"> {
-  if (takesAnyArchitecture(pod)) return {};
+/** Keeps a pod off boards for which one of its images has no build. */
+export function imageFilter(pod: Pod, pinner: Pinner): Filter | undefined {
+  if (takesAnyArchitecture(pod)) return undefined;
   const images = imageUsesOf(pod).flatMap((use) => known(pod, use, pinner) ?? []);
-  return images.length === 0 ? {} : { images };
+  return images.length === 0 ? undefined : imagesBuilt(images);
 }
 
 /** The images to ask registries about before the pod is placed. Only where boards differ does the answer decide anything. */

@@ -4,11 +4,15 @@ import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { splitImageName } from "../../../api/rules/images/image-name.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
+import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 import type { LookUpImage } from "../leader/image-pinner.ts";
 import { imageSlices } from "../leader/image-slices.ts";
+import { imagesLeader } from "../leader/images-leader.ts";
 import { readBoardSecret } from "./read-board-secret.ts";
 
 /** A pod waits meanwhile. */
@@ -45,3 +49,7 @@ export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
 };
 
 export const registryImageSlices: SliceExtension = (context) => imageSlices(context, lookUpImage);
+
+export function registryImagesLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
+  return imagesLeader(context, lookUpImage);
+}

@@ -1,32 +1,22 @@
 /** Keeps the sizes of a Deployment's ReplicaSets within the stages and hours of its rollout. */
+
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../../api/kinds/apps/replica-set.ts";
+import type { StrategyStep } from "../../../controllers/deployment/gate.ts";
 import { presentSizes, type Sizes, sum } from "../../../controllers/deployment/sizes.ts";
 import { templateVersion } from "../../../controllers/deployment/template-text.ts";
 import type { Gate } from "./stages/gate.ts";
-
-export interface Staging {
-  readonly gate: Pick<Gate, "admitted" | "abandoned" | "good" | "isHalted" | "isProgressing" | "versions">;
-  /** Whether a board with an old pod is outside its hours for switching. */
-  readonly isClosed: boolean;
-}
 
 export function versionOf({ spec }: ReplicaSet): string {
   return templateVersion(spec.template);
 }
 
-/** Sets of versions that were given up are emptied first. */
-export function inEmptyingOrder(old: readonly ReplicaSet[], staging: Staging | undefined): readonly ReplicaSet[] {
-  const rank = (set: ReplicaSet) => (staging?.gate.abandoned.includes(versionOf(set)) ? 0 : 1);
-  return old.toSorted((one, other) => rank(one) - rank(other));
-}
-
-/** `sizes` are those that the strategy alone would choose. `isRescaling`: they follow a change of `replicas`. */
+/** `isClosed`: whether a board with an old pod is outside its hours for switching. */
 export function stagedSizes(
   { spec: { replicas, strategy } }: Deployment,
-  { current, old }: { readonly current: ReplicaSet; readonly old: readonly ReplicaSet[] },
-  { sizes, isRescaling }: { readonly sizes: Sizes; readonly isRescaling: boolean },
-  { gate, isClosed }: Staging,
+  { current, old, sizes, isRescaling }: StrategyStep,
+  gate: Gate,
+  isClosed: boolean,
 ): Sizes {
   const active = old.filter((set) => set.spec.replicas > 0);
   const isGoingBack =

@@ -1,10 +1,9 @@
 /** Lets boards upgrade and reboot in turn. All of its state is in the objects' statuses, so any leader can go on. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
-import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
-import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
+import type { LeaderContext } from "../../../controllers/controller-extension.ts";
 import { StatusWriter } from "../../../controllers/status-writer.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
@@ -20,9 +19,6 @@ export interface UpgradePorts {
   voters(): readonly Voter[];
   /** Resolves when the voter on this board leads. */
   handOver(board: string, signal: AbortSignal): Promise<void>;
-  /** Undefined while the clock may be wrong. */
-  timeMs(): number | undefined;
-  readonly timeZones: TimeZones;
 }
 
 /** Nothing announces that a voter has caught up, or that the clock was set. */
@@ -31,7 +27,7 @@ const recheckMs = 1_000;
 const gatherMs = 100;
 const key = "all";
 
-export function upgradeController(context: ControllerContext, ports: UpgradePorts): Controller {
+export function upgradeController(context: LeaderContext, ports: UpgradePorts): Controller {
   const { client, informers, clock, log } = context;
   const upgrades = informers.for(upgradeResource);
   const reboots = informers.for(rebootResource);
@@ -60,8 +56,8 @@ export function upgradeController(context: ControllerContext, ports: UpgradePort
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
       policy: (name: string) => policies.cache.get(name),
       voters: ports.voters(),
-      timeMs: ports.timeMs(),
-      zones: ports.timeZones,
+      timeMs: context.timeMs(),
+      zones: context.timeZones,
     };
     const plan = planRestarts(before, fleet, stopwatches, clock.monotonicMs());
     for (const [at, upgrade] of before.upgrades.entries())

@@ -10,7 +10,6 @@ import { FleetPresence } from "../../../../src/boards/presence/fleet-presence.ts
 import type { PresenceChannel } from "../../../../src/boards/presence/presence-reporter.ts";
 import { startBoards } from "../../../../src/boards/start-boards.ts";
 import { offlineSlices } from "../../../../src/boards/testing/offline-slices.ts";
-import { RolloutGates } from "../../../../src/capabilities/rollouts/leader/stages/gates.ts";
 import { claimsController } from "../../../../src/capabilities/volumes/leader/claims/claims-reconcile.ts";
 import { volumesController } from "../../../../src/capabilities/volumes/leader/claims/volumes-reconcile.ts";
 import { volumeCopiesController } from "../../../../src/capabilities/volumes/leader/copies/reconcile.ts";
@@ -111,11 +110,10 @@ export class SimulatedVoter {
     const environment = this.#environment;
     const context = { ...environment, client: this.#client, informers: new SharedInformers(this.#client, environment) };
     this.#presence.lead(signal);
-    const gates = new RolloutGates(context, { timeMs: () => environment.clock.nowMs(), timeZones: runtimeTimeZone });
     // Those that pods and volumes depend on. The others would only cost time.
     const controllers = [
-      deploymentController(context, gates),
-      replicaSetController(context, gates),
+      deploymentController(context),
+      replicaSetController(context),
       nodeIpamController(context, "10.42.0.0/16"),
       nodeLifecycleController(context, this.#presence),
       taintEvictionController(context),

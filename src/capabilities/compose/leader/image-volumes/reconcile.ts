@@ -2,6 +2,7 @@
  * Creates claims for the `VOLUME`s that a board has found in a Compose service's image, and replaces the pod that waits for
  * them. Its container has not run, so it has no data.
  */
+
 import { eventResource } from "../../../../api/kinds/event.ts";
 import {
   type PersistentVolumeClaim,
@@ -19,16 +20,15 @@ import { releasePods } from "../../../../controllers/job/release-pods.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { projectLabel } from "../../contract/annotations.ts";
 import { awaitedVolumes, imageVolumePrefix, imageVolumesAnnotation, keptIn } from "../../contract/image-volumes.ts";
-import { ComposeServices } from "./compose-services.ts";
+import type { ComposeServices } from "./compose-services.ts";
 import { missingClaims, modeOf, type Service, serviceOf, type Workload } from "./plan.ts";
 
 const deletedClaimMs = 2_000;
 
-export function imageVolumesController(context: ControllerContext): Controller {
+export function imageVolumesController(context: ControllerContext, services: ComposeServices): Controller {
   const { client, informers } = context;
   const pods = informers.for(podResource);
   const claims = informers.for(persistentVolumeClaimResource);
-  const services = new ComposeServices(context);
   const recorder = new EventRecorder(client, eventResource, "image-volumes-controller", context);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

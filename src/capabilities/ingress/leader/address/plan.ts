@@ -50,10 +50,14 @@ export function classOfService({ metadata }: Service): string | undefined {
   return name !== undefined && ingressServiceKey(name) === `${metadata.namespace}/${metadata.name}` ? name : undefined;
 }
 
+export function isIngressService(service: Service): boolean {
+  return classOfService(service) !== undefined;
+}
+
 export function planIngressAddress(world: IngressAddressWorld): IngressAddressPlan {
   const { ingressClass, hasRange, boards, service, slices } = world;
   const none: SliceChanges = { create: [], update: [], remove: [] };
-  if (service !== undefined && classOfService(service) === undefined) return { slices: none };
+  if (service !== undefined && !isIngressService(service)) return { slices: none };
   if (ingressClass === undefined || !hasRange)
     return service === undefined || service.metadata.deletionTimestamp !== undefined
       ? { slices: none }

@@ -1,4 +1,4 @@
-/** The leader's side of "fetch first, switch later": what boards are told, and when their old pods may end. Pure. */
+/** The leader's side of "fetch first, switch later": announces the next version, and decides when old pods may end. Pure. */
 
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { withPodDefaults } from "../../../../api/kinds/pod-defaults.ts";
@@ -8,38 +8,53 @@ import { nextVersionAnnotation } from "../../../../api/pod-references.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import { imageUsesOf } from "../../../../api/rules/images/pod-images.ts";
 import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
+import type { DaemonSetPlan } from "../../../../controllers/daemon-set/plan.ts";
+import { isOutdated } from "../../../../controllers/daemon-set/rollout.ts";
+import type { DaemonSetRules } from "../../../../controllers/daemon-set/rules.ts";
 import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { memoize } from "../../../../lib/memoize.ts";
 import { answersAnnouncements, type NextVersion, nextVersionOrder, readinessOf } from "../../contract/next-version.ts";
-import { trialAnnotation, trialOrder } from "../../contract/trial.ts";
+import { trialAnnotation, trialOrder, wentBackReason } from "../../contract/trial.ts";
 import type { TimedGate } from "../stages/gate.ts";
 
-export interface Annotating {
+interface Annotating {
   readonly pod: Pod;
   /** `null` removes one. */
   readonly annotations: Readonly<Record<string, string | null>>;
 }
 
-/** Whether the board runs another version than it should. */
-export function isOutdated({ placement, live, updated, target }: BoardView): boolean {
-  return (
-    placement === "run" &&
-    live.length > 0 &&
-    updated === undefined &&
-    target.set.spec.updateStrategy.type === "RollingUpdate"
-  );
-}
-
 /** Whether the old pods of this outdated board may be replaced now. */
-export function maySwitch(board: BoardView, gate: TimedGate | undefined): boolean {
+function maySwitch(board: BoardView, gate: TimedGate | undefined): boolean {
   const isHeld = gate !== undefined && (gate.isHalted || gate.closedFor(board.node) !== undefined);
   if (isHeld && !isGivenUp(board, gate)) return false;
   const pod = announcedPod(board, gate);
   return pod === undefined || readinessOf(pod, board.target.hash)?.reason === "Ready";
 }
 
-/** The annotations that the board's pods lack. Nothing is written for a board that is away: its turn may be over when it returns. */
-export function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly Annotating[] {
+/** `current` is the version of the DaemonSet's template. */
+export function daemonSetRules(current: string, gate: TimedGate | undefined): DaemonSetRules {
+  return {
+    versionFor(node, live) {
+      if (gate === undefined) return current;
+      const hasCurrent = live.some((pod) => versionOfPod(pod) === current);
+      // A pod that ends outside the hours, for whatever reason, is replaced by one of the same version.
+      const isClosed = live.length === 0 && gate.closedFor(node) !== undefined;
+      return isClosed ? gate.fallbackOf(node.metadata.name) : gate.targetOf(node.metadata.name, hasCurrent);
+    },
+    mayReplace: (board) => maySwitch(board, gate),
+    keepsFinished: ({ name }, pod) =>
+      pod.status.reason === wentBackReason && gate?.awaitsVerdict(name, versionOfPod(pod)) === true,
+  };
+}
+
+/** The changes to the annotations of the pods that the plan keeps. */
+export function planAnnotations({ boards, remove }: DaemonSetPlan, gate: TimedGate | undefined): readonly Annotating[] {
+  const removed = new Set(remove);
+  return boards.flatMap((board) => annotationsFor(board, gate)).filter(({ pod }) => !removed.has(pod));
+}
+
+/** A board that is away gets no new announcement, because its turn may be over when it returns. */
+function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly Annotating[] {
   const announced = isOutdated(board) ? announcedPod(board, gate) : undefined;
   return board.pods.flatMap((pod) => {
     const present = pod.metadata.annotations ?? {};
@@ -56,7 +71,15 @@ export function annotationsFor(board: BoardView, gate: TimedGate | undefined): r
   });
 }
 
-export function trialText(gate: TimedGate | undefined, version: string): string | undefined {
+/** Tells the board of a new pod whether the pod is on trial. */
+export function withTrial(pod: Pod, gate: TimedGate | undefined): Pod {
+  const trial = trialText(gate, versionOfPod(pod));
+  if (trial === undefined) return pod;
+  const annotations = { ...pod.metadata.annotations, [trialAnnotation]: trial };
+  return { ...pod, metadata: { ...pod.metadata, annotations } };
+}
+
+function trialText(gate: TimedGate | undefined, version: string): string | undefined {
   const trial = gate?.trialOf(version);
   return trial && trialOrder.text(trial);
 }

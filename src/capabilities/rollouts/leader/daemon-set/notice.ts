@@ -1,4 +1,4 @@
-/** The pod that shows that a board cannot fetch the next version (`api/rules/rollout/notice-pod.ts`). Pure. */
+/** The pod that shows that a board cannot fetch the next version (`contract/notice-pod.ts`). Pure. */
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { versionOfPod } from "../../../../api/rules/daemon-set/template-hash.ts";
 import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts";
@@ -7,7 +7,7 @@ import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { noticeGate } from "../../contract/notice-pod.ts";
 import { fetchTrouble } from "./fetch-first.ts";
 
-export interface Notice {
+interface Notice {
   readonly board: string;
   readonly target: Target;
   readonly message: string;

@@ -1,13 +1,12 @@
-/** Gives the controllers of workloads the gate of each one's rollout, from the caches. */
+/** Reads the gate of each workload's rollout from the caches. */
 
 import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../../api/meta/owner.ts";
-import type { TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { controllerKey, type Watch, watch } from "../../../../client/define-controller.ts";
 import type { Informer } from "../../../../client/informer.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
+import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
 import { policyNameOf } from "../../contract/annotations.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
@@ -17,21 +16,15 @@ import { findRolloutState } from "../find-rollout-state.ts";
 import { gateOf, type TimedGate } from "./gate.ts";
 import { isGoverned, type Workload } from "./workload.ts";
 
-export interface RolloutClock {
-  /** Undefined while the clock may be wrong. */
-  readonly timeMs: () => number | undefined;
-  readonly timeZones: TimeZones;
-}
-
 export class RolloutGates {
   readonly #states;
   readonly #policies;
-  readonly clock: RolloutClock;
+  readonly #context: LeaderContext;
 
-  constructor({ informers }: ControllerContext, clock: RolloutClock) {
-    this.#states = informers.for(rolloutStateResource);
-    this.#policies = informers.for(rolloutPolicyResource);
-    this.clock = clock;
+  constructor(context: LeaderContext) {
+    this.#states = context.informers.for(rolloutStateResource);
+    this.#policies = context.informers.for(rolloutPolicyResource);
+    this.#context = context;
   }
 
   /** Undefined if the workload asks for none. While it is `pending`, its state is about to be written, and nothing may change. */
@@ -62,12 +55,12 @@ export class RolloutGates {
   }
 
   closedFor({ hours }: Terms): ClosedFor {
-    return closedBy(hours, this.clock.timeMs(), this.clock.timeZones);
+    return closedBy(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
   /** Time until the hours must be looked at again; undefined if there are none. */
   hoursRecheckMs({ hours }: Pick<Terms, "hours">): number | undefined {
-    return hours?.switch?.length ? nextMinuteInMs(this.clock.timeMs()) : undefined;
+    return hours?.switch?.length ? nextMinuteInMs(this.#context.timeMs()) : undefined;
   }
 
   /** Wake the controller of these workloads when their states or policies change. */

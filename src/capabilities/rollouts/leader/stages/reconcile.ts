@@ -1,4 +1,5 @@
 /** Keeps the RolloutState of each workload that asks for one, and puts the good template back when a version has failed. */
+
 import { controllerRevisionResource } from "../../../../api/kinds/apps/controller-revision.ts";
 import { daemonSetResource } from "../../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../../api/kinds/apps/deployment.ts";
@@ -11,24 +12,23 @@ import type { Resource } from "../../../../api/resource.ts";
 import { affectsPlacement } from "../../../../api/rules/daemon-set/placement.ts";
 import { podOwner } from "../../../../api/rules/pod-owner.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
-import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { controllerKey, defineController, watch } from "../../../../client/define-controller.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
+import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
 import { earliest } from "../../../../controllers/earliest.ts";
 import { byControllerUid } from "../../../../controllers/indexes.ts";
+import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { undoneAnnotation, wantsRollout } from "../../contract/annotations.ts";
 import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
 import type { Terms } from "../../contract/stages/terms.ts";
 import type { RolloutGates } from "./gates.ts";
 import { RolloutJudge } from "./judge.ts";
+import { lastLines } from "./last-lines.ts";
 import type { Found } from "./plan.ts";
 import { StateWriter } from "./state-writer.ts";
 import { revisionMarks, undone } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
 import { type Holdings, isGoverned, type Workload, type WorkloadView } from "./workload.ts";
-
-/** The end of a container's log; undefined if it cannot be read soon. Never rejects. */
-export type LastLines = (pod: Pod, container: string, signal: AbortSignal) => Promise<string | undefined>;
 
 /** Delay after changes of pods: each reconcile looks at all of them. */
 const gatherMs = 100;
@@ -38,14 +38,14 @@ const recheckMsMax = 3_600_000;
 const logsMax = 3;
 
 export function rolloutControllers(
-  context: ControllerContext,
+  context: LeaderContext,
   gates: RolloutGates,
-  lastLines: LastLines,
+  boards: BoardStreams,
 ): readonly Controller[] {
   const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(byControllerUid);
   const sets = context.informers.for(replicaSetResource).cache.indexBy(byControllerUid);
   const uidOf = ({ metadata }: ApiObject) => metadata.uid ?? "";
-  const shared = { context, gates, lastLines, writer: new StateWriter(context) };
+  const shared = { context, gates, boards, writer: new StateWriter(context) };
   return [
     rolloutController(shared, daemonSetResource, "daemon-set-rollout", (set, held) =>
       daemonSetView(set, revisions.get(uidOf(set)), held),
@@ -60,14 +60,14 @@ export function rolloutControllers(
 }
 
 interface Shared {
-  readonly context: ControllerContext;
+  readonly context: LeaderContext;
   readonly gates: RolloutGates;
-  readonly lastLines: LastLines;
+  readonly boards: BoardStreams;
   readonly writer: StateWriter;
 }
 
 function rolloutController<T extends Workload>(
-  { context, gates, lastLines, writer }: Shared,
+  { context, gates, boards, writer }: Shared,
   resource: Resource<T>,
   name: string,
   viewOf: (workload: T, holdings: Holdings) => WorkloadView,
@@ -95,7 +95,7 @@ function rolloutController<T extends Workload>(
     });
     const state = gates.stateOf(workload);
     const terms = gates.termsOf(workload);
-    const moment = { monotonicMs: clock.monotonicMs(), nowMs: gates.clock.timeMs() };
+    const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
     const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
     const status = await withLogs(plan.status, plan.found, signal);
     // The state comes first: it closes the stages, and a new leader goes on from it.
@@ -113,7 +113,7 @@ function rolloutController<T extends Workload>(
   /** The logs are read while the failed pods still exist. */
   async function withLogs(status: RolloutStatus, found: readonly Found[], signal: AbortSignal): Promise<RolloutStatus> {
     const read = found.slice(0, logsMax).map(async ({ failure, member: { pod }, container }) => {
-      const log = pod && container !== undefined ? await lastLines(pod, container, signal) : failure.log;
+      const log = pod && container !== undefined ? await lastLines(boards, pod, container, signal) : failure.log;
       return [failure, { ...failure, log }] as const;
     });
     const logged = new Map(await Promise.all(read));

@@ -1,4 +1,5 @@
 /** The digest of the values that a pod reads on its board: only the keys that it names, in variables and volumes. */
+import { hash } from "node:crypto";
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import { rootCaName } from "../../../../../controllers/service-account/plan.ts";
 import { memoize } from "../../../../../lib/memoize.ts";
@@ -53,8 +54,8 @@ export const usesOf = memoize(({ spec }: Pod): readonly Use[] => {
  * Returns what computes a bound pod's values, again only if one of its objects has changed. Pods carry these digests: a
  * release that computed them differently would restart them all.
  */
-export function podValues(values: FleetValues, sha256: (text: string) => string): (pod: Pod) => PodValues {
-  const digestOfEntry = memoize(({ value }: Entry) => sha256(value));
+export function podValues(values: FleetValues): (pod: Pod) => PodValues {
+  const digestOfEntry = memoize(({ value }: Entry) => hash("sha256", value));
   const known = new WeakMap<Pod, { readonly inputs: readonly (Values | undefined)[]; readonly result: PodValues }>();
   return (pod) => {
     const namespace = pod.metadata.namespace ?? "";
@@ -75,7 +76,7 @@ export function podValues(values: FleetValues, sha256: (text: string) => string)
       return readValues(use, base && values.resolve(board, use.kind, base), board, digestOfEntry);
     });
     const result = {
-      digest: sha256(JSON.stringify(read.map(({ content }) => content))).slice(0, 32),
+      digest: hash("sha256", JSON.stringify(read.map(({ content }) => content))).slice(0, 32),
       fault: read.find(({ fault }) => fault !== undefined)?.fault,
     };
     known.set(pod, { inputs, result });

@@ -58,11 +58,7 @@ const writesMax = 32;
 const byAsking = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
 const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
 
-export function valuesRestartController(
-  context: ControllerContext,
-  sha256: (text: string) => string,
-  holds: RestartHolds,
-): Controller {
+export function valuesRestartController(context: ControllerContext, holds: RestartHolds): Controller {
   const { client, informers, clock } = context;
   const workloads = new Map<string, Informer<Workload>>([
     ["daemonsets", informers.for(daemonSetResource)],
@@ -74,7 +70,7 @@ export function valuesRestartController(
   const podsByController = pods.cache.indexBy(byControllerUid);
   const setsByController = informers.for(replicaSetResource).cache.indexBy(byControllerUid);
   const values = new FleetValues(informers);
-  const valuesOf = podValues(values, sha256);
+  const valuesOf = podValues(values);
   const recorder = new EventRecorder(client, eventResource, "values-controller", context);
   const events = new LastingEvents(recorder);
   /** By uid, until the pod has its annotation: the values may change before that is written. */

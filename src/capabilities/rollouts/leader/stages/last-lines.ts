@@ -1,15 +1,16 @@
 /** Reads the end of a failed container's log from its board, for the events and alerts of a rollout. */
-import type { Pod } from "../../api/kinds/pod.ts";
-import { parseLogOptions } from "../../apiserver/streams/log/log-options.ts";
-import { openBoardLog } from "../../apiserver/streams/log/serve-log.ts";
-import { oneLine } from "../../lib/one-line.ts";
-import type { BoardStreams } from "../../protocol/board-stream.ts";
+import type { Pod } from "../../../../api/kinds/pod.ts";
+import { parseLogOptions } from "../../../../apiserver/streams/log/log-options.ts";
+import { openBoardLog } from "../../../../apiserver/streams/log/serve-log.ts";
+import { oneLine } from "../../../../lib/one-line.ts";
+import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 
 const linesMax = 10;
 const lineLengthMax = 200;
 /** Going back waits for the log. */
 const timeoutMs = 3_000;
 
+/** Undefined if the log cannot be read soon. Never rejects. */
 export async function lastLines(
   boards: BoardStreams,
   pod: Pod,

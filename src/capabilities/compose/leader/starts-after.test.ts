@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import type { Pod } from "../api/kinds/pod.ts";
-import { makePod } from "../client/testing/objects.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { makePod } from "../../../client/testing/objects.ts";
 import { whyPodWaits } from "./starts-after.ts";
 
 const pod = (metadata: Partial<Pod["metadata"]>, status: Partial<Pod["status"]> = {}): Pod => {

@@ -1,18 +1,20 @@
-/** The voters, as the leader's controller of upgrades and reboots needs them. */
+/** Connects the controller of upgrades and reboots to the voters. */
 
-import type { Board } from "../../../platform/board/board.ts";
-import { boardTimeZones } from "../../../platform/host/board-time-zones.ts";
-import type { ReplicatedStore, VoterOperations } from "../../../replication/ports.ts";
-import type { UpgradePorts } from "../leader/reconcile.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import type { Leader } from "../../../platform/board/leader.ts";
+import { mayBeTrying } from "../contract/board-report.ts";
+import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";
 
 /** Entries that may be on their way to a voter while clients write. */
 const lagMax = 100;
 
-export function upgradePorts({ time }: Board, store: ReplicatedStore & VoterOperations): UpgradePorts {
+export function upgradesLeader(leader: Leader): ControllerExtension {
+  return { controllers: [upgradeController(leader, upgradePorts(leader))], hooks: { mayRestartSlowly: mayBeTrying } };
+}
+
+function upgradePorts({ replicated: store }: Leader): UpgradePorts {
   const voters = () => store.members.filter(({ role }) => role === "voter");
   return {
-    timeMs: () => time.scheduleMs,
-    timeZones: boardTimeZones(),
     voters() {
       const { progress } = store;
       return voters().map(({ id, node }) => {

@@ -1,6 +1,6 @@
 /** Restricts a pod to the boards of a rollout's stage. */
-import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
-import type { LabelSelector } from "../../api/meta/label-selector.ts";
+import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
+import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 
 /** Adds the selector to every term of the node affinity: terms are alternatives. */
 export function onBoards(

@@ -1,9 +1,30 @@
 /** Pods that get no board before other pods are far enough, as with `depends_on` of a Compose file. */
-import type { Pod } from "../api/kinds/pod.ts";
-import { isTerminating } from "../api/kinds/pod-state.ts";
-import { isConditionTrue } from "../api/meta/condition.ts";
-import { annotationItems, appNameLabel, startsAfterAnnotation } from "../capabilities/compose/contract/annotations.ts";
-import { oneLine } from "../lib/one-line.ts";
+
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { isTerminating } from "../../../api/kinds/pod-state.ts";
+import { isConditionTrue } from "../../../api/meta/condition.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { watch } from "../../../client/define-controller.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { isPending } from "../../../scheduler/scheduler.ts";
+import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
+import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
+
+export function startsAfter({ informers }: ControllerContext): SchedulerPlugin {
+  const pods = informers.for(podResource);
+  const podsByApp = pods.cache.indexBy(ownApp);
+  const waitingByApp = pods.cache.indexBy((pod) => (isPending(pod) ? awaitedApps(pod) : []));
+  const waitingFor = (pod: Pod) => ownApp(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
+  return {
+    whyWaits: (pod) => whyPodWaits(pod, (app) => podsByApp.get(app)),
+    watches: [
+      watch(pods, ({ type, object }) =>
+        type === "deleted" || object.spec.nodeName !== undefined ? waitingFor(object) : [],
+      ),
+    ],
+  };
+}
 
 function dependenciesOf({ metadata }: Pod) {
   return annotationItems(metadata, startsAfterAnnotation).map((item) => {
@@ -13,12 +34,12 @@ function dependenciesOf({ metadata }: Pod) {
 }
 
 /** `<namespace>/<name>` of the applications that the pod waits for. */
-export function awaitedApps(pod: Pod): readonly string[] {
+function awaitedApps(pod: Pod): readonly string[] {
   return dependenciesOf(pod).map(({ key }) => key);
 }
 
 /** Likewise of the pod's own application. */
-export function ownApp({ metadata }: Pod): readonly string[] {
+function ownApp({ metadata }: Pod): readonly string[] {
   const name = metadata.labels?.[appNameLabel];
   return name === undefined ? [] : [`${metadata.namespace}/${name}`];
 }

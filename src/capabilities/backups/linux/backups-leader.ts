@@ -1,0 +1,49 @@
+/** Gives the controllers of backups the boards' streams, the fleet's time and its state. */
+
+import { writeSnapshot } from "../../../apiserver/operations/write-snapshot.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import type { Leader } from "../../../platform/board/leader.ts";
+import { bramble } from "../../../platform/host/release.ts";
+import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
+import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import { restoreRequestOf } from "../contract/restoring.ts";
+import { pathRestoreController } from "../leader/path-restore-controller.ts";
+import type { BackupPorts } from "../leader/ports.ts";
+import { claimRestoreController } from "../leader/restore-controller.ts";
+import { backupScheduleController } from "../leader/schedule-controller.ts";
+
+export function backupsLeader(leader: Leader): ControllerExtension & SchedulerExtension {
+  const ports = backupPorts(leader);
+  return {
+    controllers: [
+      backupScheduleController(leader, ports),
+      claimRestoreController(leader, ports),
+      pathRestoreController(leader, ports),
+    ],
+    scheduling: { isFilledOnBoard: (claim) => restoreRequestOf(claim) !== undefined },
+  };
+}
+
+function backupPorts(leader: Leader): BackupPorts {
+  const { board, replicated, keyring, boardStreams: boards, caPem, timeMs, timeZones } = leader;
+  const { node, fleet, ports, podCidr, serviceCidr } = board.identity;
+  const options = {
+    store: replicated,
+    fleet,
+    caPem,
+    podCidr,
+    ...(serviceCidr !== undefined && { serviceCidr }),
+    apiPort: ports.api,
+    version: bramble.version,
+    clock: board.environment.clock,
+  };
+  return {
+    boards,
+    node,
+    fleet,
+    authority: certificateSha256(caPem).slice(0, 16),
+    timeMs,
+    timeZones,
+    takeState: async () => ({ parts: await writeSnapshot(options), keys: keyring.text }),
+  };
+}

@@ -1,0 +1,27 @@
+import { nodeResource } from "../../../api/kinds/node.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
+import { imagePinResource } from "../contract/image-pin.ts";
+import { loadedImageResource } from "../contract/loaded-image.ts";
+import { imagePinController } from "./image-pin/reconcile.ts";
+import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
+import { imageFilter, imagesToLookUp } from "./known-images.ts";
+import { loadedImageController } from "./loaded-image/reconcile.ts";
+export function imagesLeader(
+  context: ControllerContext,
+  lookUpImage: LookUpImage,
+): ControllerExtension & SchedulerExtension {
+  const nodes = context.informers.for(nodeResource);
+  const pinner = new ImagePinner({ ...context, lookUpImage });
+  return {
+    controllers: [loadedImageController(context), imagePinController(context)],
+    scheduling: {
+      retriesOn: [loadedImageResource, imagePinResource],
+      // If a registry does not answer, the pod's board asks it again and reports the result.
+      prepare: (pod, signal) =>
+        imagesToLookUp(pod, nodes.cache.list(), pinner).map((use) => pinner.pin(pod, use, signal)),
+      filterFor: (pod) => imageFilter(pod, pinner),
+    },
+  };
+}

@@ -1,0 +1,117 @@
+/** Holds the controllers of workloads to the stages and hours of their rollouts. */
+
+import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "../../../api/kinds/apps/replica-set.ts";
+import type { StatefulSet } from "../../../api/kinds/apps/stateful-set.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import { templateHash } from "../../../api/rules/daemon-set/template-hash.ts";
+import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import type { DeploymentGate } from "../../../controllers/deployment/gate.ts";
+import { templateVersion } from "../../../controllers/deployment/template-text.ts";
+import { byControllerUid } from "../../../controllers/indexes.ts";
+import { StatusWriter } from "../../../controllers/status-writer.ts";
+import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
+import { approvedAnnotation, pausedAnnotation, undoneAnnotation } from "../contract/annotations.ts";
+import { isNoticePod } from "../contract/notice-pod.ts";
+import { daemonSetRules, planAnnotations, withTrial } from "./daemon-set/fetch-first.ts";
+import { noticePod, noticeStatus, planNotice } from "./daemon-set/notice.ts";
+import { stagedSizes, versionOf } from "./deployment-staging.ts";
+import type { TimedGate } from "./stages/gate.ts";
+import type { RolloutGates } from "./stages/gates.ts";
+import { onBoards } from "./stages/on-boards.ts";
+
+export function updateGates({ client, informers }: ControllerContext, gates: RolloutGates): UpdateGates {
+  const nodes = informers.for(nodeResource);
+  const pods = informers.for(podResource);
+  const podsByController = pods.cache.indexBy(byControllerUid);
+  const noticeWriter = new StatusWriter(client, podResource, pods);
+  const isClosedFor = ({ spec }: Pod, gate: TimedGate) =>
+    gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
+
+  /** Every DaemonSet has a gate, because boards fetch the next version first even without a policy. */
+  function daemonSet(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
+    const current = templateHash(set);
+    const gate = gates.of(set, () => current);
+    if (gate === "pending") return gate;
+    const notices = owned.filter(isNoticePod);
+    return {
+      ...daemonSetRules(current, gate),
+      versions: gate?.versions ?? new Set(),
+      recheckMs: () => gate && gates.hoursRecheckMs(gate),
+      pods: owned.filter((pod) => !isNoticePod(pod)),
+      completePod: (pod) => withTrial(pod, gate),
+      async before(plan, writer, signal) {
+        await writer.annotate(planAnnotations(plan, gate), signal);
+        const kept = planNotice(plan.boards, notices)?.pod;
+        await writer.remove(
+          set,
+          notices.filter((pod) => pod !== kept && !isTerminating(pod)),
+          signal,
+        );
+      },
+      async after(plan, writer, events, signal) {
+        const notice = planNotice(plan.boards, notices);
+        events.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
+        if (notice === undefined) return;
+        // The new pod causes another reconcile, which gives it its status.
+        if (notice.pod === undefined) await writer.create(set, [notice], noticePod, signal);
+        else await noticeWriter.write(notice.pod, noticeStatus(notice.pod, notice.message), undefined, signal);
+      },
+    };
+  }
+
+  function deployment(workload: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined {
+    const current = () => templateVersion(workload.spec.template);
+    const gate = gates.of(workload, current);
+    if (gate === undefined || gate === "pending") return gate;
+    // Any old pod may be the next to go, so the hours must be open on all their boards.
+    const isClosed = sets
+      .filter((set) => versionOf(set) !== current())
+      .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
+      .some((pod) => !isTerminating(pod) && !isPodFinished(pod) && isClosedFor(pod, gate));
+    return {
+      versions: gate.versions,
+      recheckMs: () => (isClosed ? gates.hoursRecheckMs(gate) : undefined),
+      suspendsDeadline: gate.isProgressing,
+      emptiesFirst: (set) => gate.abandoned.includes(versionOf(set)),
+      limit: (step) => stagedSizes(workload, step, gate, isClosed),
+    };
+  }
+
+  function statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined {
+    const gate = gates.of(set, () => templateHash(set));
+    if (gate === undefined || gate === "pending") return gate;
+    const isGivenUp = (pod: Pod, version: string) => gate.isGivenUp(pod.metadata.name, version);
+    return {
+      versions: gate.versions,
+      recheckMs: () => gates.hoursRecheckMs(gate),
+      versionFor: gate.targetOf,
+      mayReplace: (pod, version) => isGivenUp(pod, version) || (!gate.isHalted && !isClosedFor(pod, gate)),
+      isGivenUp,
+    };
+  }
+
+  /** In a stage with a selector, new pods go to the stage's boards, and old pods leave these boards first. */
+  function replicaSet(set: ApiObject): ReplicaSetGate | undefined {
+    const stage = gates.stageOf(set);
+    if (stage === undefined) return undefined;
+    return {
+      place: (template) => (stage.version === templateVersion(template) ? onBoards(template, stage.nodes) : template),
+      emptiesFirst: (board) => matchesLabelSelector(stage.nodes, nodes.cache.get(board)?.metadata.labels),
+    };
+  }
+
+  return {
+    daemonSet,
+    deployment,
+    statefulSet,
+    replicaSet,
+    annotations: [approvedAnnotation, pausedAnnotation, undoneAnnotation],
+    watches: (kind, workloads) => gates.watches(kind, workloads),
+  };
+}

@@ -1,0 +1,18 @@
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import { claimsController } from "./claims/claims-reconcile.ts";
+import { ephemeralClaimsController } from "./claims/ephemeral-reconcile.ts";
+import { volumesController } from "./claims/volumes-reconcile.ts";
+import { volumeCopiesController } from "./copies/reconcile.ts";
+import { volumeDataController } from "./data/reconcile.ts";
+export function volumesLeader(context: ControllerContext): ControllerExtension {
+  return {
+    controllers: [
+      ephemeralClaimsController(context),
+      claimsController(context),
+      volumesController(context),
+      volumeDataController(context),
+      volumeCopiesController(context),
+    ],
+  };
+}

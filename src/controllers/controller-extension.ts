@@ -1,0 +1,34 @@
+/** The context from which the leader's controllers are made, and the ways in which a capability adds to them. */
+
+import type { KindTable } from "../api/kind-table.ts";
+import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
+import type { ServiceRange } from "../api/services/service-range.ts";
+import type { Controller } from "../client/controller.ts";
+import type { ControllerContext } from "../client/controller-context.ts";
+import type { ControllerHooks } from "./controller-hooks.ts";
+import type { ApiServersSource } from "./kubernetes-service/reconcile.ts";
+import type { PresenceSource } from "./node-lifecycle/reconcile.ts";
+
+/** Adds the facts that no API object holds. */
+export interface LeaderContext extends ControllerContext {
+  readonly kinds: KindTable;
+  readonly presence: PresenceSource;
+  /** `10.42.0.0/16` */
+  readonly podCidr: string;
+  readonly serviceRange: ServiceRange;
+  /** Ports that boards do not forward to Services at their own addresses. */
+  readonly keptPorts: readonly number[];
+  /** The certificate by which pods verify the API server. */
+  readonly caPem: string;
+  /** The voters, which are the endpoints of the `kubernetes` Service. */
+  readonly apiServers: ApiServersSource;
+  /** The time that schedules go by; undefined while it may be wrong. */
+  readonly timeMs: () => number | undefined;
+  readonly timeZones: TimeZones;
+}
+
+/** Made once in each term, before the informers run. */
+export interface ControllerExtension {
+  readonly controllers: readonly Controller[];
+  readonly hooks?: ControllerHooks;
+}

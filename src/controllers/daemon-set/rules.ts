@@ -1,0 +1,11 @@
+import type { Pod } from "../../api/kinds/pod.ts";
+import type { BoardView } from "./board-view.ts";
+import type { VersionRule } from "./targets.ts";
+
+/** The pure part of a DaemonSet's gate. */
+export interface DaemonSetRules extends VersionRule {
+  /** Whether the old pods of this outdated board may be replaced now. */
+  mayReplace(board: BoardView): boolean;
+  /** Whether a pod that has ended must stay for now. */
+  keepsFinished(board: BoardView, pod: Pod): boolean;
+}

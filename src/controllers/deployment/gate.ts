@@ -1,0 +1,21 @@
+import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
+import type { Gate } from "../gate.ts";
+import type { Sizes } from "./sizes.ts";
+
+export interface DeploymentGate extends Gate {
+  /** Whether the gate waits on purpose, so that `progressDeadlineSeconds` does not apply. */
+  readonly suspendsDeadline: boolean;
+  /** Whether this old ReplicaSet is emptied before the others. */
+  emptiesFirst(set: ReplicaSet): boolean;
+  /** The sizes that the ReplicaSets may have now. */
+  limit(step: StrategyStep): Sizes;
+}
+
+/** The sizes that a Deployment's strategy alone would give its ReplicaSets. */
+export interface StrategyStep {
+  readonly current: ReplicaSet;
+  readonly old: readonly ReplicaSet[];
+  readonly sizes: Sizes;
+  /** Whether the sizes follow a change of `replicas`. */
+  readonly isRescaling: boolean;
+}

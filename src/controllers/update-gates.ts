@@ -1,0 +1,63 @@
+/**
+ * A gate decides when each pod of a workload changes to the current template. Without a gate, only the workload's own
+ * strategy decides, as in Kubernetes. A version is the hash of a template.
+ */
+
+import type { DaemonSet } from "../api/kinds/apps/daemon-set.ts";
+import type { Deployment } from "../api/kinds/apps/deployment.ts";
+import type { ReplicaSet } from "../api/kinds/apps/replica-set.ts";
+import type { StatefulSet } from "../api/kinds/apps/stateful-set.ts";
+import type { Pod } from "../api/kinds/pod.ts";
+import type { PodTemplateSpec } from "../api/kinds/pod-template.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { Watch } from "../client/define-controller.ts";
+import type { Informer } from "../client/informer.ts";
+import type { DaemonSetPlan } from "./daemon-set/plan.ts";
+import type { DaemonSetRules } from "./daemon-set/rules.ts";
+import type { DeploymentGate } from "./deployment/gate.ts";
+import type { Gate } from "./gate.ts";
+import type { LastingEvents } from "./lasting-events.ts";
+import type { PodWriter } from "./pod-writer.ts";
+import type { Replicated } from "./replica-set/replicated.ts";
+
+/**
+ * Gives each workload its gate, for one reconcile. The result is undefined if the workload has none. While it is
+ * `pending`, the controller changes nothing, and waits for one of `watches`.
+ */
+export interface UpdateGates {
+  /** `pods` are all that the set controls. */
+  daemonSet(set: DaemonSet, pods: readonly Pod[]): DaemonSetGate | "pending";
+  deployment(deployment: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined;
+  statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined;
+  replicaSet(set: Replicated): ReplicaSetGate | undefined;
+  /** Annotations of a Deployment that concern its gate. Its ReplicaSets do not inherit them. */
+  readonly annotations: readonly string[];
+  /** Wake the controller of these workloads when their gates may have changed. */
+  watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[];
+}
+
+export interface DaemonSetGate extends Gate, DaemonSetRules {
+  /** The set's pods without those that the gate itself creates and deletes. */
+  readonly pods: readonly Pod[];
+  /** Changes each pod before it is created. */
+  completePod(pod: Pod): Pod;
+  /** Runs before the controller deletes and creates pods. */
+  before(plan: DaemonSetPlan, writer: PodWriter, signal: AbortSignal): Promise<void>;
+  /** Runs when the plan has been carried out. */
+  after(plan: DaemonSetPlan, writer: PodWriter, events: LastingEvents, signal: AbortSignal): Promise<void>;
+}
+
+export interface StatefulSetGate extends Gate {
+  /** The version that the pod of this name is to have. `hasCurrent`: whether it has the current one already. */
+  versionFor(podName: string, hasCurrent: boolean): string;
+  mayReplace(pod: Pod, version: string): boolean;
+  /** Whether the pod's version has been given up, so that nothing waits for the pod to work. */
+  isGivenUp(pod: Pod, version: string): boolean;
+}
+
+export interface ReplicaSetGate {
+  /** Returns the template for new pods. */
+  place(template: PodTemplateSpec): PodTemplateSpec;
+  /** Whether surplus pods on this board are deleted before those on others. */
+  emptiesFirst(board: string): boolean;
+}

@@ -1,0 +1,29 @@
+/** The controllers, hooks and scheduling rules that capabilities add to the leader. */
+
+import { backupsLeader } from "../../capabilities/backups/linux/backups-leader.ts";
+import { composeLeader } from "../../capabilities/compose/leader/compose-leader.ts";
+import { devicesLeader } from "../../capabilities/devices/leader/devices-leader.ts";
+import { registryImagesLeader } from "../../capabilities/images/linux/look-up-image.ts";
+import { acmeIngressLeader } from "../../capabilities/ingress/linux/acme-leader.ts";
+import { namesLeader } from "../../capabilities/names/leader/names-leader.ts";
+import { rolloutsLeader } from "../../capabilities/rollouts/leader/rollouts-leader.ts";
+import { sourcesLeader } from "../../capabilities/sources/linux/sources-leader.ts";
+import { upgradesLeader } from "../../capabilities/upgrades/linux/upgrades-leader.ts";
+import { volumesLeader } from "../../capabilities/volumes/leader/volumes-leader.ts";
+import type { ControllerExtension } from "../../controllers/controller-extension.ts";
+import type { Leader } from "../../platform/board/leader.ts";
+import type { SchedulerExtension } from "../../scheduler/scheduler-plugin.ts";
+
+/** A pod that waits for several reasons shows that of the first extension. */
+export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension & SchedulerExtension)[] = [
+  rolloutsLeader,
+  composeLeader,
+  devicesLeader,
+  namesLeader,
+  acmeIngressLeader,
+  volumesLeader,
+  registryImagesLeader,
+  sourcesLeader,
+  backupsLeader,
+  upgradesLeader,
+];

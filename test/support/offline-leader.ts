@@ -1,0 +1,57 @@
+/** The leader's work without a real voter. It reaches no registry, certificate authority or board. */
+
+import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
+import { defaultServiceRange } from "../../src/api/services/service-range.ts";
+import { restoreRequestOf } from "../../src/capabilities/backups/contract/restoring.ts";
+import { composeLeader } from "../../src/capabilities/compose/leader/compose-leader.ts";
+import { devicesLeader } from "../../src/capabilities/devices/leader/devices-leader.ts";
+import { noRegistry } from "../../src/capabilities/images/leader/image-pinner.ts";
+import { imagesLeader } from "../../src/capabilities/images/leader/images-leader.ts";
+import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certificates/testing/simulated-authority.ts";
+import { ingressLeader } from "../../src/capabilities/ingress/leader/ingress-leader.ts";
+import { namesLeader } from "../../src/capabilities/names/leader/names-leader.ts";
+import { rolloutsLeader } from "../../src/capabilities/rollouts/leader/rollouts-leader.ts";
+import { mayBeTrying } from "../../src/capabilities/upgrades/contract/board-report.ts";
+import { volumesLeader } from "../../src/capabilities/volumes/leader/volumes-leader.ts";
+import type { Controller } from "../../src/client/controller.ts";
+import type { ControllerContext } from "../../src/client/controller-context.ts";
+import type { ControllerExtension, LeaderContext } from "../../src/controllers/controller-extension.ts";
+import { makeControllers } from "../../src/controllers/start-controllers.ts";
+import { builtInKinds } from "../../src/daemon/lists/kinds.ts";
+import { schedulerController } from "../../src/scheduler/scheduler.ts";
+import type { SchedulerExtension } from "../../src/scheduler/scheduler-plugin.ts";
+
+type Facts = Pick<LeaderContext, "caPem" | "apiServers" | "timeMs"> & Partial<Pick<LeaderContext, "presence">>;
+
+/** Has the extensions of `src/daemon/lists/controllers.ts`, apart from those that need a voter's store. */
+export function offlineLeader(
+  context: ControllerContext,
+  facts: Facts,
+): { readonly controllers: readonly Controller[]; scheduler(): Controller } {
+  const leader = {
+    ...context,
+    kinds: builtInKinds,
+    presence: { state: () => "present" as const, isSilent: () => false, onChange: () => () => {} },
+    podCidr: "10.42.0.0/16",
+    serviceRange: defaultServiceRange,
+    keptPorts: [],
+    timeZones: runtimeTimeZone,
+    boardStreams: { open: () => Promise.reject(new Error("this leader reaches no boards")) },
+    ...facts,
+  };
+  const extensions: readonly (ControllerExtension & SchedulerExtension)[] = [
+    rolloutsLeader(leader),
+    composeLeader(leader),
+    devicesLeader(leader),
+    namesLeader(leader),
+    ingressLeader(leader, new SimulatedAuthority(), () => undefined),
+    volumesLeader(leader),
+    imagesLeader(leader, noRegistry),
+    {
+      controllers: [],
+      hooks: { mayRestartSlowly: mayBeTrying },
+      scheduling: { isFilledOnBoard: (claim) => restoreRequestOf(claim) !== undefined },
+    },
+  ];
+  return { controllers: makeControllers(leader, extensions), scheduler: () => schedulerController(leader, extensions) };
+}
