@@ -18,29 +18,26 @@ import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import { stoppedLabel } from "../api/rules/stopped-workload.ts";
 import { hasEarlierRevision } from "../api/rules/workload-revisions.ts";
-import { undoneWarnings } from "../capabilities/rollouts/contract/annotations.ts";
-import { type RolloutStatus, rolloutStateResource } from "../capabilities/rollouts/contract/rollout-state.ts";
-import { findRolloutState } from "../capabilities/rollouts/leader/find-rollout-state.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
-import type { WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import type { RolloutTelemetry, WorkloadTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
 import { applicationAddresses } from "./topics/addresses.ts";
 import { autoscalerTelemetry } from "./topics/autoscaler.ts";
-import { daemonSetTelemetry } from "./topics/daemon-set.ts";
+import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./topics/daemon-set.ts";
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
-import {
-  cronJobTelemetry,
-  deploymentTelemetry,
-  jobTelemetry,
-  stagingTelemetry,
-  statefulSetTelemetry,
-} from "./topics/workload.ts";
+import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
 import { type Application, selects } from "./verdicts/application.ts";
 import { failedRun } from "./verdicts/failed-run.ts";
 import { isKnownToRun, type JudgedWorkload, judge } from "./verdicts/judge.ts";
 
 export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
+
+/** The details of a rollout. The first extension that has an answer counts. */
+export interface WorkloadAdditions {
+  staging?(workload: ApiObject): RolloutTelemetry["staging"];
+  boardSteps?(view: DaemonSetView): TargetBoards;
+}
 
 /** What differs between the kinds of workloads. */
 type Described = Omit<JudgedWorkload, "resource"> &
@@ -65,13 +62,15 @@ const byTarget = ({ metadata, spec: { scaleTargetRef: target } }: HorizontalPodA
 export class Applications {
   readonly informers;
   readonly #timeZones: TimeZones;
+  readonly #additions: readonly WorkloadAdditions[];
   readonly #podsOf;
   readonly #jobsOf;
   readonly #autoscalersOf;
   readonly #servicesIn;
   readonly #ingressesIn;
 
-  constructor(informers: SharedInformers, timeZones: TimeZones) {
+  constructor(informers: SharedInformers, timeZones: TimeZones, additions: readonly WorkloadAdditions[]) {
+    this.#additions = additions;
     this.#timeZones = timeZones;
     this.informers = {
       daemonsets: informers.for(daemonSetResource),
@@ -82,7 +81,6 @@ export class Applications {
       autoscalers: informers.for(autoscalerResource),
       services: informers.for(serviceResource),
       ingresses: informers.for(ingressResource),
-      rolloutStates: informers.for(rolloutStateResource),
     };
     this.#podsOf = informers.for(podResource).cache.indexBy(byOwner);
     this.#jobsOf = this.informers.jobs.cache.indexBy(byController);
@@ -108,13 +106,14 @@ export class Applications {
     const described = this.#describe(resource, `${namespace}/${name}`, view);
     if (described === undefined) return undefined;
     const { object, template, pods } = described;
-    const staging = this.#stagingOf(object);
-    const rollout = { ...described.rollout, ...(staging && { staging: stagingTelemetry(object, staging) }) };
+    const [staging] = this.#additions.flatMap((each) => each.staging?.(object) ?? []);
+    const rollout = { ...described.rollout, ...(staging && { staging }) };
     return {
       resource,
       namespace,
       name,
       kind: object.kind,
+      metadata: object.metadata,
       rollout,
       pods,
       failedRun: described.failedRun,
@@ -122,8 +121,6 @@ export class Applications {
       podLabels: template.metadata?.labels ?? {},
       conditions: ("conditions" in object.status && object.status.conditions) || [],
       canUndo: hasEarlierRevision(resource, object.metadata),
-      // Removing the annotation says that the news has been heard.
-      staging: staging?.phase === "Undone" && undoneWarnings(object).length === 0 ? undefined : staging,
     };
   }
 
@@ -152,10 +149,6 @@ export class Applications {
     });
   }
 
-  #stagingOf(workload: ApiObject): RolloutStatus | undefined {
-    return findRolloutState(this.informers.rolloutStates.cache, workload)?.status;
-  }
-
   #describe(resource: string, key: string, view: FleetView): Described | undefined {
     const { daemonsets, deployments, statefulsets, jobs, cronjobs } = this.informers;
     const pods = this.#podsOf.get(`${resource} ${key}`);
@@ -166,19 +159,9 @@ export class Applications {
         const { template } = object.spec;
         const isAway = ({ metadata }: Node) => isOfflineIn(view)(metadata.name);
         const isStopped = template.spec.nodeSelector?.[stoppedLabel] !== undefined;
-        return {
-          object,
-          template,
-          pods,
-          isStopped,
-          rollout: daemonSetTelemetry({
-            set: object,
-            nodes: view.nodes,
-            pods,
-            isAway,
-            status: this.#stagingOf(object),
-          }),
-        };
+        const own = { set: object, nodes: view.nodes, pods, isAway };
+        const steps = this.#additions.find((each) => each.boardSteps)?.boardSteps?.(own);
+        return { object, template, pods, isStopped, rollout: daemonSetTelemetry(own, steps) };
       }
       case "deployments": {
         const object = deployments.cache.get(key);

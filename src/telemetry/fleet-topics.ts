@@ -6,27 +6,14 @@ import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/pe
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
-import { formatTime } from "../api/meta/time.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
-import { backupScheduleResource } from "../capabilities/backups/contract/backup-schedule.ts";
-import { backupTimeOf, pathBackupTimeOf } from "../capabilities/backups/contract/claim-backup.ts";
-import { writtenPathsOf } from "../capabilities/backups/contract/host-paths.ts";
-import { deviceResource } from "../capabilities/devices/contract/device.ts";
-import { alertReceiverResource } from "../capabilities/monitoring/contract/alert-receiver.ts";
-import { telemetryExportResource } from "../capabilities/monitoring/contract/telemetry-export.ts";
-import { manifestSourceResource } from "../capabilities/sources/contract/manifest-source.ts";
-import { upgradeName } from "../capabilities/upgrades/contract/orders.ts";
-import { rebootResource } from "../capabilities/upgrades/contract/reboot.ts";
-import { upgradeResource } from "../capabilities/upgrades/contract/upgrade.ts";
-import { type AgedCopy, copiesOf } from "../capabilities/volumes/leader/claim-copies.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
-import type { UpgradeSummary } from "../protocol/telemetry/fleet-summary.ts";
 import {
   type NodeTopicName,
   nodeTopicNames,
@@ -39,11 +26,13 @@ import type { Attentions } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
 import type { VoterOnlyView } from "./attention/voter-only-troubles.ts";
 import type { BoardStates } from "./availability/board-states.ts";
+import { addedFields, type Follow, type TelemetryAdditions, type TelemetryExtension } from "./extension.ts";
 import { claimTelemetry } from "./topics/claim.ts";
-import { fleetSummary, upgradeSummary } from "./topics/fleet-summary.ts";
+import { fleetSummary } from "./topics/fleet-summary.ts";
 import type { FleetView, FleetVoter } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";
 import { podTelemetry } from "./topics/pod.ts";
+import { claimTopic, place, podTopic } from "./topics/topic-of.ts";
 
 export type FleetFacts = Pick<FleetView, "leadership" | "voters">;
 
@@ -53,6 +42,7 @@ export interface FleetTopicsOptions {
   readonly clock: Clock;
   readonly timeZones: TimeZones;
   readonly informers: SharedInformers;
+  readonly extensions: readonly TelemetryExtension[];
   readonly facts: () => FleetFacts;
   /** The time of a voter's last message, if that was too long ago. */
   readonly silentSince?: (voterId: string) => number | undefined;
@@ -61,14 +51,16 @@ export interface FleetTopicsOptions {
 export class FleetTopics {
   readonly informers;
   readonly applications: Applications;
+  readonly additions: readonly TelemetryAdditions[];
   readonly #options: FleetTopicsOptions;
   readonly #boards: BoardStates;
 
-  constructor(options: FleetTopicsOptions, boards: BoardStates) {
-    const { informers, timeZones } = options;
+  constructor(options: FleetTopicsOptions, boards: BoardStates, follow: Follow) {
+    const { clock, informers, timeZones, extensions } = options;
     this.#options = options;
     this.#boards = boards;
-    this.applications = new Applications(informers, timeZones);
+    this.additions = extensions.map((extend) => extend({ clock, informers, boards, follow }));
+    this.applications = new Applications(informers, timeZones, this.additions);
     this.informers = {
       ...this.applications.informers,
       nodes: informers.for(nodeResource),
@@ -77,13 +69,6 @@ export class FleetTopics {
       claims: informers.for(persistentVolumeClaimResource),
       volumes: informers.for(persistentVolumeResource),
       storageClasses: informers.for(storageClassResource),
-      devices: informers.for(deviceResource),
-      sources: informers.for(manifestSourceResource),
-      backups: informers.for(backupScheduleResource),
-      upgrades: informers.for(upgradeResource),
-      reboots: informers.for(rebootResource),
-      receivers: informers.for(alertReceiverResource),
-      exports: informers.for(telemetryExportResource),
     };
   }
 
@@ -99,7 +84,7 @@ export class FleetTopics {
   }
 
   troubleView(): TroubleView {
-    const { pods, services, volumes, claims, receivers, exports } = this.informers;
+    const { pods, services, volumes, claims } = this.informers;
     const view = this.view();
     const uses = this.#volumeUses();
     return {
@@ -115,30 +100,19 @@ export class FleetTopics {
       services: Array.from(services.cache.values()),
       volumes: Array.from(volumes.cache.values()),
       claims: Array.from(claims.cache.values()).flatMap((claim) => {
-        const use = uses.get(this.#volumeOf(claim)?.metadata.name ?? "");
+        const use = uses.get(this.volumeOf(claim)?.metadata.name ?? "");
         return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
       }),
-      allClaims: Array.from(claims.cache.values()),
-      devices: Array.from(this.informers.devices.cache.values()),
-      sources: Array.from(this.informers.sources.cache.values()),
-      backups: Array.from(this.informers.backups.cache.values()),
-      upgrade: this.informers.upgrades.cache.get(upgradeName),
-      reboots: Array.from(this.informers.reboots.cache.values()),
-      outlets: [...receivers.cache.values(), ...exports.cache.values()],
+      allClaims: claims.cache.list(),
     };
-  }
-
-  upgrade(): UpgradeSummary | undefined {
-    const upgrade = this.informers.upgrades.cache.get(upgradeName);
-    return upgrade && upgradeSummary(upgrade);
   }
 
   /** Every topic that has a payload, except those of `attention`. */
   *all(): Iterable<TelemetryTopic> {
     yield* [{ about: "fleet" }, { about: "fleetAvailability" }] as const;
     for (const { metadata } of this.informers.nodes.cache.values()) yield* nodeTopics(metadata.name);
-    for (const { metadata } of this.informers.pods.cache.values()) yield { about: "pod", ...place(metadata) };
-    for (const { metadata } of this.informers.claims.cache.values()) yield { about: "claim", ...place(metadata) };
+    for (const { metadata } of this.informers.pods.cache.values()) yield podTopic(metadata);
+    for (const { metadata } of this.informers.claims.cache.values()) yield claimTopic(metadata);
     for (const workload of this.applications.places()) yield { about: "workload", ...workload };
   }
 
@@ -148,7 +122,7 @@ export class FleetTopics {
 
   /** Returns a function that gives a topic's payload at this moment; undefined if it has none. */
   payloads(attentions: Attentions): (topic: TelemetryTopic) => string | undefined {
-    const { informers, applications } = this;
+    const { informers, applications, additions } = this;
     const view = this.view();
     let uses: ReadonlyMap<string, VolumeUse> | undefined;
     const json = (value: object | undefined) => value && JSON.stringify(value);
@@ -157,7 +131,7 @@ export class FleetTopics {
         case "fleet":
           return json({
             ...fleetSummary(view, informers.pods.cache.values(), attentions.size),
-            upgrade: this.upgrade(),
+            ...addedFields(additions, (each) => each.fleetFields?.()),
           });
         case "fleetAvailability":
           return "online";
@@ -169,13 +143,14 @@ export class FleetTopics {
         }
         case "claim": {
           const claim = informers.claims.cache.get(objectKey({ metadata: topic }));
+          if (claim === undefined) return undefined;
+          const volume = this.volumeOf(claim);
           uses ??= this.#volumeUses();
-          return json(
-            claim && {
-              ...this.#claim(claim),
-              usedBytes: uses.get(this.#volumeOf(claim)?.metadata.name ?? "")?.usedBytes,
-            },
-          );
+          return json({
+            ...this.#claim(claim),
+            ...addedFields(additions, (each) => each.claimFields?.(claim, volume)),
+            usedBytes: uses.get(volume?.metadata.name ?? "")?.usedBytes,
+          });
         }
         case "workload": {
           const application = applications.find(topic, view);
@@ -196,47 +171,19 @@ export class FleetTopics {
     return { ...record, silentSinceMs: this.#options.silentSince?.(id) };
   }
 
-  #volumeOf(claim: PersistentVolumeClaim): PersistentVolume | undefined {
+  volumeOf(claim: PersistentVolumeClaim): PersistentVolume | undefined {
     return volumeOfClaim(claim, (name) => this.informers.volumes.cache.get(name));
   }
 
   #claim(claim: PersistentVolumeClaim): ClaimTelemetry {
     const { volumeName = "", storageClassName = "" } = claim.spec;
     const { volumes, storageClasses } = this.informers;
-    const volume = this.#volumeOf(claim);
-    const nowMs = this.#options.clock.nowMs();
-    const backupTime = this.backupTimeOf(claim);
-    const copies = this.copiesOf(volume).map(({ ageMs, ...copy }) => ({
-      ...copy,
-      ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
-    }));
-    return {
-      ...claimTelemetry(claim, volumes.cache.get(volumeName), storageClasses.cache.get(storageClassName)),
-      ...(copies.length > 0 && { copies }),
-      ...(backupTime !== undefined && { backupTime }),
-    };
-  }
-
-  backupTimeOf(claim: PersistentVolumeClaim): string | undefined {
-    const { pods, backups } = this.informers;
-    return backupTimeOf(claim, this.#volumeOf(claim), pods.cache.values(), Array.from(backups.cache.values()));
+    return claimTelemetry(claim, volumes.cache.get(volumeName), storageClasses.cache.get(storageClassName));
   }
 
   #pod(pod: Pod): PodTelemetry {
-    const hostPaths = writtenPathsOf(pod).map((written) => ({
-      path: written.path,
-      backupTime: pathBackupTimeOf(written, Array.from(this.informers.backups.cache.values())),
-    }));
     const downloads = this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads;
-    return { ...podTelemetry(pod, downloads), ...(hostPaths.length > 0 && { hostPaths }) };
-  }
-
-  copiesOf(volume: PersistentVolume | undefined): readonly AgedCopy[] {
-    return copiesOf(volume, {
-      node: (name) => this.informers.nodes.cache.get(name),
-      ages: (node) => this.#boards.copyAges(node),
-      nowMs: this.#options.clock.nowMs(),
-    });
+    return { ...podTelemetry(pod, downloads), ...addedFields(this.additions, (each) => each.podFields?.(pod)) };
   }
 
   /** By volume. The report of a board that a volume has left does not count. */
@@ -263,8 +210,4 @@ export class FleetTopics {
 
 export function nodeTopics(node: string): TelemetryTopic[] {
   return nodeTopicNames.map((what) => ({ about: "node", node, what }));
-}
-
-export function place({ name, namespace = "" }: { readonly name: string; readonly namespace?: string | undefined }) {
-  return { namespace, name };
 }

@@ -41,6 +41,7 @@ it("tells a workload again when its autoscaler changes, and when a CronJob runs 
       },
       voters: { sendToOthers: () => {}, onMessage: () => {}, onEnded: () => {} },
       timeZones: runtimeTimeZone,
+      extensions: [],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
       onFactsChange: () => () => {},
     },

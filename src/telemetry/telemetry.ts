@@ -7,16 +7,18 @@ import type { BoardTelemetryCarrier, VoterTelemetryCarrier } from "../protocol/t
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
-import { type Attentions, AttentionWatch } from "./attention/attention-watch.ts";
+import { type AttentionListener, type Attentions, AttentionWatch } from "./attention/attention-watch.ts";
 import type { TroubleView } from "./attention/plan.ts";
 import { BoardStates } from "./availability/board-states.ts";
-import { FleetTopics, type FleetTopicsOptions, nodeTopics, place } from "./fleet-topics.ts";
+import type { LeaderContext } from "./extension.ts";
+import { FleetTopics, type FleetTopicsOptions, nodeTopics } from "./fleet-topics.ts";
 import { followEvents } from "./follow-events.ts";
 import { Outlets } from "./outlets.ts";
 import { overviewOf } from "./overview.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
-import { followObjects } from "./touched-topics.ts";
+import { claimTopic, place } from "./topics/topic-of.ts";
+import { follower, followObjects } from "./touched-topics.ts";
 
 export interface TelemetryOptions extends Environment, FleetTopicsOptions {
   /** This voter's id. */
@@ -27,9 +29,6 @@ export interface TelemetryOptions extends Environment, FleetTopicsOptions {
   /** Calls back whenever `facts` may answer differently. Returns a function that unsubscribes. */
   readonly onFactsChange: (listener: () => void) => () => void;
 }
-
-/** Gets all current problems, and the fleet in which they were found. */
-export type AttentionListener = (attentions: Attentions, view: TroubleView) => void;
 
 /** Changes are gathered for so long: a rollout touches a workload many times at once. */
 const gatherMs = 50;
@@ -68,13 +67,15 @@ export class Telemetry {
       },
       signal,
     );
-    this.#topics = new FleetTopics(options, this.#boards);
+    const touch = (touched: Iterable<TelemetryTopic>) => this.#touch(touched);
+    this.#topics = new FleetTopics(options, this.#boards, follower(options.informers, touch));
     this.#attention = new AttentionWatch({
       clock: options.clock,
       view: () => this.#topics.troubleView(),
+      sources: this.#topics.additions,
       onCheck: (view, before) => this.#checked(view, before),
     });
-    followObjects(this.#topics, (touched) => this.#touch(touched));
+    followObjects(this.#topics, touch);
     this.#followNodes();
     signal.addEventListener("abort", () => this.#readersChanged(false), { once: true });
   }
@@ -92,6 +93,13 @@ export class Telemetry {
   /** With a `board`, only what concerns that one. */
   overview(board: string | undefined): Overview {
     return overviewOf(this.#topics, this.#attention.attentions, board);
+  }
+
+  /** Starts the work of the extensions that only the leader does. The signal must abort when the term ends. */
+  lead(leader: Pick<LeaderContext, "clientAs" | "fail">, signal: AbortSignal): void {
+    const { clock, random, log, fleet } = this.#options;
+    const context = { ...leader, clock, random, log, fleet, telemetry: this };
+    for (const each of this.#topics.additions) each.lead?.(context, signal);
   }
 
   get #hasReaders(): boolean {
@@ -150,7 +158,7 @@ export class Telemetry {
   #touchClaims(volumes: readonly { readonly volume: string }[]): void {
     for (const { volume } of volumes) {
       const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
-      if (name !== undefined) this.#touch([{ about: "claim", ...place({ name, namespace }) }]);
+      if (name !== undefined) this.#touch([claimTopic({ name, namespace })]);
     }
   }
 

@@ -4,14 +4,13 @@
  */
 
 import { type ConfigMap, configMapResource } from "../../api/kinds/config-map.ts";
-import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
+import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
-import { ingressPortsAnnotation } from "../../capabilities/ingress/contract/ingress-class.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
@@ -25,8 +24,7 @@ import { StatusWriter } from "../status-writer.ts";
 import { parseRanges } from "./address-ranges.ts";
 import { requestedAddress } from "./address-wishes.ts";
 import { type Assignment, assignAddresses } from "./assign-addresses.ts";
-import type { PortConflict } from "./board-ports.ts";
-import { portConflicts } from "./board-ports.ts";
+import { type PortConflict, portConflicts } from "./board-ports.ts";
 import { balancerAddresses, isBalanced, planLoadBalancer } from "./plan.ts";
 
 /** Delay after changes of nodes: boards that start together cause one write for each Service. */

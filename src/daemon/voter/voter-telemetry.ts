@@ -6,7 +6,6 @@ import { ownHost } from "../../apiserver/http/foreign-pages.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
-import { serveDestinations } from "../../capabilities/monitoring/leader/destinations/serve-destinations.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
@@ -20,6 +19,7 @@ import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication
 import { BrokerOutlet } from "../../telemetry/broker-outlet.ts";
 import type { FleetFacts } from "../../telemetry/fleet-topics.ts";
 import { Telemetry } from "../../telemetry/telemetry.ts";
+import { telemetryExtensions } from "../lists/telemetry.ts";
 import type { SilentSince } from "./heard-voters.ts";
 import { voterTelemetryCarrier } from "./voter-carriers.ts";
 import type { VoterLinks } from "./voter-links.ts";
@@ -132,6 +132,7 @@ export function publishTelemetry(
       self,
       client,
       informers,
+      extensions: telemetryExtensions,
       facts,
       silentSince,
       onFactsChange(listener) {
@@ -151,35 +152,23 @@ export function publishTelemetry(
   return published;
 }
 
-interface DestinationOptions extends Pick<VoterTelemetryOptions, "store" | "informers"> {
+interface LeadOptions {
+  readonly store: ReplicatedStore;
   readonly apiServer: ApiServer;
   readonly fail: (error: unknown) => void;
 }
 
-/** Whenever this voter leads, it sends alerts and publishes on users' own brokers, until the signal aborts. */
-export function serveDestinationsWhenElected(
-  { identity, environment }: Board,
+/** Whenever this voter leads, runs the leader's work of telemetry's extensions, until the signal aborts. */
+export function leadTelemetryWhenElected(
   telemetry: Telemetry,
-  { store, informers, apiServer, fail }: DestinationOptions,
+  { store, apiServer, fail }: LeadOptions,
   signal: AbortSignal,
 ): void {
   const unsubscribe = store.onLeadership((leadership) => {
     if (leadership.role !== "leader") return;
-    const transport = apiServer.asTransport(
-      { user: "system:bramble-alerts", groups: ["system:masters"] },
-      leadership.term,
-    );
-    const options = {
-      ...environment,
-      log: environment.log.with({ room: "telemetry" }),
-      fleet: identity.fleet,
-      client: new ApiClient(transport),
-      telemetry,
-      informers,
-      fail,
-      openCarrier: async () => (await import("../../capabilities/monitoring/linux/outside-carrier.ts")).outsideCarrier,
-    };
-    serveDestinations(options, AbortSignal.any([signal, leadership.signal])).catch(fail);
+    const clientAs = (user: string) =>
+      new ApiClient(apiServer.asTransport({ user, groups: ["system:masters"] }, leadership.term));
+    telemetry.lead({ clientAs, fail }, AbortSignal.any([signal, leadership.signal]));
   });
   signal.addEventListener("abort", unsubscribe, { once: true });
 }

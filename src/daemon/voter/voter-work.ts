@@ -19,7 +19,7 @@ import { missingKeyError } from "./voter-keyring.ts";
 import type { VoterLinks } from "./voter-links.ts";
 import { VoterPresence } from "./voter-presence.ts";
 import type { VoterState } from "./voter-state.ts";
-import { publishTelemetry, registerVerdictMetrics, serveDestinationsWhenElected } from "./voter-telemetry.ts";
+import { leadTelemetryWhenElected, publishTelemetry, registerVerdictMetrics } from "./voter-telemetry.ts";
 
 export interface VoterWorkOptions {
   readonly state: VoterState;
@@ -88,7 +88,7 @@ export function startVoterWork(
   void removed.follow({ reader: store.reader, clock, log: log.with({ room: "joining" }) }, signal);
   const leading = leadWhenElected({ board, state, api, presence, metrics, fail });
   opened.defer(() => leading.stop());
-  serveDestinationsWhenElected(board, published, { store, informers, apiServer: api.server, fail }, signal);
+  leadTelemetryWhenElected(published, { store, apiServer: api.server, fail }, signal);
   return {
     async overview(asker) {
       await informers.whenSynced(AbortSignal.any([signal, AbortSignal.timeout(syncMsMax)])).catch(() => {

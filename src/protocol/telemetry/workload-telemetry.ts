@@ -1,6 +1,5 @@
 /** The topics of pods, of workloads with their rollouts, and of persistent volume claims. */
 import { z } from "zod";
-import { boardStepNames } from "../../capabilities/rollouts/contract/step-names.ts";
 import { verdictSchema } from "./verdict.ts";
 
 export const downloadSchema = z.object({
@@ -37,6 +36,10 @@ export const podTelemetrySchema = z.object({
   created: z.iso.datetime(),
 });
 export type PodTelemetry = z.infer<typeof podTelemetrySchema>;
+
+/** The steps of a rollout on one board. `owed`: the board is away, and gets the version that is current when it returns. */
+const boardStepNames = ["gone back", "switching", "fetching", "waiting", "owed", "done"] as const;
+export type BoardStep = (typeof boardStepNames)[number];
 
 /** The progress of a rollout on one board. */
 const boardProgressSchema = z.object({

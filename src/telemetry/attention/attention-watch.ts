@@ -1,7 +1,7 @@
 /** Keeps the problems that need a person's attention up to date, while somebody wants to know them. */
 import type { Clock } from "../../lib/clock.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
-import { planAttention, type TroubleView } from "./plan.ts";
+import { planAttention, type TroubleSource, type TroubleView } from "./plan.ts";
 
 /** Checking everything takes a while in a large fleet, and a short delay does no harm. */
 const gatherMs = 1_000;
@@ -11,9 +11,13 @@ const recheckMsMax = 10 * 60_000;
 /** By the id of their topic. */
 export type Attentions = ReadonlyMap<string, Attention>;
 
+/** Gets all current problems, and the fleet in which they were found. */
+export type AttentionListener = (attentions: Attentions, view: TroubleView) => void;
+
 export interface AttentionWatchOptions {
   readonly clock: Clock;
   readonly view: () => TroubleView;
+  readonly sources: readonly TroubleSource[];
   /** Called after each look, with what was looked at and the problems of the look before. */
   readonly onCheck: (view: TroubleView, before: Attentions) => void;
 }
@@ -40,11 +44,11 @@ export class AttentionWatch {
   }
 
   look(): void {
-    const { clock, onCheck } = this.#options;
+    const { clock, sources, onCheck } = this.#options;
     this.#cancelTimers();
     const view = this.#options.view();
     const before = this.#attentions;
-    const { attentions, recheckMs } = planAttention(view, this.attentions);
+    const { attentions, recheckMs } = planAttention(view, sources, this.attentions);
     this.#isCurrent = true;
     this.#attentions = attentions;
     if (recheckMs !== undefined)

@@ -1,20 +1,14 @@
 import { describe, expect, it } from "vitest";
 import type { Node } from "../../api/kinds/node.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeSchema } from "../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
-import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import { makeCronJob, makeJob, makePod, makeService } from "../../client/testing/objects.ts";
 import type { NodeMetrics } from "../../protocol/telemetry/node-telemetry.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
-import type { Application } from "../verdicts/application.ts";
+import { ago, application, now, nowMs, summary } from "../testing/sample-troubles.ts";
 import { failedRun } from "../verdicts/failed-run.ts";
 import { planAttention, type TroubleView } from "./plan.ts";
-
-const nowMs = Date.UTC(2026, 10, 30, 8, 0, 0);
-const now = new Date(nowMs).toISOString();
-const ago = (minutes: number) => new Date(nowMs - minutes * 60_000).toISOString().replace(".000", "");
 
 function node(ready: "True" | "False" | "Unknown" = "True", sinceMinutes = 60): Node {
   const condition = {
@@ -94,12 +88,11 @@ function look(view: Partial<TroubleView>, before: ReturnType<typeof planAttentio
       applications: [],
       services: [],
       claims: [],
-      sources: [],
-      outlets: [],
       volumes: [],
       nowMs,
       ...view,
     },
+    [],
     before,
   );
 }
@@ -107,37 +100,9 @@ function look(view: Partial<TroubleView>, before: ReturnType<typeof planAttentio
 const measuring = (metrics: Partial<NodeMetrics>) => ({
   metrics: () => ({ metrics: { ...well, ...metrics }, heardMs: nowMs }),
 });
-const summary = (plan: ReturnType<typeof planAttention>) =>
-  Array.from(plan.attentions, ([id, { severity, since }]) => `${id} ${severity} ${since}`);
 const offline = (minutes: number) => ({
   nodes: [node("Unknown")],
   presence: () => ({ state: "offline" as const, since: ago(minutes) }),
-});
-const application = (rest: Partial<Application>, telemetry: Partial<RolloutTelemetry> = {}): Application => ({
-  resource: "deployments",
-  kind: "Deployment",
-  namespace: "shop",
-  name: "till",
-  canUndo: true,
-  conditions: [],
-  verdict: { state: "Updating" },
-  running: 0,
-  offline: [],
-  untilMs: undefined,
-  pods: [],
-  podLabels: { app: "till" },
-  rollout: {
-    uid: "u",
-    desired: 1,
-    updated: 1,
-    ready: 0,
-    available: 0,
-    complete: false,
-    images: [],
-    created: now,
-    ...telemetry,
-  },
-  ...rest,
 });
 const rollout = (telemetry: Partial<RolloutTelemetry>, reason?: string, canUndo = true): Partial<TroubleView> => {
   const conditions = reason === undefined ? [] : [{ type: "Progressing", status: "False", reason }];
@@ -156,23 +121,6 @@ function backup(minutes: number, status: object = {}, spec: object = {}): Partia
   const own = { resource: "cronjobs", kind: "CronJob", name: "backup", failedRun: failedRun(cronJob, [failed]) };
   return { applications: [application(own)] };
 }
-
-const volumes = (persistentVolumeReclaimPolicy: string): Partial<TroubleView> => ({
-  volumes: [
-    persistentVolumeSchema.parse({
-      apiVersion: "v1",
-      kind: "PersistentVolume",
-      metadata: { name: "pv-1" },
-      spec: {
-        persistentVolumeReclaimPolicy,
-        accessModes: ["ReadWriteOnce"],
-        capacity: { storage: "1Gi" },
-        hostPath: { path: "/srv/data" },
-      },
-      status: { phase: "Released" },
-    }),
-  ],
-});
 
 it("the rows of a board's health table are shown, hardware under its former id and not judged a second time", () => {
   const row = (part: string, reason: string, condition: string) => ({
@@ -214,8 +162,6 @@ describe("what a person should look at", () => {
     ["a hot board", measuring({ temperatureCelsius: 81 }), [`node.b1.hot warning ${now}`]],
     ["a very hot board", measuring({ temperatureCelsius: 86 }), [`node.b1.hot critical ${now}`]],
     ["a disk nearly full", measuring({ disk: { usedBytes: 91, totalBytes: 100 } }), [`node.b1.disk warning ${now}`]],
-    ["a volume whose data stays without a claim", volumes("Retain"), [`volume.pv-1 warning ${now}`]],
-    ["no volume that the fleet removes by itself", volumes("Delete"), []],
     ["a worn disk", measuring({ diskLifeUsedPercent: 90 }), [`node.b1.worn warning ${now}`]],
     ["a disk beyond its life", measuring({ diskLifeUsedPercent: 110 }), [`node.b1.worn critical ${now}`]],
     ["a full disk", measuring({ disk: { usedBytes: 99, totalBytes: 100 } }), [`node.b1.disk critical ${now}`]],
@@ -303,20 +249,6 @@ describe("what a person should look at", () => {
     expect(Array.from(attentions.values())).toMatchObject([{ command, advice: expect.stringContaining(command) }]);
   });
 
-  it.each<[Partial<RolloutStatus>, string | undefined]>([
-    [{ phase: "Undone", version: "good" }, "An update of shop/till was undone"],
-    [{ phase: "Stopped" }, "The rollout of shop/till was stopped"],
-    [{ phase: "Stopped", good: undefined }, "shop/till has failed, and has no good version to return to"],
-    [{ phase: "Complete", good: "bad" }, "shop/till has kept its earlier version on b1"],
-    [{ needsAttention: true }, "The rollout of shop/till cannot go on"],
-    [{ failures: [] }, undefined],
-  ])("is a staged rollout with %j", (rest, title) => {
-    const failures = [{ version: "bad", revision: 2, member: "b1", node: "b1", cause: "it crashed", log: "oh" }];
-    const staging = { version: "bad", good: "good", attempt: 2, phase: "Progressing", failures, ...rest } as const;
-    const [found] = look({ applications: [application({ staging })] }).attentions.values();
-    expect([found?.title, found?.log]).toEqual([title, title && !rest.needsAttention ? "oh" : undefined]);
-  });
-
   it("is a board that is off, and not the rollout alone that waits for it", () => {
     const { attentions } = look({ ...offline(0), ...rollout({ boards: [{ node: "b1", state: "failed" }] }) });
     expect(Array.from(attentions.values(), ({ title }) => title)).toEqual([
@@ -371,15 +303,4 @@ it.each<[string, object, Partial<TroubleView>, boolean]>([
 ])("a Service with %s", (_, spec, view, isTold) => {
   const service = makeService("web", { metadata: { namespace: "shop", creationTimestamp: ago(1) }, spec: { ...spec } });
   expect(look({ ...view, services: [service] }).attentions.has("service.shop.web")).toBe(isTold);
-});
-
-it("a claim is full from 90 % of its size until it is below 85 %, and when its disk is", () => {
-  const using = (usedBytes: number, freeBytes = 2 ** 30) => ({
-    claims: [{ namespace: "shop", name: "data", capacityBytes: 100, usedBytes, freeBytes }],
-  });
-  const { attentions } = look(using(90));
-  expect(summary(look(using(89)))).toEqual([]);
-  expect(summary(look(using(85), attentions))).toEqual([`claim.shop.data warning ${now}`]);
-  expect(summary(look(using(84), attentions))).toEqual([]);
-  expect(summary(look(using(1, 4096)))).toEqual([`claim.shop.data critical ${now}`]);
 });

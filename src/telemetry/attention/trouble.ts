@@ -1,3 +1,4 @@
+/** A problem, and the collection of problems that one search fills. Pure. */
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 
@@ -7,4 +8,39 @@ export interface Trouble extends Omit<Attention, "since" | "application" | "impa
   readonly since?: string | undefined;
   /** The workload in `namespace` that has the problem. */
   readonly workload?: PodOwner | undefined;
+  /** The problem may be days old, so it does not explain why its workload fails now. */
+  readonly isPast?: boolean;
+}
+
+/** The problems found so far, and the next moment at which time alone changes something. */
+export class Findings {
+  /** By the id of their topic. */
+  readonly troubles = new Map<string, Trouble>();
+  recheckMs = Number.POSITIVE_INFINITY;
+  readonly #before: ReadonlyMap<string, Attention>;
+  readonly #nowMs: number;
+
+  constructor(before: ReadonlyMap<string, Attention>, nowMs: number) {
+    this.#before = before;
+    this.#nowMs = nowMs;
+  }
+
+  /** Whether the previous search has found this problem. */
+  lasts(id: string): boolean {
+    return this.#before.has(id);
+  }
+
+  note(id: string, trouble: Trouble | undefined): void {
+    if (trouble !== undefined) this.troubles.set(id, trouble);
+  }
+
+  /** Notes a problem that counts only from `fromMs` on. */
+  noteFrom(id: string, trouble: Trouble, fromMs: number): void {
+    if (fromMs > this.#nowMs) this.recheck(fromMs - this.#nowMs);
+    else this.note(id, trouble);
+  }
+
+  recheck(delayMs = Number.POSITIVE_INFINITY): void {
+    this.recheckMs = Math.min(this.recheckMs, delayMs);
+  }
 }

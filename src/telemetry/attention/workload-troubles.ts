@@ -1,10 +1,8 @@
 /** Problems of workloads: failing pods, stuck rollouts and failed runs. Pure. */
 
 import { type Pod, restartCount } from "../../api/kinds/pod.ts";
-import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
-import { imageVolumesKeptCondition, startedWithoutClaims } from "../../capabilities/compose/contract/image-volumes.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { Application } from "../verdicts/application.ts";
 import { type ContainerFailure, restartsMin } from "../verdicts/container-failure.ts";
@@ -42,24 +40,6 @@ export function podTrouble(pod: Pod, { reason }: ContainerFailure): Trouble | un
     name,
     workload: podOwner(pod),
     since: findCondition(pod.status.conditions, "Ready")?.lastTransitionTime,
-  };
-}
-
-/** It names no workload, because it does not explain why one fails. */
-export function unkeptDataTrouble(pod: Pod): Trouble | undefined {
-  const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
-  if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;
-  const { name, namespace = "" } = pod.metadata;
-  const command = `bramble describe -n ${namespace} pod ${name}`;
-  return {
-    severity: "warning",
-    title: `${namespace}/${name} has data that is lost when the pod is replaced`,
-    advice: `See how to save it, or delete the pod if it has nothing worth keeping: ${command}`,
-    command,
-    namespace,
-    kind: "Pod",
-    name,
-    since: condition.lastTransitionTime,
   };
 }
 

@@ -3,8 +3,8 @@ import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { ingressUrls, portUrl, serviceUrls } from "../../api/services/outside-urls.ts";
-import { ingressPortsAnnotation } from "../../capabilities/ingress/contract/ingress-class.ts";
 
 export interface AddressContext {
   /** The Services that select the application's pods. */

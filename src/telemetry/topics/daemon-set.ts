@@ -1,17 +1,30 @@
+import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
+import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
+import { placementOn } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
-import { boardSteps, type Steps } from "../../capabilities/rollouts/contract/board-steps.ts";
 import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import { isFailing } from "./pod-trouble.ts";
 import { imagesOf } from "./workload.ts";
 
-export function daemonSetTelemetry(steps: Steps): RolloutTelemetry {
-  const { set } = steps;
-  const boards = boardProgress(steps);
+export interface DaemonSetView {
+  readonly set: DaemonSet;
+  readonly nodes: readonly Node[];
+  /** Those that the set controls. */
+  readonly pods: readonly Pod[];
+  isAway(node: Node): boolean;
+}
+
+/** The boards that are to run the pod, sorted by name. */
+export type TargetBoards = readonly Omit<BoardProgress, "state">[];
+
+export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = targetBoards(view)): RolloutTelemetry {
+  const { set } = view;
+  const boards = boardProgress(view, targets);
   const { status, metadata, spec } = set;
   const reachable = boards.filter(({ state }) => state !== "offline");
   return {
@@ -29,14 +42,17 @@ export function daemonSetTelemetry(steps: Steps): RolloutTelemetry {
   };
 }
 
-/** The boards that are to run the pod, sorted by name. */
-function boardProgress(steps: Steps): BoardProgress[] {
-  const { set, nodes, pods, isAway } = steps;
+function targetBoards({ set, nodes }: DaemonSetView): TargetBoards {
+  const names = nodes.filter((node) => placementOn(set, node) === "run").map(({ metadata }) => metadata.name);
+  return names.sort().map((node) => ({ node }));
+}
+
+function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: TargetBoards): BoardProgress[] {
   const hash = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
   const away = new Set(nodes.filter(isAway).map(({ metadata }) => metadata.name));
   const isAwaited = rolloutWait(set.status.conditions) !== undefined;
-  return boardSteps(steps).map((step) => ({
+  return targets.map((step) => ({
     ...step,
     state: progressOf(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),
   }));

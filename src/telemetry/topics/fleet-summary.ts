@@ -1,9 +1,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
-import type { Upgrade } from "../../capabilities/upgrades/contract/upgrade.ts";
-import { boardsDone } from "../../capabilities/upgrades/contract/upgrade-status.ts";
 import { hostOf } from "../../lib/endpoint.ts";
-import type { FleetSummary, UpgradeSummary } from "../../protocol/telemetry/fleet-summary.ts";
+import type { FleetSummary } from "../../protocol/telemetry/fleet-summary.ts";
 import { isKnownToRun } from "../verdicts/judge.ts";
 import { type FleetView, isOfflineIn } from "./fleet-view.ts";
 
@@ -28,10 +26,6 @@ export function fleetSummary(view: FleetView, pods: Iterable<Pod>, problems: num
     pods: podCounts(pods, isOfflineIn(view)),
     problems,
   };
-}
-
-export function upgradeSummary({ spec: { version, target }, status }: Upgrade): UpgradeSummary {
-  return { version, target, phase: status.phase ?? "Checking", ...boardsDone(status), message: status.message ?? "" };
 }
 
 function podCounts(pods: Iterable<Pod>, isOffline: (node: string) => boolean): FleetSummary["pods"] {

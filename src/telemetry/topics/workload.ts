@@ -12,8 +12,6 @@ import { controllerOf } from "../../api/meta/owner.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { nextTime } from "../../api/rules/cron-job/schedule-times.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
-import { flagOf, pausedAnnotation } from "../../capabilities/rollouts/contract/annotations.ts";
-import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
 type Figures = Pick<RolloutTelemetry, "desired" | "updated" | "ready" | "available">;
@@ -32,14 +30,6 @@ export function deploymentTelemetry({ metadata, spec, status }: Deployment): Rol
     ...(reason !== undefined && { reason }),
     suspended: spec.paused === true,
   };
-}
-
-export function stagingTelemetry(
-  workload: ApiObject,
-  { phase, stages, message, approval }: RolloutStatus,
-): RolloutTelemetry["staging"] {
-  const paused = flagOf(workload, pausedAnnotation) || undefined;
-  return { phase, stage: stages?.at(-1)?.name, message, approval, paused };
 }
 
 function stuckReason(conditions: Deployment["status"]["conditions"]): string | undefined {

@@ -2,8 +2,8 @@
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
+import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
-import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { FailedRun } from "./failed-run.ts";
 import type { Judgement } from "./judge.ts";
@@ -13,6 +13,7 @@ export interface Application extends Judgement {
   readonly kind: string;
   readonly namespace: string;
   readonly name: string;
+  readonly metadata: ApiObject["metadata"];
   readonly rollout: RolloutTelemetry;
   readonly pods: readonly Pod[];
   /** The labels of its template. */
@@ -25,7 +26,6 @@ export interface Application extends Judgement {
     readonly status: string;
     readonly reason?: string | undefined;
   }[];
-  readonly staging?: RolloutStatus | undefined;
   readonly failedRun?: FailedRun | undefined;
 }
 

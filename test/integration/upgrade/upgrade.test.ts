@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { releaseImages } from "../../../src/capabilities/upgrades/leader/release-images.ts";
-import { upgradeTrouble } from "../../../src/capabilities/upgrades/leader/upgrade-troubles.ts";
+import { upgradeTrouble } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
 import type { Flaw } from "./simulated-board.ts";
 import { keyChange, newKey, ownerKey, SimulatedFleet, signedRelease } from "./simulated-fleet.ts";
 

@@ -19,8 +19,6 @@ export const olderClassAnnotation = "kubernetes.io/ingress.class";
 const boardsAnnotation = "bramble.io/boards";
 /** On an IngressClass: Ingresses that name no class get this one. */
 export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
-/** On a Node: the ports at which the board serves Ingresses, `80,443`. */
-export const ingressPortsAnnotation = "bramble.io/ingress-ports";
 
 /** The class that is given to Ingresses without one. Of several the youngest counts, as in Kubernetes. */
 export function defaultIngressClass(classes: readonly IngressClass[]): IngressClass | undefined {

@@ -4,13 +4,14 @@ import { type IngressClass, ingressClassResource } from "../../../api/kinds/netw
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
+import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
 import { annotationsOf, type IsKept, reduced } from "../../../boards/fleet-part/reductions.ts";
 import { whole } from "../../../boards/slice/reductions.ts";
 import type { SliceContext, SliceHooks } from "../../../boards/slice-extension.ts";
 import { versionsOf } from "../../../client/define-controller.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { guardsOfService } from "../contract/foreign-guards.ts";
-import { ingressPortsAnnotation, olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";
+import { olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";
 import { secretsOfIngress } from "../contract/ingress-routes.ts";
 import { affectsSettings } from "../contract/ingress-settings.ts";
 

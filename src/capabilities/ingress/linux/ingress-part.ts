@@ -1,10 +1,10 @@
 /** Serves Ingresses on a board: connects what the board is told of them to its proxy, and reports how that goes. */
 import { podsService } from "../../../agent/agent-services.ts";
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { type BoardPartContext, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { IngressView } from "../board/ingress-view.ts";
-import { ingressPortsAnnotation } from "../contract/ingress-class.ts";
 import { certificateSecrets, nameOf } from "../contract/ingress-routes.ts";
 import { IngressProxy, type ProxyProblem, type ProxyState } from "./ingress-proxy.ts";
 

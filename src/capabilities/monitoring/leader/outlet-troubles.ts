@@ -6,7 +6,7 @@ import type { AlertReceiver } from "../contract/alert-receiver.ts";
 import { deliveringCondition } from "../contract/destination.ts";
 import type { TelemetryExport } from "../contract/telemetry-export.ts";
 
-export type Outlet = AlertReceiver | TelemetryExport;
+type Outlet = AlertReceiver | TelemetryExport;
 
 export function receiverTroubleId(name: string): string {
   return `receiver.${name}`;

@@ -6,7 +6,7 @@ import { MqttClient } from "mqtt";
 import { messageOf } from "../../../lib/errors.ts";
 import { systemClock } from "../../../platform/host/system-clock.ts";
 import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
-import type { BrokerSession, BrokerSessionOptions, Destination } from "../../../telemetry/ports.ts";
+import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
 import { placeOf, unreachable } from "./connect-options.ts";
 
 /** The broker publishes the will after one and a half times this. */

@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, tellingError } from "../../../lib/errors.ts";
-import type { Destination } from "../../../telemetry/ports.ts";
+import type { Destination } from "../leader/ports.ts";
 
 const usualPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
 

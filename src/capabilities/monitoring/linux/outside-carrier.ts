@@ -2,7 +2,7 @@
 import { request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
 import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
-import type { Carrier, Destination, WebAnswer, WebRequest } from "../../../telemetry/ports.ts";
+import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
 import { placeOf, unreachable } from "./connect-options.ts";
 

@@ -6,9 +6,9 @@ import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { placementOn } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
+import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
 import { nextVersionOf, readinessOf } from "./next-version.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
-import type { BoardStep } from "./step-names.ts";
 
 export interface Steps {
   readonly set: DaemonSet;

@@ -8,7 +8,7 @@ import { type RolloutState, rolloutStateName } from "../contract/rollout-state.t
 /** Ignores the state of an earlier workload with the same name. */
 export function findRolloutState(
   states: ObjectCache<RolloutState>,
-  { kind, metadata: { name, namespace, uid } }: ApiObject,
+  { kind, metadata: { name, namespace, uid } }: Pick<ApiObject, "kind" | "metadata">,
 ): RolloutState | undefined {
   const state = states.get(objectKey({ metadata: { name: rolloutStateName(kind, name), namespace } }));
   return state !== undefined && controllerOf(state)?.uid === uid ? state : undefined;

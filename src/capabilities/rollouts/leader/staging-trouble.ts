@@ -3,12 +3,15 @@
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { Application } from "../../../telemetry/verdicts/application.ts";
 import { decisiveFailure, failureText } from "../contract/failure-text.ts";
+import type { RolloutStatus } from "../contract/rollout-state.ts";
 
-export function stagingTrouble({ namespace, resource, kind, name, staging }: Application): Trouble | undefined {
-  if (staging === undefined) return undefined;
+export function stagingTrouble(
+  { namespace, resource, kind, name }: Application,
+  staging: RolloutStatus,
+): Trouble | undefined {
   const { phase, message = "", needsAttention, good } = staging;
   const shown = `${namespace}/${name}`;
-  const about = { severity: "warning", namespace, kind, name, workload: { resource, name } } as const;
+  const about = { severity: "warning", namespace, kind, name, workload: { resource, name }, isPast: true } as const;
   const command = `bramble rollout status -n ${namespace} ${resource}/${name}`;
   if (phase === "Progressing" && needsAttention)
     return {

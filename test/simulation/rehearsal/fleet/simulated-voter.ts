@@ -29,6 +29,7 @@ import { runControllers } from "../../../../src/controllers/start-controllers.ts
 import { taintEvictionController } from "../../../../src/controllers/taint-eviction/reconcile.ts";
 import { apiPlugins } from "../../../../src/daemon/lists/api-plugins.ts";
 import { builtInKinds } from "../../../../src/daemon/lists/kinds.ts";
+import { telemetryExtensions } from "../../../../src/daemon/lists/telemetry.ts";
 import type { Random } from "../../../../src/lib/random.ts";
 import { overviewPath } from "../../../../src/protocol/telemetry/overview.ts";
 import { schedulerController } from "../../../../src/scheduler/scheduler.ts";
@@ -73,6 +74,7 @@ export class SimulatedVoter {
         version: "test",
         self: store.self,
         timeZones: runtimeTimeZone,
+        extensions: telemetryExtensions,
         facts: () => ({ leadership: { term: 1 }, voters: [] }),
         onFactsChange: () => () => {},
         boards: this.socket,

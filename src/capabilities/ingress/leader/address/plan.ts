@@ -6,10 +6,10 @@ import type { EndpointSlice } from "../../../../api/kinds/discovery/endpoint-sli
 import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
+import { ingressPortsAnnotation } from "../../../../api/services/ingress-ports.ts";
 import { dns1035Label } from "../../../../api/validation/names.ts";
 import { packSlices, type SliceContent } from "../../../../controllers/endpoint-slice/pack.ts";
 import { type SliceChanges, sliceChanges } from "../../../../controllers/endpoint-slice/slice-changes.ts";
-import { ingressPortsAnnotation } from "../../contract/ingress-class.ts";
 
 export const managedByThis = "ingress-address-controller.bramble.io";
 const namespace = "kube-system";

@@ -6,19 +6,13 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { Secret } from "../../../../api/kinds/secret.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
 import { lacksNetwork } from "../../../../api/rules/scheduling/board-taints.ts";
+import { ingressPortsAnnotation } from "../../../../api/services/ingress-ports.ts";
 import { lanAddressOf } from "../../../../api/services/lan-address.ts";
 import { balancerAddresses } from "../../../../controllers/service-load-balancer/plan.ts";
 import { parseAddress } from "../../../../lib/ipv4.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { guardsOfService } from "../../contract/foreign-guards.ts";
-import {
-  byAge,
-  classOf,
-  ingressPortsAnnotation,
-  isOwnClass,
-  missingClassMessage,
-  servesClass,
-} from "../../contract/ingress-class.ts";
+import { byAge, classOf, isOwnClass, missingClassMessage, servesClass } from "../../contract/ingress-class.ts";
 import {
   certificateSecrets,
   type IngressProblem,

@@ -1,10 +1,10 @@
 /** Sends one message to a receiver, and says why it has not arrived. */
 
 import { messageOf } from "../../../../lib/errors.ts";
-import type { Destination, WebAnswer } from "../../../../telemetry/ports.ts";
 import { type AlertReceiver, schemesOf } from "../../contract/alert-receiver.ts";
 import { type DestinationContext, withinTime } from "../destinations/destination-work.ts";
 import { findDestination } from "../destinations/find-destination.ts";
+import type { Destination, WebAnswer } from "../ports.ts";
 import { alertmanagerRequest, jsonMessage, ntfyRequest, webhookRequest } from "./messages.ts";
 import type { Batch } from "./plan.ts";
 

@@ -1,8 +1,8 @@
 /** The message for each type of receiver. Pure. */
 
 import { formatTime } from "../../../../api/meta/time.ts";
-import type { WebRequest } from "../../../../telemetry/ports.ts";
 import type { Alert } from "../../contract/alert-receiver.ts";
+import type { WebRequest } from "../ports.ts";
 import type { Batch } from "./plan.ts";
 
 const alertsShown = 12;

@@ -16,14 +16,14 @@ import { makeNode } from "../../../../client/testing/objects.ts";
 import { silentLogger } from "../../../../lib/logger.ts";
 import { seededRandom } from "../../../../lib/random.ts";
 import type { Attention } from "../../../../protocol/telemetry/news.ts";
+import type { AttentionListener } from "../../../../telemetry/attention/attention-watch.ts";
 import { Outlets } from "../../../../telemetry/outlets.ts";
-import type { Carrier } from "../../../../telemetry/ports.ts";
-import type { AttentionListener } from "../../../../telemetry/telemetry.ts";
 import type { Application } from "../../../../telemetry/verdicts/application.ts";
 import { alertReceiverResource, testAnnotation } from "../../contract/alert-receiver.ts";
 import { telemetryExportResource } from "../../contract/telemetry-export.ts";
 import { outsideCarrier } from "../../linux/outside-carrier.ts";
 import { serveDestinations } from "../destinations/serve-destinations.ts";
+import type { Carrier } from "../ports.ts";
 
 interface Heard {
   readonly url: string;
@@ -84,8 +84,6 @@ async function open(spec: object = {}) {
       services: [],
       volumes: [],
       claims: [],
-      outlets: [],
-      sources: [],
     });
   const carrier: Carrier = {
     ...outsideCarrier,
@@ -308,6 +306,7 @@ describe("an alert", () => {
       resource: "deployments",
       kind: "Deployment",
       name: "web",
+      metadata: { name: "web" },
       rollout,
       canUndo: false,
       conditions: [],

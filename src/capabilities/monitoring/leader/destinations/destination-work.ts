@@ -3,20 +3,17 @@
 import { withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import type { ApiClient } from "../../../../client/api-client.ts";
-import type { Environment } from "../../../../client/controller.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
-import type { Carrier } from "../../../../telemetry/ports.ts";
-import type { Telemetry } from "../../../../telemetry/telemetry.ts";
+import type { LeaderContext } from "../../../../telemetry/extension.ts";
 import { deliveringCondition } from "../../contract/destination.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
+import type { Carrier } from "../ports.ts";
 import type { DestinationSources } from "./find-destination.ts";
 
-export interface DestinationContext extends Environment, DestinationSources {
-  readonly fleet: string;
+export interface DestinationContext extends Omit<LeaderContext, "clientAs" | "fail">, DestinationSources {
   /** Its writes are fenced by the leader's term. */
   readonly client: ApiClient;
-  readonly telemetry: Pick<Telemetry, "outlets" | "watchAttention">;
   readonly carrier: Carrier;
 }
 

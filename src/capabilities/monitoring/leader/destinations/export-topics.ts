@@ -9,10 +9,10 @@ import { messageOf } from "../../../../lib/errors.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { telemetryRoot, telemetryTopic } from "../../../../protocol/telemetry/topics.ts";
 import { BrokerOutlet } from "../../../../telemetry/broker-outlet.ts";
-import type { BrokerSession, Destination } from "../../../../telemetry/ports.ts";
 import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/discovery.ts";
 import { brokerSchemes, deliveringCondition } from "../../contract/destination.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
+import type { BrokerSession, Destination } from "../ports.ts";
 import { type DestinationContext, type DestinationJob, withDelivery, withinTime } from "./destination-work.ts";
 import { findDestination } from "./find-destination.ts";
 

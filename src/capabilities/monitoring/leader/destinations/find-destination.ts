@@ -6,8 +6,8 @@ import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
 import type { ObjectCache } from "../../../../client/object-cache.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { textOfBytes } from "../../../../lib/text-of-bytes.ts";
-import type { Destination } from "../../../../telemetry/ports.ts";
 import { type DestinationSpec, destinationNamespace, urlFault } from "../../contract/destination.ts";
+import type { Destination } from "../ports.ts";
 
 export interface DestinationSources {
   readonly secrets: Pick<ObjectCache<Secret>, "get">;

@@ -1,10 +1,10 @@
 /** Claims whose copies are missing or stale, and data that was put aside. Pure. */
-import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
-import { findCondition } from "../../../api/meta/condition.ts";
-import { parseTime } from "../../../api/meta/time.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import { copiedCondition } from "../contract/copy-settings.ts";
-import { asideOfAnnotation } from "../contract/volume-names.ts";
+import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { findCondition } from "../../../../api/meta/condition.ts";
+import { parseTime } from "../../../../api/meta/time.ts";
+import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
+import { copiedCondition } from "../../contract/copy-settings.ts";
+import { asideOfAnnotation } from "../../contract/volume-names.ts";
 
 /** A first copy, or a promotion, is no problem until it has taken so long. */
 const underWayMsMax = 3_600_000;

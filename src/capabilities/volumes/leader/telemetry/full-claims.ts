@@ -1,21 +1,14 @@
 /** Claims that have used up their size or their disk. Pure. */
-import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
-import type { Trouble } from "./trouble.ts";
 
-export interface MeasuredClaim extends Pick<ClaimTelemetry, "capacityBytes" | "node"> {
-  readonly namespace: string;
-  readonly name: string;
-  readonly usedBytes: number;
-  /** Of the file system that holds its volume. */
-  readonly freeBytes: number;
-}
+import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
+import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 
 const fullShare = 0.9;
 /** Lower, so that a claim at the threshold does not alarm again and again. */
 const relievedShare = 0.85;
 const freeBytesMin = 16 * 1024 * 1024;
 
-/** `lasts`: it has been told of already. */
+/** `lasts`: the previous search has found this problem. */
 export function fullClaim(claim: MeasuredClaim, lasts: boolean): Trouble | undefined {
   const { namespace, name, node, usedBytes, freeBytes, capacityBytes = Number.POSITIVE_INFINITY } = claim;
   const about = { namespace, kind: "PersistentVolumeClaim", name, ...(node !== undefined && { node }) };

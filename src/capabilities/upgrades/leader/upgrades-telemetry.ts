@@ -1,9 +1,34 @@
-/** Upgrades and reboots that do not go on without a person. Pure. */
+/** Reports the progress of the fleet's upgrade, and upgrades and reboots that need a person. */
 
+import type { UpgradeSummary } from "../../../protocol/telemetry/fleet-summary.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import type { Reboot } from "../contract/reboot.ts";
-import type { Upgrade } from "../contract/upgrade.ts";
-import { upgradeRemedy } from "../contract/upgrade-status.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { upgradeName } from "../contract/orders.ts";
+import { type Reboot, rebootResource } from "../contract/reboot.ts";
+import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
+import { boardsDone, upgradeRemedy } from "../contract/upgrade-status.ts";
+
+export const upgradesTelemetry: TelemetryExtension = ({ follow }) => {
+  const upgrades = follow(upgradeResource, () => [{ about: "fleet" }]);
+  const reboots = follow(rebootResource);
+  const summary = () => {
+    const upgrade = upgrades.get(upgradeName);
+    return { upgrade: upgrade && upgradeSummary(upgrade) };
+  };
+  return {
+    fleetFields: summary,
+    overviewFields: summary,
+    findInFleet(found) {
+      const upgrade = upgrades.get(upgradeName);
+      found.note("upgrade.fleet", upgrade && upgradeTrouble(upgrade));
+      for (const reboot of reboots.values()) found.note(`reboot.${reboot.metadata.name}`, rebootTrouble(reboot));
+    },
+  };
+};
+
+function upgradeSummary({ spec: { version, target }, status }: Upgrade): UpgradeSummary {
+  return { version, target, phase: status.phase ?? "Checking", ...boardsDone(status), message: status.message ?? "" };
+}
 
 export function upgradeTrouble({ kind, metadata: { name }, spec, status }: Upgrade): Trouble | undefined {
   const { phase, message, boards = [] } = status;

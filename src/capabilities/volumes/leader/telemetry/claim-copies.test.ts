@@ -1,13 +1,14 @@
 /** The copies of a claim in its topic, in `attention` and in the overview, from an API server in this process. */
 import { afterEach, expect, it } from "vitest";
-import { runtimeTimeZone } from "../api/rules/cron-job/time-zone.ts";
-import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
-import { ApiClient } from "../client/api-client.ts";
-import { SharedInformers } from "../client/shared-informers.ts";
-import { makeClaim } from "../client/testing/objects.ts";
-import { silentLogger } from "../lib/logger.ts";
-import { seededRandom } from "../lib/random.ts";
-import { Telemetry } from "./telemetry.ts";
+import { runtimeTimeZone } from "../../../../api/rules/cron-job/time-zone.ts";
+import { administrator, TestApi } from "../../../../apiserver/testing/test-api.ts";
+import { ApiClient } from "../../../../client/api-client.ts";
+import { SharedInformers } from "../../../../client/shared-informers.ts";
+import { makeClaim } from "../../../../client/testing/objects.ts";
+import { silentLogger } from "../../../../lib/logger.ts";
+import { seededRandom } from "../../../../lib/random.ts";
+import { Telemetry } from "../../../../telemetry/telemetry.ts";
+import { volumesTelemetry } from "./volumes-telemetry.ts";
 
 const ending = new AbortController();
 afterEach(() => ending.abort(new Error("the test is over")));
@@ -56,6 +57,7 @@ it("a copy's age comes from its keeper, whatever the clocks show, and a stale co
       voters: { sendToOthers: ignore, onMessage: ignore, onEnded: ignore },
       timeZones: runtimeTimeZone,
       onFactsChange: () => ignore,
+      extensions: [volumesTelemetry],
       facts: () => ({ leadership: { term: 1 }, voters: [] }),
     },
     ending.signal,

@@ -1,8 +1,8 @@
 /** Volumes whose claim was deleted and whose data stays: they take space until a person decides. Pure. */
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { boardLabel } from "../../../api/volume-names.ts";
-import { ownValue } from "../../../lib/own-value.ts";
-import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
+import { ownValue } from "../../../../lib/own-value.ts";
+import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 
 export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
   if (status.phase !== "Released" || metadata.deletionTimestamp !== undefined) return undefined;

@@ -1,10 +1,10 @@
 /** The copies of a claim: which boards keep them, from the volume's plan, and how old they are, from these boards. */
-import type { Node } from "../../../api/kinds/node.ts";
-import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import type { CopyAge } from "../../../protocol/telemetry/carriers.ts";
-import type { ClaimCopy } from "../../../protocol/telemetry/workload-telemetry.ts";
-import { copyPlanOf } from "../contract/copy-plan.ts";
-import { copyReportsOf } from "../contract/copy-report.ts";
+import type { Node } from "../../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
+import type { ClaimCopy } from "../../../../protocol/telemetry/workload-telemetry.ts";
+import { copyPlanOf } from "../../contract/copy-plan.ts";
+import { copyReportsOf } from "../../contract/copy-report.ts";
 
 export interface CopiesView {
   readonly node: (name: string) => Node | undefined;

@@ -1,10 +1,20 @@
-/** Devices that no board has. A board that is offline or cannot tell two devices apart has an entry of its own. Pure. */
+/** Reports Devices that no board has. A board that is offline or cannot tell two devices apart has an entry of its own. */
 
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import { type Device, missingReason, pluggedCondition } from "../contract/device.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { type Device, deviceResource, missingReason, pluggedCondition } from "../contract/device.ts";
 
-export function missingDevice({ metadata: { name }, spec, status }: Device): Trouble | undefined {
+export const devicesTelemetry: TelemetryExtension = ({ follow }) => {
+  const devices = follow(deviceResource);
+  return {
+    findInFleet(found) {
+      for (const device of devices.values()) found.note(`device.${device.metadata.name}`, missingDevice(device));
+    },
+  };
+};
+
+function missingDevice({ metadata: { name }, spec, status }: Device): Trouble | undefined {
   const condition = findCondition(status.conditions, pluggedCondition);
   if (condition?.reason !== missingReason) return undefined;
   const command = "bramble devices";

@@ -1,0 +1,69 @@
+/** Adds the times of the newest backups to claims and host paths, and reports schedules that fail. */
+
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { type Pod, podResource } from "../../../api/kinds/pod.ts";
+import type { PathOverview } from "../../../protocol/telemetry/overview.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { ageOf, offlineAge } from "../../../telemetry/overview.ts";
+import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
+import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
+import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
+import { backupTimeOf, pathBackupTimeOf } from "../contract/claim-backup.ts";
+import { handMadePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
+import { backupTrouble } from "./backup-troubles.ts";
+
+export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
+  const pods = informers.for(podResource).cache;
+  const claims = informers.for(persistentVolumeClaimResource).cache;
+  const schedules = follow(backupScheduleResource, function* ({ status }) {
+    for (const claim of status.claims ?? []) yield claimTopic(claim);
+    if ((status.hostPaths ?? []).length === 0) return;
+    // The volume of a claim may be such a path.
+    for (const { metadata } of claims.values()) yield claimTopic(metadata);
+    for (const pod of pods.values()) if (writtenPathsOf(pod).length > 0) yield podTopic(pod.metadata);
+  });
+  return {
+    podFields(pod) {
+      const hostPaths = writtenPathsOf(pod).map((written) => ({
+        path: written.path,
+        backupTime: pathBackupTimeOf(written, schedules.list()),
+      }));
+      return hostPaths.length === 0 ? {} : { hostPaths };
+    },
+    claimFields: (claim, volume) => ({ backupTime: backupTimeOf(claim, volume, pods.values(), schedules.list()) }),
+    claimOverviewFields(claim, volume, view) {
+      const [handMade, ...more] = handMadePathsOf(volume, pods.values());
+      return {
+        ...(handMade !== undefined && more.length === 0 && { node: handMade.board }),
+        ...backupAge(backupTimeOf(claim, volume, pods.values(), schedules.list()), view),
+      };
+    },
+    overviewFields: (view) => ({ paths: pathsOf(pods.values(), schedules.list(), view) }),
+    findInFleet(found, { nowMs }) {
+      for (const schedule of schedules.values()) {
+        const { trouble, recheckMs } = backupTrouble(schedule, nowMs);
+        found.note(`backup.${schedule.metadata.name}`, trouble);
+        found.recheck(recheckMs);
+      }
+    },
+  };
+};
+
+function pathsOf(pods: Iterable<Pod>, schedules: readonly BackupSchedule[], view: FleetView): PathOverview[] {
+  const paths = new Map<string, PathOverview>();
+  for (const pod of pods) {
+    for (const written of writtenPathsOf(pod)) {
+      const { board: node, path } = written;
+      const namespaces = new Set([...(paths.get(pathKey(written))?.namespaces ?? []), pod.metadata.namespace ?? ""]);
+      const ages = { ...backupAge(pathBackupTimeOf(written, schedules), view), ...offlineAge(node, view) };
+      paths.set(pathKey(written), { namespaces: Array.from(namespaces).sort(), path, node, ...ages });
+    }
+  }
+  return Array.from(paths.values()).sort(
+    (one, other) => one.path.localeCompare(other.path) || one.node.localeCompare(other.node),
+  );
+}
+
+function backupAge(time: string | undefined, view: FleetView): Pick<PathOverview, "backupAgeMs"> {
+  return time === undefined ? {} : { backupAgeMs: ageOf(time, view) };
+}

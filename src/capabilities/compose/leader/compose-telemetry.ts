@@ -1,0 +1,35 @@
+/** Reports pods that have data in an image's VOLUME without a claim. */
+
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { isPodFinished } from "../../../api/kinds/pod-state.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
+import { podOwner } from "../../../api/rules/pod-owner.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
+
+export const composeTelemetry: TelemetryExtension = () => ({
+  findInPod(found, pod) {
+    const trouble = unkeptDataTrouble(pod);
+    // All pods of a service share one entry.
+    if (trouble !== undefined) found.note(`unkept.${trouble.namespace}.${podOwner(pod)?.name}`, trouble);
+  },
+});
+
+/** The problem names no workload, because it does not explain why one fails. */
+function unkeptDataTrouble(pod: Pod): Trouble | undefined {
+  const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
+  if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;
+  const { name, namespace = "" } = pod.metadata;
+  const command = `bramble describe -n ${namespace} pod ${name}`;
+  return {
+    severity: "warning",
+    title: `${namespace}/${name} has data that is lost when the pod is replaced`,
+    advice: `See how to save it, or delete the pod if it has nothing worth keeping: ${command}`,
+    command,
+    namespace,
+    kind: "Pod",
+    name,
+    since: condition.lastTransitionTime,
+  };
+}

@@ -1,0 +1,34 @@
+/** Adds the stages and steps of a rollout to its workload's topic, and reports versions that have failed. */
+
+import { controllerOf } from "../../../api/meta/owner.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import { place } from "../../../telemetry/topics/topic-of.ts";
+import { flagOf, pausedAnnotation, undoneWarnings } from "../contract/annotations.ts";
+import { boardSteps } from "../contract/board-steps.ts";
+import { rolloutStateResource } from "../contract/rollout-state.ts";
+import { findRolloutState } from "./find-rollout-state.ts";
+import { stagingTrouble } from "./staging-trouble.ts";
+
+export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
+  const states = follow(rolloutStateResource, (state) => {
+    const { kind = "", name = "" } = controllerOf(state) ?? {};
+    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...place({ ...state.metadata, name }) }];
+  });
+  return {
+    boardSteps: (view) => boardSteps({ ...view, status: findRolloutState(states, view.set)?.status }),
+    staging(workload) {
+      const status = findRolloutState(states, workload)?.status;
+      if (status === undefined) return undefined;
+      const { phase, stages, message, approval } = status;
+      const paused = flagOf(workload, pausedAnnotation) || undefined;
+      return { phase, stage: stages?.at(-1)?.name, message, approval, paused };
+    },
+    findInApplication(found, application) {
+      const { namespace, resource, name } = application;
+      const status = findRolloutState(states, application)?.status;
+      // A person acknowledges an undone version by removing its annotation.
+      if (status === undefined || (status.phase === "Undone" && undoneWarnings(application).length === 0)) return;
+      found.note(`version.${namespace}.${resource}.${name}`, stagingTrouble(application, status));
+    },
+  };
+};

@@ -1,0 +1,18 @@
+import { expect, it } from "vitest";
+import { application } from "../../../telemetry/testing/sample-troubles.ts";
+import type { RolloutStatus } from "../contract/rollout-state.ts";
+import { stagingTrouble } from "./staging-trouble.ts";
+
+it.each<[Partial<RolloutStatus>, string | undefined]>([
+  [{ phase: "Undone", version: "good" }, "An update of shop/till was undone"],
+  [{ phase: "Stopped" }, "The rollout of shop/till was stopped"],
+  [{ phase: "Stopped", good: undefined }, "shop/till has failed, and has no good version to return to"],
+  [{ phase: "Complete", good: "bad" }, "shop/till has kept its earlier version on b1"],
+  [{ needsAttention: true }, "The rollout of shop/till cannot go on"],
+  [{ failures: [] }, undefined],
+])("the problem of a staged rollout with %j", (rest, title) => {
+  const failures = [{ version: "bad", revision: 2, member: "b1", node: "b1", cause: "it crashed", log: "oh" }];
+  const staging = { version: "bad", good: "good", attempt: 2, phase: "Progressing", failures, ...rest } as const;
+  const found = stagingTrouble(application({}), staging);
+  expect([found?.title, found?.log]).toEqual([title, title && !rest.needsAttention ? "oh" : undefined]);
+});

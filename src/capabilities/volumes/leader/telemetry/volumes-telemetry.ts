@@ -1,0 +1,51 @@
+/** Adds the copies of claims to their topics, and reports the problems of volumes and claims. */
+
+import { nodeResource } from "../../../../api/kinds/node.ts";
+import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
+import { isConditionTrue } from "../../../../api/meta/condition.ts";
+import { formatTime } from "../../../../api/meta/time.ts";
+import { dataMissingCondition } from "../../../../api/volume-names.ts";
+import type { TroubleSource } from "../../../../telemetry/attention/plan.ts";
+import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
+import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
+import { copiesOf } from "./claim-copies.ts";
+import { copyTrouble } from "./copy-troubles.ts";
+import { missingData, strayData } from "./data-troubles.ts";
+import { fullClaim } from "./full-claims.ts";
+import { unclaimedVolume } from "./unclaimed-volumes.ts";
+
+export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards }) => {
+  const nodes = informers.for(nodeResource).cache;
+  const copiesAt = (volume: PersistentVolume | undefined, nowMs: number) =>
+    copiesOf(volume, { node: (name) => nodes.get(name), ages: (node) => boards.copyAges(node), nowMs });
+  return {
+    ...volumeTroubles,
+    claimFields(_claim, volume) {
+      const nowMs = clock.nowMs();
+      const copies = copiesAt(volume, nowMs).map(({ ageMs, ...copy }) => ({
+        ...copy,
+        ...(ageMs !== undefined && { time: formatTime(nowMs - ageMs) }),
+      }));
+      return copies.length === 0 ? {} : { copies };
+    },
+    claimOverviewFields: (claim, volume, view) => ({
+      isMissing: isConditionTrue(claim.status.conditions, dataMissingCondition) || undefined,
+      copies: copiesAt(volume, view.nowMs).map((copy) => ({ ...copy, isOnline: !isOfflineIn(view)(copy.node) })),
+    }),
+  };
+};
+
+export const volumeTroubles: TroubleSource = {
+  findInBoard: (found, node, { volumes }) => found.note(`node.${node.metadata.name}.strays`, strayData(node, volumes)),
+  findInFleet(found, { volumes, claims, allClaims = [] }) {
+    for (const volume of volumes) found.note(`volume.${volume.metadata.name}`, unclaimedVolume(volume));
+    for (const claim of claims) {
+      const id = `claim.${claim.namespace}.${claim.name}`;
+      found.note(id, fullClaim(claim, found.lasts(id)));
+    }
+    for (const { trouble, fromMs } of allClaims.flatMap((claim) => copyTrouble(claim, allClaims) ?? []))
+      found.noteFrom(`copy.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
+    for (const claim of allClaims)
+      found.note(`data.${claim.metadata.namespace}.${claim.metadata.name}`, missingData(claim));
+  },
+};

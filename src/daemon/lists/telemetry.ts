@@ -1,0 +1,22 @@
+/** The extensions of the public topics. Their order is that of the problems in `attention`, and of the added fields. */
+
+import { backupsTelemetry } from "../../capabilities/backups/leader/backups-telemetry.ts";
+import { composeTelemetry } from "../../capabilities/compose/leader/compose-telemetry.ts";
+import { devicesTelemetry } from "../../capabilities/devices/leader/devices-telemetry.ts";
+import { monitoringTelemetry } from "../../capabilities/monitoring/linux/monitoring-telemetry.ts";
+import { rolloutsTelemetry } from "../../capabilities/rollouts/leader/rollouts-telemetry.ts";
+import { sourcesTelemetry } from "../../capabilities/sources/leader/sources-telemetry.ts";
+import { upgradesTelemetry } from "../../capabilities/upgrades/leader/upgrades-telemetry.ts";
+import { volumesTelemetry } from "../../capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
+import type { TelemetryExtension } from "../../telemetry/extension.ts";
+
+export const telemetryExtensions: readonly TelemetryExtension[] = [
+  composeTelemetry,
+  rolloutsTelemetry,
+  volumesTelemetry,
+  devicesTelemetry,
+  sourcesTelemetry,
+  backupsTelemetry,
+  upgradesTelemetry,
+  monitoringTelemetry,
+];

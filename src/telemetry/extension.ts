@@ -1,0 +1,68 @@
+/** How a capability adds problems and fields to the public topics. `daemon/lists/telemetry.ts` lists the extensions. */
+import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../api/kinds/pod.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { Resource } from "../api/resource.ts";
+import type { ApiClient } from "../client/api-client.ts";
+import type { Environment } from "../client/controller.ts";
+import type { ObjectCache } from "../client/object-cache.ts";
+import type { SharedInformers } from "../client/shared-informers.ts";
+import type { Clock } from "../lib/clock.ts";
+import type { FleetSummary } from "../protocol/telemetry/fleet-summary.ts";
+import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
+import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
+import type { ClaimTelemetry, PodTelemetry } from "../protocol/telemetry/workload-telemetry.ts";
+import type { WorkloadAdditions } from "./applications.ts";
+import type { AttentionListener } from "./attention/attention-watch.ts";
+import type { TroubleSource } from "./attention/plan.ts";
+import type { BoardStates } from "./availability/board-states.ts";
+import type { Outlets } from "./outlets.ts";
+import type { FleetView } from "./topics/fleet-view.ts";
+
+/** Called once on each voter, before the informers run. */
+export type TelemetryExtension = (context: ExtensionContext) => TelemetryAdditions;
+
+/** Follows a kind. Each change renews `attention`, and the topics that `topicsOf` names for the old and the new object. */
+export type Follow = <T extends ApiObject>(
+  resource: Resource<T>,
+  topicsOf?: (object: T) => Iterable<TelemetryTopic>,
+) => ObjectCache<T>;
+
+export interface ExtensionContext {
+  readonly clock: Clock;
+  /** For reading Kubernetes' own kinds, which are followed already. */
+  readonly informers: SharedInformers;
+  readonly boards: Pick<BoardStates, "copyAges">;
+  readonly follow: Follow;
+}
+
+export interface TelemetryAdditions extends TroubleSource, WorkloadAdditions {
+  fleetFields?(): Partial<FleetSummary>;
+  podFields?(pod: Pod): Partial<PodTelemetry>;
+  claimFields?(claim: PersistentVolumeClaim, volume: PersistentVolume | undefined): Partial<ClaimTelemetry>;
+  overviewFields?(view: FleetView): Pick<Overview, "upgrade" | "paths">;
+  claimOverviewFields?(claim: PersistentVolumeClaim, volume: PersistentVolume, view: FleetView): Partial<ClaimOverview>;
+  /** Starts work that only the leader does. The signal aborts when the term ends. */
+  lead?(context: LeaderContext, signal: AbortSignal): void;
+}
+
+export interface LeaderContext extends Environment {
+  readonly fleet: string;
+  readonly telemetry: {
+    readonly outlets: Outlets;
+    watchAttention(listener: AttentionListener): () => void;
+  };
+  /** A client with all rights, whose writes are fenced by the leader's term. */
+  readonly clientAs: (user: string) => ApiClient;
+  /** Called with a bug. */
+  readonly fail: (error: unknown) => void;
+}
+
+/** Merges the fields that the extensions add to one payload, in the order of the list. */
+export function addedFields<T extends object>(
+  additions: readonly TelemetryAdditions[],
+  fieldsOf: (each: TelemetryAdditions) => T | undefined,
+): Partial<T> {
+  return Object.assign({}, ...additions.map(fieldsOf));
+}
