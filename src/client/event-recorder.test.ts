@@ -11,11 +11,15 @@ import { makeNode, makePod } from "./testing/objects.ts";
 async function makeRecorder() {
   const test = await TestApi.open();
   const client = new ApiClient(test.api.asTransport(administrator));
-  const recorder = new EventRecorder(client, eventResource, "tester", {
-    clock: test.clock,
-    random: seededRandom(1),
-    log: silentLogger,
-  });
+  const recorder = new EventRecorder(
+    {
+      client,
+      clock: test.clock,
+      random: seededRandom(1),
+      log: silentLogger,
+    },
+    "tester",
+  );
   const events = async () => {
     for (let turn = 0; turn < 20; turn += 1) await new Promise((resolve) => setImmediate(resolve));
     return (await client.list(eventResource)).items;

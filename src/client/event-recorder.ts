@@ -1,12 +1,11 @@
 /** Records Kubernetes events about objects. It counts repeated events and limits their rate. */
-import type { Event } from "../api/kinds/event.ts";
+
+import { type Event, eventResource } from "../api/kinds/event.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { formatTime } from "../api/meta/time.ts";
-import type { Resource } from "../api/resource.ts";
 import { messageOf } from "../lib/errors.ts";
 import { forgetOldest } from "../lib/forget-oldest.ts";
-import type { ApiClient } from "./api-client.ts";
-import type { Environment } from "./controller.ts";
+import type { ControllerContext } from "./controller-context.ts";
 import { isNotFound } from "./refusal.ts";
 
 export interface EventDetails {
@@ -32,26 +31,22 @@ const waitingMax = 500;
 
 /** Records the events of one component. Never throws or blocks; an event that cannot be written is lost. */
 export class EventRecorder {
-  readonly #client: ApiClient;
-  readonly #events: Resource<Event>;
   readonly #component: string;
-  readonly #environment: Environment;
+  readonly #context: Omit<ControllerContext, "informers">;
   readonly #known = new Map<string, Known>();
   readonly #allowances = new Map<string, { left: number; sinceMs: number }>();
   readonly #waiting: { readonly subject: Subject; readonly details: EventDetails; readonly atMs: number }[] = [];
   #writing = false;
   #lastNameMs = 0;
 
-  constructor(client: ApiClient, events: Resource<Event>, component: string, environment: Environment) {
-    this.#client = client;
-    this.#events = events;
+  constructor(context: Omit<ControllerContext, "informers">, component: string) {
+    this.#context = context;
     this.#component = component;
-    this.#environment = environment;
   }
 
   record(subject: Subject, details: EventDetails): void {
     if (this.#waiting.length >= waitingMax || !this.#isAllowed(subjectId(subject))) return;
-    this.#waiting.push({ subject, details, atMs: this.#environment.clock.nowMs() });
+    this.#waiting.push({ subject, details, atMs: this.#context.clock.nowMs() });
     if (!this.#writing) void this.#writeAll();
   }
 
@@ -61,7 +56,7 @@ export class EventRecorder {
       try {
         await this.#write(next.subject, next.details, next.atMs);
       } catch (error) {
-        this.#environment.log.debug("event not written", { reason: next.details.reason, cause: messageOf(error) });
+        this.#context.log.debug("event not written", { reason: next.details.reason, cause: messageOf(error) });
       }
     }
     this.#writing = false;
@@ -76,7 +71,7 @@ export class EventRecorder {
       known.count += 1;
       try {
         const patch = { count: known.count, lastTimestamp: now };
-        await this.#client.mergePatch(this.#events, { namespace, name: known.name }, patch);
+        await this.#context.client.mergePatch(eventResource, { namespace, name: known.name }, patch);
         return;
       } catch (error) {
         // The event was removed meanwhile, so a new one is created.
@@ -87,7 +82,7 @@ export class EventRecorder {
     forgetOldest(this.#known, knownMax - 1);
     this.#known.delete(key);
     this.#known.set(key, { name, firstTimestamp: now, count: 1 });
-    await this.#client.create(this.#events, this.#event(subject, details, namespace, name, now));
+    await this.#context.client.create(eventResource, this.#event(subject, details, namespace, name, now));
   }
 
   #event(
@@ -126,12 +121,12 @@ export class EventRecorder {
   /** Clients sort events of the same second by name, so the names contain the order of the events. */
   #suffix(atMs: number): string {
     this.#lastNameMs = Math.max(this.#lastNameMs + 1, atMs);
-    const chance = this.#environment.random.below(0x100000);
+    const chance = this.#context.random.below(0x100000);
     return `${this.#lastNameMs.toString(16).padStart(12, "0")}${chance.toString(16).padStart(5, "0")}`;
   }
 
   #isAllowed(id: string): boolean {
-    const nowMs = this.#environment.clock.monotonicMs();
+    const nowMs = this.#context.clock.monotonicMs();
     forgetOldest(this.#allowances, knownMax - 1);
     const allowance = this.#allowances.get(id) ?? { left: burst, sinceMs: nowMs };
     const earned = Math.floor((nowMs - allowance.sinceMs) / refillMs);

@@ -1,9 +1,9 @@
 /** Adopts and releases objects: writes the owner references that `planClaims` has decided on. */
+
 import { ApiError } from "../api/api-error.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { Resource } from "../api/resource.ts";
-import type { ApiClient } from "../client/api-client.ts";
-import type { Informer } from "../client/informer.ts";
+import type { ControllerContext } from "../client/controller-context.ts";
 import { inParallel } from "../lib/in-parallel.ts";
 import type { Claim } from "./claims.ts";
 
@@ -12,9 +12,9 @@ const writesMax = 32;
 
 /** Returns once the cache shows the claims. Throws a conflict if the workload or an object has changed meanwhile. */
 export async function carryOutClaims<W extends ApiObject, T extends ApiObject>(
-  client: ApiClient,
+  { client, informers }: ControllerContext,
   workload: { readonly resource: Resource<W>; readonly object: W },
-  claimed: { readonly resource: Resource<T>; readonly informer: Informer<T> },
+  claimed: Resource<T>,
   claims: readonly Claim<T>[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -31,8 +31,8 @@ export async function carryOutClaims<W extends ApiObject, T extends ApiObject>(
       ...(finalizers !== undefined && { finalizers: orAbsent(finalizers) }),
     };
     const patch = { metadata: { uid, resourceVersion, ...changed } };
-    const written = await client.mergePatch(claimed.resource, metadata, patch, signal);
-    await claimed.informer.caughtUp(written.metadata.resourceVersion, signal);
+    const written = await client.mergePatch(claimed, metadata, patch, signal);
+    await informers.for(claimed).caughtUp(written.metadata.resourceVersion, signal);
   });
 }
 

@@ -1,7 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport } from "../api/exchange.ts";
-import { eventResource } from "../api/kinds/event.ts";
 import { podResource } from "../api/kinds/pod.ts";
 import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
 import { ApiClient } from "../client/api-client.ts";
@@ -50,7 +49,7 @@ describe("creating pods", () => {
     ending = new AbortController();
     following = informers.run(ending.signal);
     await informers.whenSynced(ending.signal);
-    writer = new PodWriter(context, new EventRecorder(client, eventResource, "test", context));
+    writer = new PodWriter(context, new EventRecorder(context, "test"));
   });
   afterEach(async () => {
     ending.abort();

@@ -76,9 +76,8 @@ export class RevisionKeeper<T extends Selecting> {
     const orphans = this.#revisions.cache.indexBy(byOrphanage).get(workload.metadata.namespace ?? "");
     const matches = ({ metadata }: ApiObject) => matchesLabelSelector(workload.spec.selector, metadata.labels);
     const claims = planClaims(workload, [], orphans, matches);
-    const claimed = { resource: controllerRevisionResource, informer: this.#revisions };
     const claimant = { resource: this.#resource, object: workload };
-    return carryOutClaims(this.#context.client, claimant, claimed, claims, signal);
+    return carryOutClaims(this.#context, claimant, controllerRevisionResource, claims, signal);
   }
 
   async #write(

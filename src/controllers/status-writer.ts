@@ -1,8 +1,10 @@
 /** Writes an object's status if it has changed. */
+
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { Resource } from "../api/resource.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import { done, type Outcome } from "../client/controller.ts";
+import type { ControllerContext } from "../client/controller-context.ts";
 import type { Informer } from "../client/informer.ts";
 import { sameJson } from "../lib/same-json.ts";
 
@@ -13,10 +15,10 @@ export class StatusWriter<T extends WithStatus> {
   readonly #resource: Resource<T>;
   readonly #informer: Informer<T>;
 
-  constructor(client: ApiClient, resource: Resource<T>, informer: Informer<T>) {
+  constructor({ client, informers }: ControllerContext, resource: Resource<T>) {
     this.#client = client;
     this.#resource = resource;
-    this.#informer = informer;
+    this.#informer = informers.for(resource);
   }
 
   /**

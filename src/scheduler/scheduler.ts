@@ -1,6 +1,5 @@
 /** Binds pods to boards. Decisions are made one at a time, and many bindings are written at the same time. */
 
-import { eventResource } from "../api/kinds/event.ts";
 import { namespaceResource } from "../api/kinds/namespace.ts";
 import { nodeResource } from "../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/persistent-volume.ts";
@@ -80,7 +79,7 @@ export function schedulerController(
   const podsByClaim = pods.cache.indexBy(byClaim);
   const volumesByBoard = volumes.cache.indexBy(byDisk);
   const antiAffinityPods = pods.cache.indexBy(withAntiAffinity);
-  const recorder = new EventRecorder(client, eventResource, schedulerName, context);
+  const recorder = new EventRecorder(context, schedulerName);
   const assumed = new AssumedPods();
   const nominations = new Nominations();
 

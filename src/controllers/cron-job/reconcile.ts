@@ -1,7 +1,6 @@
 /** Creates a Job at each scheduled time of a CronJob, and deletes old Jobs. */
 import { type CronJob, cronJobResource } from "../../api/kinds/batch/cron-job.ts";
 import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -29,7 +28,7 @@ export function cronJobController(
   const cronJobs = informers.for(cronJobResource);
   const jobs = informers.for(jobResource);
   const jobsByController = jobs.cache.indexBy(byControllerUid);
-  const recorder = new EventRecorder(client, eventResource, "cronjob-controller", context);
+  const recorder = new EventRecorder(context, "cronjob-controller");
   /** The last recorded event of each CronJob by its key, so that a reconcile does not repeat it. */
   const told = new Map<string, string>();
 

@@ -1,7 +1,6 @@
 /** Creates and deletes the pods of each DaemonSet as planned, and updates its status. */
 
 import { type DaemonSet, daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isTerminating } from "../../api/kinds/pod-state.ts";
@@ -42,16 +41,16 @@ export function daemonSetController(
   context: ControllerContext,
   { gates, podCreator }: ControllerHooks = {},
 ): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const sets = informers.for(daemonSetResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const recorder = new EventRecorder(client, eventResource, "daemonset-controller", context);
+  const recorder = new EventRecorder(context, "daemonset-controller");
   const lasting = new LastingEvents(recorder);
   const podWriter = new PodWriter(context, recorder, podCreator);
-  const statusWriter = new StatusWriter(client, daemonSetResource, sets);
+  const statusWriter = new StatusWriter(context, daemonSetResource);
   const revisions = new RevisionKeeper(context, daemonSetResource, hashLabel);
   const backoff = new KeyedBackoff(failedPodBackoff);
   const away = new AwayBoards();
@@ -111,8 +110,7 @@ export function daemonSetController(
     const matches = ({ metadata }: ApiObject) => matchesLabelSelector(set.spec.selector, metadata.labels);
     const staying = (some: readonly Pod[]) => some.filter((pod) => !isTerminating(pod));
     const claims = planClaims(set, staying(podsByController.get(uid)), staying(orphans.get(namespace)), matches);
-    const claimed = { resource: podResource, informer: pods };
-    return carryOutClaims(client, { resource: daemonSetResource, object: set }, claimed, claims, signal);
+    return carryOutClaims(context, { resource: daemonSetResource, object: set }, podResource, claims, signal);
   }
 
   function keepRevisions(

@@ -25,7 +25,7 @@ import { RolloutTimes } from "./rollout-times.ts";
 import { failedCreation } from "./status.ts";
 
 export function deploymentController(context: ControllerContext, { gates }: ControllerHooks = {}): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const deployments = informers.for(deploymentResource);
   const sets = informers.for(replicaSetResource);
   const pods = informers.for(podResource);
@@ -34,7 +34,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
   const orphans = sets.cache.indexBy(byOrphanage);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const setWriter = new ReplicaSetWriter(context);
-  const statusWriter = new StatusWriter(client, deploymentResource, deployments);
+  const statusWriter = new StatusWriter(context, deploymentResource);
   const times = new RolloutTimes();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -48,8 +48,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
     const matches = (set: ReplicaSet) => selects(deployment, set);
     const claims = planClaims(deployment, setsByController.get(uid), orphans.get(namespace), matches);
     const workload = { resource: deploymentResource, object: deployment };
-    const claimed = { resource: replicaSetResource, informer: sets };
-    await carryOutClaims(client, workload, claimed, claims, signal);
+    await carryOutClaims(context, workload, replicaSetResource, claims, signal);
 
     const owned = setsByController.get(uid);
     const gate = gates?.deployment(deployment, owned);

@@ -3,7 +3,6 @@
  */
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import { type ReplicaSet, replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
@@ -21,7 +20,7 @@ export class ReplicaSetWriter {
 
   constructor(context: ControllerContext) {
     this.#context = context;
-    this.#recorder = new EventRecorder(context.client, eventResource, "deployment-controller", context);
+    this.#recorder = new EventRecorder(context, "deployment-controller");
   }
 
   /** Throws `AlreadyExists` if another template has the name. */

@@ -1,7 +1,6 @@
 /**
  * Updates the status of PodDisruptionBudgets: how many pods may be evicted. The eviction API counts that number down.
  */
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
 import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api/kinds/policy/pod-disruption-budget.ts";
@@ -26,7 +25,7 @@ export function disruptionController(context: ControllerContext): Controller {
   const pods = informers.for(podResource);
   const budgetsByNamespace = budgets.cache.indexBy(byNamespace);
   const podsByNamespace = pods.cache.indexBy(byNamespace);
-  const recorder = new EventRecorder(client, eventResource, "controllermanager", context);
+  const recorder = new EventRecorder(context, "controllermanager");
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const budget = budgets.cache.get(key);

@@ -4,7 +4,6 @@
  */
 import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { endpointsResource } from "../../api/kinds/endpoints.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -15,12 +14,12 @@ import { writeSlices } from "../endpoint-slice/write-slices.ts";
 import { managedByThis, planMirror } from "./plan.ts";
 
 export function endpointSliceMirroringController(context: ControllerContext): Controller {
-  const { client, informers } = context;
+  const { informers } = context;
   const services = informers.for(serviceResource);
   const endpoints = informers.for(endpointsResource);
   const slices = informers.for(endpointSliceResource);
   const slicesByService = slices.cache.indexBy(byServiceKey);
-  const recorder = new EventRecorder(client, eventResource, "endpoint-slice-mirroring-controller", context);
+  const recorder = new EventRecorder(context, "endpoint-slice-mirroring-controller");
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const written = endpoints.cache.get(key);

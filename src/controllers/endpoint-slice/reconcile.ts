@@ -3,7 +3,6 @@
  * them.
  */
 import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
@@ -18,12 +17,12 @@ import { writeSlices } from "./write-slices.ts";
 const zoneLabel = "topology.kubernetes.io/zone";
 
 export function endpointSliceController(context: ControllerContext): Controller {
-  const { client, informers } = context;
+  const { informers } = context;
   const services = informers.for(serviceResource);
   const nodes = informers.for(nodeResource);
   const slices = informers.for(endpointSliceResource);
   const slicesByService = slices.cache.indexBy(byServiceKey);
-  const recorder = new EventRecorder(client, eventResource, "endpoint-slice-controller", context);
+  const recorder = new EventRecorder(context, "endpoint-slice-controller");
   const { podsOf, watches } = followSelectedPods(informers);
   const recordedMissing = new Map<string, string>();
   const zoneOf = (node: string) => nodes.cache.get(node)?.metadata.labels?.[zoneLabel];

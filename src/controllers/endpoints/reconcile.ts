@@ -3,7 +3,6 @@
  * wrote them.
  */
 import { type Endpoints, endpointsResource } from "../../api/kinds/endpoints.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { hasSelector } from "../../api/services/service-endpoint.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
@@ -23,7 +22,7 @@ export function endpointsController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const services = informers.for(serviceResource);
   const endpoints = informers.for(endpointsResource);
-  const recorder = new EventRecorder(client, eventResource, "endpoint-controller", context);
+  const recorder = new EventRecorder(context, "endpoint-controller");
   const { podsOf, watches } = followSelectedPods(informers, gatherMs);
   /**
    * Services that this controller has seen deleted. Their Endpoints are deleted too, but not Endpoints that a person

@@ -7,7 +7,6 @@ import {
   autoscalerResource,
   type HorizontalPodAutoscaler,
 } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { type LabelRequirement, matchesRequirements } from "../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
@@ -38,8 +37,8 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
   const autoscalers = informers.for(autoscalerResource);
   const podsByNamespace = informers.for(podResource).cache.indexBy(byNamespace);
   const autoscalersByNamespace = autoscalers.cache.indexBy(byNamespace);
-  const recorder = new EventRecorder(client, eventResource, "horizontal-pod-autoscaler", context);
-  const statusWriter = new StatusWriter(client, autoscalerResource, autoscalers);
+  const recorder = new EventRecorder(context, "horizontal-pod-autoscaler");
+  const statusWriter = new StatusWriter(context, autoscalerResource);
   const memories = new Map<string, Memory>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

@@ -2,7 +2,6 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { type Job, jobResource } from "../../api/kinds/batch/job.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
@@ -40,7 +39,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
   const podsByController = pods.cache.indexBy(byControllerUid);
   const podsByNode = pods.cache.indexBy(byNodeName);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const recorder = new EventRecorder(client, eventResource, "job-controller", context);
+  const recorder = new EventRecorder(context, "job-controller");
   const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
   const time = new ActiveTime(clock);
@@ -51,8 +50,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     if (job === undefined) return done;
     const { uid = "", namespace = "" } = job.metadata;
     const claims = planJobClaims(job, podsByController.get(uid), orphans.get(namespace));
-    const claimed = { resource: podResource, informer: pods };
-    await carryOutClaims(client, { resource: jobResource, object: job }, claimed, claims, signal);
+    await carryOutClaims(context, { resource: jobResource, object: job }, podResource, claims, signal);
     for (let steps = 0; steps < stepsMax; steps += 1) {
       const current = jobs.cache.get(key);
       if (current === undefined) return done;

@@ -1,5 +1,4 @@
 /** Writes each board's range of pod addresses into its Node, once. */
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
@@ -21,7 +20,7 @@ export function nodeIpamController(context: ControllerContext, podCidr: string):
   const fleet = requirePrefix(podCidr);
   const { client, informers, clock } = context;
   const nodes = informers.for(nodeResource);
-  const recorder = new EventRecorder(client, eventResource, "node-ipam", context);
+  const recorder = new EventRecorder(context, "node-ipam");
 
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const plan = planNodeIpam(fleet, Array.from(nodes.cache.values()));

@@ -1,6 +1,5 @@
 /** Updates the Node and the pods of a board that is lost or returns. */
 
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { podResource } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
@@ -39,7 +38,7 @@ export function nodeLifecycleController(
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const podsByNode = pods.cache.indexBy(byNodeName);
-  const recorder = new EventRecorder(client, eventResource, "node-controller", context);
+  const recorder = new EventRecorder(context, "node-controller");
 
   const losses = new RecentLosses();
   const lost = new Set<string>();

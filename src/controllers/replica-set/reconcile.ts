@@ -2,7 +2,6 @@
 
 import { ApiError } from "../../api/api-error.ts";
 import { replicaSetResource } from "../../api/kinds/apps/replica-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
 import { isPodActive } from "../../api/kinds/pod-state.ts";
@@ -54,17 +53,17 @@ function replicaController<T extends Replicated>(
   component: string,
   { gates, podCreator }: ControllerHooks,
 ): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const sets = informers.for(resource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const setsByController = sets.cache.indexBy(byControllerUid);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const recorder = new EventRecorder(client, eventResource, component, context);
+  const recorder = new EventRecorder(context, component);
   const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
-  const statusWriter = new StatusWriter(client, resource, sets);
+  const statusWriter = new StatusWriter(context, resource);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const set = sets.cache.get(key);
@@ -73,8 +72,7 @@ function replicaController<T extends Replicated>(
     const matches = (pod: Pod) => matchesLabelSelector(selectorOf(set), pod.metadata.labels);
     const mine = podsByController.get(uid).filter(isPodActive);
     const claims = planClaims(set, mine, orphans.get(set.metadata.namespace ?? "").filter(isPodActive), matches);
-    const claimed = { resource: podResource, informer: pods };
-    await carryOutClaims(client, { resource, object: set }, claimed, claims, signal);
+    await carryOutClaims(context, { resource, object: set }, podResource, claims, signal);
 
     // A changed set has a new key here, and so is tried at once.
     const attempt = `${uid} ${set.metadata.generation}`;

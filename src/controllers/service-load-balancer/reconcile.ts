@@ -5,7 +5,6 @@
 
 import { type ConfigMap, configMapResource } from "../../api/kinds/config-map.ts";
 import { type EndpointSlice, endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { formatTime } from "../../api/meta/time.ts";
@@ -40,13 +39,13 @@ export function serviceLoadBalancerController(
   keptPorts: readonly number[] = [],
   { isProxyService = () => false }: ControllerHooks = {},
 ): Controller {
-  const { client, clock, informers } = context;
+  const { clock, informers } = context;
   const services = informers.for(serviceResource);
   const nodes = informers.for(nodeResource);
   const configMaps = informers.for(configMapResource);
   const slices = informers.for(endpointSliceResource);
-  const status = new StatusWriter(client, serviceResource, services);
-  const events = new LastingEvents(new EventRecorder(client, eventResource, "service-load-balancer", context));
+  const status = new StatusWriter(context, serviceResource);
+  const events = new LastingEvents(new EventRecorder(context, "service-load-balancer"));
   /** The Services of Ingresses that were refused an address, and since when one is free. */
   const freeSinceMs = new Map<string, number | undefined>();
   const balanced = () => Array.from(services.cache.values()).filter(isBalanced);

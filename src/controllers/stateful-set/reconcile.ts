@@ -1,7 +1,6 @@
 /** Creates and deletes the pods and claims of each StatefulSet as planned, and updates its status. */
 
 import { type StatefulSet, statefulSetResource } from "../../api/kinds/apps/stateful-set.ts";
-import { eventResource } from "../../api/kinds/event.ts";
 import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
 import { type PersistentVolumeClaim, persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
@@ -49,7 +48,7 @@ const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 const gatherMs = 20;
 
 export function statefulSetController(context: ControllerContext, { gates }: ControllerHooks = {}): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const sets = informers.for(statefulSetResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
@@ -58,10 +57,10 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   const podsByController = pods.cache.indexBy(byControllerUid);
   const podsByNode = pods.cache.indexBy(byNodeName);
   const orphans = pods.cache.indexBy(byOrphanage);
-  const recorder = new EventRecorder(client, eventResource, "statefulset-controller", context);
+  const recorder = new EventRecorder(context, "statefulset-controller");
   const lasting = new LastingEvents(recorder);
   const writer = new MemberWriter(context, recorder);
-  const statusWriter = new StatusWriter(client, statefulSetResource, sets);
+  const statusWriter = new StatusWriter(context, statefulSetResource);
   const revisionKeeper = new RevisionKeeper(context, statefulSetResource, revisionHashLabel);
   const backoff = new KeyedBackoff(failedPodBackoff);
   const away = new AwayBoards();
@@ -123,8 +122,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     const owned = podsOf(set).filter((pod) => !isTerminating(pod));
     const others = orphans.get(set.metadata.namespace ?? "").filter((pod) => !isTerminating(pod));
     const taken = planClaims(set, owned, others, matches);
-    const claimed = { resource: podResource, informer: pods };
-    return carryOutClaims(client, { resource: statefulSetResource, object: set }, claimed, taken, signal);
+    return carryOutClaims(context, { resource: statefulSetResource, object: set }, podResource, taken, signal);
   }
 
   function stagingOf(set: StatefulSet, gate: StatefulSetGate, { owned }: KeptRevisions, update: Revision): Staging {
@@ -155,10 +153,9 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
 
   async function carryOut(set: StatefulSet, plan: StatefulSetPlan, signal: AbortSignal): Promise<void> {
     const owner = { resource: statefulSetResource, object: set };
-    const owned = { resource: persistentVolumeClaimResource, informer: claims };
     await writer.createClaims(set, plan.createClaims, signal);
     // Before the pods are deleted: a claim without an owner would stay.
-    await carryOutClaims(client, owner, owned, plan.claimOwners, signal);
+    await carryOutClaims(context, owner, persistentVolumeClaimResource, plan.claimOwners, signal);
     await writer.relabel(set, plan.relabel, signal);
     await writer.remove(set, plan.remove, signal);
     await writer.create(set, plan.create, signal);

@@ -1,6 +1,5 @@
 /** Evicts pods from nodes with `NoExecute` taints once they no longer tolerate them. */
 
-import { eventResource } from "../../api/kinds/event.ts";
 import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
@@ -22,13 +21,13 @@ import { planTaintEviction, type TimedTaint } from "./plan.ts";
 const writesMax = 16;
 
 export function taintEvictionController(context: ControllerContext): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
   const podsByNode = pods.cache.indexBy(byNodeName);
-  const recorder = new EventRecorder(client, eventResource, "taint-eviction-controller", context);
+  const recorder = new EventRecorder(context, "taint-eviction-controller");
   const seen = new SeenTaints();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {

@@ -1,6 +1,5 @@
 /** Carries out the requests to restore paths (`api/rules/backup/path-restore.ts`). Each is tried once. */
 
-import { eventResource } from "../../../api/kinds/event.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
@@ -13,7 +12,7 @@ import type { JobPorts } from "./ports.ts";
 export function pathRestoreController(context: ControllerContext, ports: JobPorts): Controller {
   const { client, informers, clock } = context;
   const schedules = informers.for(backupScheduleResource);
-  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const recorder = new EventRecorder(context, "backup-controller");
   const restores = new Cancellations();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {

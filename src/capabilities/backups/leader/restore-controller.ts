@@ -1,6 +1,5 @@
 /** Restores the claims that wait for a backup (`contract/restoring.ts`), and then lets their pods start. */
 
-import { eventResource } from "../../../api/kinds/event.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
   type PersistentVolumeClaim,
@@ -25,7 +24,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
   const { client, informers } = context;
   const claims = informers.for(persistentVolumeClaimResource);
   const volumes = informers.for(persistentVolumeResource);
-  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const recorder = new EventRecorder(context, "backup-controller");
   const restores = new Cancellations();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

@@ -1,6 +1,5 @@
 /** Runs each BackupSchedule when it is due. The code of a run is loaded with the first one. */
 
-import { eventResource } from "../../../api/kinds/event.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -40,7 +39,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   const volumes = informers.for(persistentVolumeResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const recorder = new EventRecorder(client, eventResource, "backup-controller", context);
+  const recorder = new EventRecorder(context, "backup-controller");
   const failures = new Map<string, Failures>();
   const runs = new Cancellations();
   const ledSinceMs = clock.monotonicMs();

@@ -3,7 +3,6 @@
 import { replicaSetResource } from "../../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
-import { eventResource } from "../../../api/kinds/event.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { disruption } from "../../../api/kinds/pod-disruption.ts";
@@ -29,7 +28,7 @@ const searchMs = 3_000;
 const graceSecondsMax = 5;
 
 export function deviceController(context: ControllerContext): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const devices = informers.for(deviceResource);
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
@@ -39,8 +38,8 @@ export function deviceController(context: ControllerContext): Controller {
     ["Job", informers.for(jobResource)],
   ] as const;
   const podsByNode = pods.cache.indexBy(byNodeName);
-  const writer = new StatusWriter(client, deviceResource, devices);
-  const recorder = new EventRecorder(client, eventResource, "device-controller", context);
+  const writer = new StatusWriter(context, deviceResource);
+  const recorder = new EventRecorder(context, "device-controller");
   const firstSeenMs = new Map<string, number>();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {

@@ -1,5 +1,4 @@
 /** Creates the Service `kube-dns`, and records an event if another Service has its address. */
-import { eventResource } from "../../../api/kinds/event.ts";
 import { serviceResource } from "../../../api/kinds/service.ts";
 import { clusterDnsName, clusterDnsNamespace } from "../../../api/services/cluster-dns.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
@@ -16,7 +15,7 @@ const adviceFor = (address: string) =>
 export function clusterDnsController(context: ControllerContext, address: string): Controller {
   const { client, informers } = context;
   const services = informers.for(serviceResource);
-  const recorder = new EventRecorder(client, eventResource, "cluster-dns", context);
+  const recorder = new EventRecorder(context, "cluster-dns");
 
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const plan = planClusterDns(services.cache.values(), address);

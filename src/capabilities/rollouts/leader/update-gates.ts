@@ -25,11 +25,12 @@ import type { TimedGate } from "./stages/gate.ts";
 import type { RolloutGates } from "./stages/gates.ts";
 import { onBoards } from "./stages/on-boards.ts";
 
-export function updateGates({ client, informers }: ControllerContext, gates: RolloutGates): UpdateGates {
+export function updateGates(context: ControllerContext, gates: RolloutGates): UpdateGates {
+  const { informers } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
-  const noticeWriter = new StatusWriter(client, podResource, pods);
+  const noticeWriter = new StatusWriter(context, podResource);
   const isClosedFor = ({ spec }: Pod, gate: TimedGate) =>
     gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 

@@ -4,7 +4,6 @@ import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
-import { eventResource } from "../../../api/kinds/event.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { serviceAccountResource } from "../../../api/kinds/service-account.ts";
@@ -48,7 +47,7 @@ export class SourceSync {
     this.#context = context;
     this.#ports = ports;
     this.#reader = reader;
-    this.#events = new EventRecorder(context.client, eventResource, "manifest-source", context);
+    this.#events = new EventRecorder(context, "manifest-source");
   }
 
   /** It closes itself when `signal` aborts. */

@@ -34,8 +34,8 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
   const nodes = informers.for(nodeResource);
   const policies = informers.for(rolloutPolicyResource);
   const images = informers.for(loadedImageResource);
-  const upgradeWriter = new StatusWriter(client, upgradeResource, upgrades);
-  const rebootWriter = new StatusWriter(client, rebootResource, reboots);
+  const upgradeWriter = new StatusWriter(context, upgradeResource);
+  const rebootWriter = new StatusWriter(context, rebootResource);
   const stopwatches = new Stopwatches();
 
   async function keepImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {

@@ -3,7 +3,6 @@
  * them. Its container has not run, so it has no data.
  */
 
-import { eventResource } from "../../../../api/kinds/event.ts";
 import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
@@ -29,7 +28,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
   const { client, informers } = context;
   const pods = informers.for(podResource);
   const claims = informers.for(persistentVolumeClaimResource);
-  const recorder = new EventRecorder(client, eventResource, "image-volumes-controller", context);
+  const recorder = new EventRecorder(context, "image-volumes-controller");
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);

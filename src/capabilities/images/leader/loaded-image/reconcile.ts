@@ -17,12 +17,12 @@ import { planKeeping } from "./plan.ts";
 const lostAfterMs = 90_000;
 
 export function loadedImageController(context: ControllerContext): Controller {
-  const { client, informers, clock } = context;
+  const { informers, clock } = context;
   const images = informers.for(loadedImageResource);
   const nodes = informers.for(nodeResource);
   const pins = informers.for(imagePinResource);
   const pinsByImage = pins.cache.indexBy(({ spec }) => (spec.origin === "loaded" ? [loadedImageName(spec.image)] : []));
-  const writer = new StatusWriter(client, loadedImageResource, images);
+  const writer = new StatusWriter(context, loadedImageResource);
   /** By this leader's monotonic clock. */
   const lostAtMs = new Map<string, number>();
   nodes.onChange(({ type, key, object }) => {

@@ -1,6 +1,5 @@
 /** Orders the certificates of Ingresses that name an issuer, and puts them into the Secrets that the Ingresses name. */
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { type Ingress, ingressResource } from "../../../../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
 import { type Secret, secretResource } from "../../../../api/kinds/secret.ts";
@@ -60,7 +59,7 @@ export function ingressCertificatesController(
   const classes = informers.for(ingressClassResource);
   const secrets = informers.for(secretResource);
   const configMaps = informers.for(configMapResource);
-  const recorder = new EventRecorder(client, eventResource, "ingress-certificates", context);
+  const recorder = new EventRecorder(context, "ingress-certificates");
   const refusals = new LastingEvents(recorder);
 
   const served = () =>

@@ -1,5 +1,4 @@
 /** Writes where Ingresses are reached, and records events about what is wrong with them. */
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
@@ -22,14 +21,14 @@ export function ingressController(
   context: ControllerContext,
   certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined,
 ): Controller {
-  const { client, informers } = context;
+  const { informers } = context;
   const ingresses = informers.for(ingressResource);
   const classes = informers.for(ingressClassResource);
   const nodes = informers.for(nodeResource);
   const services = informers.for(serviceResource);
   const secrets = informers.for(secretResource);
-  const status = new StatusWriter(client, ingressResource, ingresses);
-  const events = new LastingEvents(new EventRecorder(client, eventResource, "ingress", context));
+  const status = new StatusWriter(context, ingressResource);
+  const events = new LastingEvents(new EventRecorder(context, "ingress"));
   const reasons = new Set<string>();
 
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {

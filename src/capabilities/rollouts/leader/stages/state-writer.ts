@@ -1,6 +1,5 @@
 /** Writes a workload's RolloutState, and records the events that its changes mean. */
 
-import { eventResource } from "../../../../api/kinds/event.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
@@ -23,7 +22,7 @@ export class StateWriter {
 
   constructor(context: ControllerContext) {
     this.#context = context;
-    this.#recorder = new EventRecorder(context.client, eventResource, "rollout-controller", context);
+    this.#recorder = new EventRecorder(context, "rollout-controller");
   }
 
   /** Returns once the cache shows the status. */

@@ -1,5 +1,4 @@
 /** Binds PersistentVolumeClaims to volumes, and protects claims that pods use from deletion. */
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -28,7 +27,7 @@ export function claimsController(context: ControllerContext): Controller {
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
-  const recorder = new EventRecorder(client, eventResource, "persistentvolume-controller", context);
+  const recorder = new EventRecorder(context, "persistentvolume-controller");
   /** The last message for each waiting claim, so that it is recorded only once. */
   const explained = new Map<string, string>();
 

@@ -1,5 +1,4 @@
 /** Updates the phases of volumes, and releases or deletes volumes whose claims are gone. */
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
@@ -23,7 +22,7 @@ export function volumesController(context: ControllerContext): Controller {
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
-  const recorder = new EventRecorder(client, eventResource, "persistentvolume-controller", context);
+  const recorder = new EventRecorder(context, "persistentvolume-controller");
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const volume = volumes.cache.get(name);

@@ -1,6 +1,5 @@
 /** Keeps the plan of each volume's copies, ends pods that have lost their volume, and tells the claim how its copies are. */
 
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -61,8 +60,8 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     (copyPlanOf(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
   );
   const planned = volumes.cache.indexBy((volume) => (copyPlanOf(volume) === undefined ? [] : [""]));
-  const recorder = new EventRecorder(client, eventResource, "volume-copies", context);
-  const claimStatus = new StatusWriter(client, persistentVolumeClaimResource, claims);
+  const recorder = new EventRecorder(context, "volume-copies");
+  const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
   const away = new AwayBoards();
   nodes.onChange(({ type, key, object }) =>
     away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),

@@ -1,5 +1,4 @@
 /** Records on each of Bramble's volumes that its directory has existed, and tells the claim when that is missing. */
-import { eventResource } from "../../../../api/kinds/event.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -33,8 +32,8 @@ export function volumeDataController(context: ControllerContext): Controller {
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
-  const recorder = new EventRecorder(client, eventResource, "persistentvolume-controller", context);
-  const claimStatus = new StatusWriter(client, persistentVolumeClaimResource, claims);
+  const recorder = new EventRecorder(context, "persistentvolume-controller");
+  const claimStatus = new StatusWriter(context, persistentVolumeClaimResource);
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const volume = volumes.cache.get(name);

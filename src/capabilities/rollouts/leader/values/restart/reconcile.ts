@@ -4,7 +4,6 @@ import { daemonSetResource } from "../../../../../api/kinds/apps/daemon-set.ts";
 import { deploymentResource } from "../../../../../api/kinds/apps/deployment.ts";
 import { replicaSetResource } from "../../../../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../../../../api/kinds/apps/stateful-set.ts";
-import { eventResource } from "../../../../../api/kinds/event.ts";
 import { isNodeReady, nodeResource } from "../../../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
 import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts";
@@ -71,7 +70,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   const setsByController = informers.for(replicaSetResource).cache.indexBy(byControllerUid);
   const values = new FleetValues(informers);
   const valuesOf = podValues(values);
-  const recorder = new EventRecorder(client, eventResource, "values-controller", context);
+  const recorder = new EventRecorder(context, "values-controller");
   const events = new LastingEvents(recorder);
   /** By uid, until the pod has its annotation: the values may change before that is written. */
   const digestsAtBinding = new Map<string | undefined, string>();

@@ -1,5 +1,4 @@
 /** Records an event on each variant that does not have the effect that it asks for. It writes nothing else. */
-import { eventResource } from "../../../../../api/kinds/event.ts";
 import { nodeResource } from "../../../../../api/kinds/node.ts";
 import { podResource } from "../../../../../api/kinds/pod.ts";
 import { referencesOf } from "../../../../../api/pod-references.ts";
@@ -20,9 +19,9 @@ const kinds = ["ConfigMap", "Secret"] as const;
 const keyOf = ({ kind, metadata }: Values) => `${kind}/${metadata.namespace}/${metadata.name}`;
 
 export function variantController(context: ControllerContext): Controller {
-  const { client, informers } = context;
+  const { informers } = context;
   const values = new FleetValues(informers);
-  const events = new LastingEvents(new EventRecorder(client, eventResource, "variant-controller", context));
+  const events = new LastingEvents(new EventRecorder(context, "variant-controller"));
   const hasVariants = () => kinds.some((kind) => values.variants(kind).length > 0);
 
   async function reconcile(key: string): Promise<Outcome> {
