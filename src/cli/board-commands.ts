@@ -14,6 +14,7 @@ import {
   type NewBoard,
   type UninstallOptions,
 } from "./cli-actions.ts";
+import type { CliExtension } from "./command-set.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
 import { type LeaveFlags, leaveFleet } from "./leave-command.ts";
 import {
@@ -49,7 +50,12 @@ interface JoinFlags extends BoardFlags {
 }
 
 /** In the order in which `bramble help` lists them. */
-export function addBoardCommands(program: Command, actions: CliActions, io: CliContext): void {
+export function addBoardCommands(
+  program: Command,
+  actions: CliActions,
+  io: CliContext,
+  extensions: readonly CliExtension[],
+): void {
   addInitCommand(program, actions, io);
   addJoinCommand(program, actions, io);
 
@@ -106,7 +112,7 @@ export function addBoardCommands(program: Command, actions: CliActions, io: CliC
     .description("show whether this board is Ready, and how the applications are")
     .addOption(dataDirOption())
     .option("--wait <duration>", "wait until the board is Ready, at most this long", durationValue("--wait"))
-    .action((flags: StatusFlags) => showStatus(actions, flags, io));
+    .action((flags: StatusFlags) => showStatus(actions, flags, io, extensions));
 
   addUninstallCommand(program, actions, io);
 }

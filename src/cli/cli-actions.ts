@@ -2,19 +2,13 @@
  * The actions behind the commands, as ports that the daemon implements, so that the command line can be tested without
  * a board.
  */
-
 import type { ApiTransport } from "../api/exchange.ts";
 import type { UpkeepSettings } from "../api/rules/node-pressure/upkeep-settings.ts";
-import type { Backup, BackupList } from "../capabilities/backups/contract/backup-catalogue.ts";
-import type { ImagePlatform } from "../capabilities/images/contract/loaded-image.ts";
-import type { ReleaseActions } from "../capabilities/upgrades/cli/release-actions.ts";
-import type { OpenedRelease, TrustActions } from "../capabilities/upgrades/cli/upgrade-actions.ts";
 import type { DoctorReport } from "../doctor/finding.ts";
 import type { EngineName } from "../lib/engines.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
-import type { BoardHardware } from "../protocol/board-hardware.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
@@ -220,50 +214,6 @@ export interface ExecRequest {
   readonly tty: boolean;
 }
 
-/** The copy of a PersistentVolume's data from one board to another, or between a board and a file of this machine. */
-export interface VolumeCopyRequest {
-  readonly volume: string;
-  readonly from?: string;
-  readonly to?: string;
-  /** Takes the place of the board that is missing. */
-  readonly file?: string;
-  /** Skips what cannot be read. */
-  readonly partial?: boolean;
-  /** Reads while pods use the volume. */
-  readonly live?: boolean;
-  /** Instead of copying: a board from which the volume has moved, whose old copy is removed. */
-  readonly remove?: string;
-}
-
-/** Images that are ready to be sent. Disposing of them removes their temporary files. */
-export interface OpenedImages extends AsyncDisposable {
-  /** Full names. */
-  readonly names: readonly string[];
-  /** Resolves when the board has the whole image. Throws `ApiError` and `UsageError`. */
-  send(name: string, upload: ImageUpload): Promise<SentImage>;
-}
-
-export interface ImageUpload {
-  readonly files: AdministratorFiles;
-  readonly board: string;
-  /** Images whose layers need not be sent, and the boards that have them. */
-  readonly known: readonly ImagePlatform[];
-  readonly holders: readonly string[];
-  /** The build that this one replaces: changed layers are sent as their differences from its. */
-  readonly former: readonly ImagePlatform[];
-  /** `what`: `layer 2 of 5: sending`. */
-  readonly onProgress: (what: string, bytes: number, totalBytes: number) => void;
-  readonly onWarning: (text: string) => void;
-}
-
-export interface SentImage {
-  readonly digest: string;
-  readonly size: number;
-  readonly platforms: ImagePlatform[];
-  /** In both directions. */
-  readonly sentBytes: number;
-}
-
 /** The header of a snapshot file. */
 export interface SnapshotSummary {
   readonly fleet: string;
@@ -296,41 +246,10 @@ export interface RestoredFleet extends NewBoard {
   readonly kubeconfig: string;
 }
 
-/** A repository of backups, and the files with its credentials. Others are taken from restic's own variables. */
-export interface RepositoryOptions {
-  /** In restic's notation. */
-  readonly repository: string;
-  readonly passwordFile?: string;
-  readonly sshKey?: string;
-  readonly knownHosts?: string;
-  readonly caFile?: string;
-}
-
-export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOptions, "path"> {
-  /** By default the newest. */
-  readonly backup?: string;
-  /** Boards that still have their data. */
-  readonly keptBoards: readonly string[];
-  /** No pod is placed on this board until it is uncordoned. */
-  readonly cordon: boolean;
-}
-
-export interface FleetFromBackup extends RestoredFleet {
-  readonly backup: Backup;
-  readonly lostBoards: readonly string[];
-  /** The claims of lost boards, with the times of their data; without one if no backup has the claim. */
-  readonly claims: readonly { readonly claim: string; readonly timeMs: number | undefined }[];
-  /** Claims of lost boards that have a copy on a kept one. */
-  readonly copied: readonly string[];
-  /** Claims whose volumes were made by hand on a board. */
-  readonly byHand: readonly string[];
-}
-
-/** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
-export interface CliActions extends ReleaseActions, TrustActions {
+/** The actions that need a board with Linux. */
+export interface BoardActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
-  hasFleet(dataDir: string): Promise<boolean>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
   /** Changes nothing, and never rejects. */
@@ -364,16 +283,17 @@ export interface CliActions extends ReleaseActions, TrustActions {
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
-  /** Of this machine, with or without a fleet. */
-  hardware(): Promise<BoardHardware>;
-  /** Bramble's own recent log on this machine. Throws where the system has no journal. */
-  journal(): Promise<string>;
-  /** Writes texts, by their names, into a new compressed archive that only its owner can read. */
-  writeArchive(path: string, files: ReadonlyMap<string, string>): Promise<void>;
   /** Needs root, and no voter. */
   meshPeers(): Promise<readonly MeshPeerStatus[]>;
   /** Needs root, and neither a voter nor a running bramble. */
   localPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods>;
+  /** Creates the fleet again from a file, with this board as its only voter. */
+  restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
+}
+
+/** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
+export interface CliActions extends BoardActions {
+  hasFleet(dataDir: string): Promise<boolean>;
   /** Undefined unless this machine is a board of the fleet that `files` name. */
   boardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined>;
   connect(files: AdministratorFiles): Promise<FleetConnection>;
@@ -387,36 +307,8 @@ export interface CliActions extends ReleaseActions, TrustActions {
     progress: (bytes: number, of: number) => void,
   ): Promise<SnapshotSummary>;
   inspectSnapshot(path: string): Promise<SnapshotSummary>;
-  /** Creates the fleet again from a file, with this board as its only voter. */
-  restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
-  /** Runs restic on this machine, and needs no fleet. */
-  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList>;
-  /** Creates the fleet again from a repository, with this board as its only voter. */
-  restoreBackup(
-    options: BackupRestoreOptions,
-    progress: (line: string) => void,
-    signal: AbortSignal,
-  ): Promise<FleetFromBackup>;
   /** Resolves with the program's exit code. Throws `ApiError` where it could not be started. */
   exec(files: AdministratorFiles, request: ExecRequest): Promise<number>;
-  /** Throws `UsageError` for a file that cannot be written, or is no intact archive. Changes nothing. */
-  checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void>;
-  /**
-   * Resolves when the copy was checked and is in place, with what could not be read. `progress` is called with the bytes
-   * copied and an estimate of their total.
-   */
-  copyVolume(
-    files: AdministratorFiles,
-    request: VolumeCopyRequest,
-    progress: (bytes: number, of: number) => void,
-    signal: AbortSignal,
-  ): Promise<readonly string[]>;
-  /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
-  openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
-  /** `source` is a directory, a file in one, or the URL of either. */
-  openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
-  /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
-  buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
   kubeconfig(files: AdministratorFiles): Promise<{ readonly path: string; readonly text: string }>;
 }
 

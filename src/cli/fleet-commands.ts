@@ -1,10 +1,11 @@
 /** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
+
 import { type Command, Option } from "commander";
-import { rescueClaims } from "../capabilities/volumes/cli/take-claims-along.ts";
-import { copyWith } from "../capabilities/volumes/cli/volume-commands.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
+import type { CliExtension } from "./command-set.ts";
 import { listDevices, revokeDevice, showDashboard } from "./dashboard-command.ts";
 import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
+import type { Flags } from "./objects/object-options.ts";
 import { durationValue, nameValue, voterValue } from "./option-values.ts";
 import { formatOption, type OutputFormat } from "./output.ts";
 import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine } from "./shared-options.ts";
@@ -66,19 +67,23 @@ export function addVoterCommands(program: Command, actions: CliActions, io: CliC
   }
 }
 
-export function addBoardsCommands(program: Command, actions: CliActions, io: CliContext): void {
+export function addBoardsCommands(
+  program: Command,
+  actions: CliActions,
+  io: CliContext,
+  extensions: readonly CliExtension[],
+): void {
   const boards = program.command("boards").description("remove boards from the fleet");
-  administratorOptions(
+  const steps = extensions.flatMap(({ beforeBoardRemoval }) => beforeBoardRemoval ?? []);
+  const remove = administratorOptions(
     boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),
-  )
-    .argument("<node>", "the board's name", voterValue)
-    .option("--leave-claims", "cut it off at once, without moving its claims first; for a board that was stolen", false)
-    .addOption(formatOption())
-    .action(async (node: string, flags: OutputFlags & { readonly leaveClaims: boolean }) => {
-      const fleet = await actions.connect(flags);
-      if (!flags.leaveClaims) await rescueClaims(fleet, node, io, copyWith(actions, flags, io));
-      await removeBoard(fleet, node, flags.output, io);
-    });
+  ).argument("<node>", "the board's name", voterValue);
+  for (const { option } of steps) if (option !== undefined) remove.addOption(option);
+  remove.addOption(formatOption()).action(async (node: string, flags: OutputFlags & Flags) => {
+    const fleet = await actions.connect(flags);
+    for (const step of steps) await step.run({ fleet, board: node }, flags);
+    await removeBoard(fleet, node, flags.output, io);
+  });
 }
 
 export function addEncryptionCommands(program: Command, actions: CliActions, io: CliContext): void {

@@ -1,19 +1,9 @@
 /** The `bramble` command: registers all commands with their options. */
 
 import type { Command } from "commander";
-import { addBackupCommands } from "../capabilities/backups/cli/backup-commands.ts";
-import { addDeviceCommands } from "../capabilities/devices/cli/device-commands.ts";
-import { addImageCommands } from "../capabilities/images/cli/image-commands.ts";
-import { addAlertCommands } from "../capabilities/monitoring/cli/alert-commands.ts";
-import { addHardwareCommand } from "../capabilities/monitoring/cli/hardware-command.ts";
-import { addReportCommand } from "../capabilities/monitoring/cli/report-command.ts";
-import { addUplinkCommand } from "../capabilities/monitoring/cli/uplink-command.ts";
-import { addProgramCommands } from "../capabilities/upgrades/cli/program-commands.ts";
-import { addRebootCommand } from "../capabilities/upgrades/cli/reboot-command.ts";
-import { addReleaseCommands } from "../capabilities/upgrades/cli/release-commands.ts";
-import { addUpgradeCommands } from "../capabilities/upgrades/cli/upgrade-commands.ts";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
+import type { CommandSet, HelpPlace } from "./command-set.ts";
 import { addConfigCommand } from "./config-command.ts";
 import { addDoctorCommand } from "./doctor-command.ts";
 import {
@@ -26,49 +16,71 @@ import {
   addVoterCommands,
 } from "./fleet-commands.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
-import { runNamingLocalCommands } from "./local/without-fleet.ts";
+import { fallBackToBoard, runNamingLocalCommands } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
 import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
-import { addObjectCommands } from "./objects/object-commands.ts";
+import { addChangingCommands } from "./objects/changing-commands.ts";
+import { manifestFormat } from "./objects/input-format.ts";
+import { sessionOpener } from "./objects/object-options.ts";
+import { addBoardMaintenanceCommands, addPodCommands } from "./objects/pod-commands.ts";
+import { addReadingCommands } from "./objects/reading-commands.ts";
+import { addWorkloadCommands } from "./objects/workload-commands.ts";
+import { addProgramCommands } from "./program-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
 /** Throws for every mistake; nothing here ends the process. */
-export function runProgram(args: readonly string[], actions: CliActions, io: CliContext): Promise<void> {
-  return runNamingLocalCommands(buildProgram(actions, io), args, actions);
+export function runProgram(
+  args: readonly string[],
+  actions: CliActions,
+  io: CliContext,
+  sets: readonly CommandSet[],
+): Promise<void> {
+  return runNamingLocalCommands(buildProgram(actions, io, sets), args, actions);
 }
 
-export function buildProgram(actions: CliActions, io: CliContext): Command {
+export function buildProgram(actions: CliActions, io: CliContext, sets: readonly CommandSet[]): Command {
   const program = bareProgram(io);
+  const extensions = sets.map((set) => set.extend({ ...set.actions, ...actions }, io));
+  const addExtensions = (place: HelpPlace) => {
+    for (const { commands } of extensions) commands?.[place]?.(program);
+  };
+  const open = sessionOpener(actions, io);
+  const fallBack = fallBackToBoard(actions, io);
+  const [inputFormat = manifestFormat] = extensions.flatMap((extension) => extension.inputFormat ?? []);
+  const drainSteps = extensions.flatMap(({ beforeDrain }) => beforeDrain ?? []);
+
   program.on("command:*", ([word = ""]: string[]) => refuseCommand(program, word));
   program.commandsGroup("This board:");
-  addBoardCommands(program, actions, io);
+  addBoardCommands(program, actions, io, extensions);
   addConfigCommand(program, actions, io);
   addDoctorCommand(program, actions, io);
-  addHardwareCommand(program, actions, io);
-  addReportCommand(program, actions, io);
+  addExtensions("afterDoctor");
   addMeshCommands(program, actions, io);
   addLocalCommands(program, actions, io);
   program.commandsGroup("The fleet:");
   addTokenCommands(program, actions, io);
-  addImageCommands(program, actions, io);
-  addDeviceCommands(program, actions, io);
-  addUplinkCommand(program, actions, io);
+  addExtensions("afterToken");
   addTelemetryCommands(program, actions, io);
-  addAlertCommands(program, actions, io);
-  addUpgradeCommands(program, actions, io);
-  addRebootCommand(program, actions, io);
+  addExtensions("afterTelemetry");
   addVoterCommands(program, actions, io);
-  addBoardsCommands(program, actions, io);
+  addBoardsCommands(program, actions, io, extensions);
   addEncryptionCommands(program, actions, io);
   addSignInCommand(program, actions, io);
   addSnapshotCommands(program, actions, io);
-  addBackupCommands(program, actions, io);
+  addExtensions("afterSnapshot");
   addAccessCommands(program, actions, io);
   program.commandsGroup("Applications and other objects, as with kubectl:");
-  addObjectCommands(program, actions, io);
+  addReadingCommands(program, open, fallBack);
+  addChangingCommands(program, open, inputFormat);
+  addExtensions("afterAnnotate");
+  addWorkloadCommands(program, open);
+  addExtensions("afterResume");
+  addBoardMaintenanceCommands(program, open, drainSteps);
+  addPodCommands(program, actions, open, fallBack);
+  addExtensions("afterExec");
   program.commandsGroup("This program:");
-  addReleaseCommands(program, actions, io);
+  addExtensions("beforeCompletion");
   addProgramCommands(program, io);
   explainMistakes(program);
   return program;

@@ -1,17 +1,23 @@
 import { CommanderError } from "commander";
 import { messageOf } from "../lib/errors.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
+import type { CommandSet } from "./command-set.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { buildRunProgram } from "./run-command.ts";
 
 /**
- * Does what `args` (without the program's name) say and returns the exit code: 0, or 1 after one line on standard
- * error, or that of a program that it ran. Where in the code it failed is shown only on request, because a mistake of the user's is not in the code.
+ * Runs the command in `args`, and returns the exit code: 0, 1 after one line on standard error, or that of a program that
+ * the command ran. Stack traces are shown only on request. `bramble run` loads no other commands.
  */
-export async function runCli(args: readonly string[], actions: CliActions, io: CliContext): Promise<number> {
+export async function runCli(
+  args: readonly string[],
+  actions: CliActions,
+  io: CliContext,
+  loadSets: () => Promise<readonly CommandSet[]>,
+): Promise<number> {
   try {
     if (args[0] === "run") await buildRunProgram(actions, io).parseAsync(args, { from: "user" });
-    else await (await import("./program.ts")).runProgram(args, actions, io);
+    else await (await import("./program.ts")).runProgram(args, actions, io, await loadSets());
     return 0;
   } catch (error) {
     // Commander has already said what is wrong, or shown the help that was asked for.

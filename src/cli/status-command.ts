@@ -2,13 +2,14 @@
  * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts
  * of applications. The exit code tells only of this board, for scripts that wait for it.
  */
-import { lossesTable } from "../capabilities/volumes/cli/claim-losses.ts";
+
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { oneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
+import type { CliExtension } from "./command-set.ts";
 import { textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
@@ -21,7 +22,12 @@ export interface StatusFlags {
 const askAgainMs = 1_000;
 
 /** Throws `UsageError` where the board is not Ready, or not within the time that was given. */
-export async function showStatus(actions: CliActions, { dataDir, wait }: StatusFlags, io: CliContext): Promise<void> {
+export async function showStatus(
+  actions: CliActions,
+  { dataDir, wait }: StatusFlags,
+  io: CliContext,
+  extensions: readonly CliExtension[],
+): Promise<void> {
   for (const problem of await actions.staticPodProblems(dataDir)) io.err(`static pods: ${problem}\n`);
   let said = "";
   await poll(io, { everyMs: askAgainMs, timeoutMs: wait ?? 0 }, async (isLate) => {
@@ -33,7 +39,7 @@ export async function showStatus(actions: CliActions, { dataDir, wait }: StatusF
     if (isWell || isLate()) {
       if (isWell) io.out(text);
       if (rows.length > 0) io.out(faultsText(rows));
-      if (overview !== undefined) io.out(overviewText(overview));
+      if (overview !== undefined) io.out(overviewText(overview, extensions));
       if (isWell) return true;
       throw new UsageError(
         `${reason}; see ${voterOnly ? "the log of its process or container" : "journalctl -u bramble"}`,
@@ -68,9 +74,9 @@ async function readStatus(
 
 const problemsMax = 20;
 
-function overviewText(overview: Overview): string {
+function overviewText(overview: Overview, extensions: readonly CliExtension[]): string {
   const { applications, attention, upgrade } = overview;
-  const losses = lossesTable(overview);
+  const sections = extensions.flatMap(({ statusSection }) => statusSection?.(overview) ?? []);
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
     ...[oneLine(verdictText(verdict)), oneLine(address)],
@@ -86,7 +92,7 @@ function overviewText(overview: Overview): string {
       ? `\nUpgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
       : "",
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
-    losses === undefined ? "" : `\n${losses}`,
+    ...sections.map((section) => `\n${section}`),
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,
   ].join("");
 }

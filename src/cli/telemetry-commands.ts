@@ -1,7 +1,6 @@
 /** Registers the commands of `bramble telemetry`. */
 import { join } from "node:path";
 import type { Command } from "commander";
-import { addPublishCommands } from "../capabilities/monitoring/cli/publish-commands.ts";
 import { defaultTelemetryPort } from "../protocol/join-exchange.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
 import { nameValue, portValue } from "./option-values.ts";
@@ -27,5 +26,4 @@ export function addTelemetryCommands(program: Command, actions: CliActions, io: 
   administratorOptions(telemetry.command("revoke").description("revoke a grant"))
     .argument("<name>", "name of the reader", nameValue("the name"))
     .action(async (name: string, flags: AdministratorFiles) => revokeTelemetry(await actions.connect(flags), name, io));
-  addPublishCommands(telemetry, actions, io);
 }

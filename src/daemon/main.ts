@@ -1,10 +1,12 @@
 /** The `bramble` program: connects the command line to its actions. */
+
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { CliActions, CliContext } from "../cli/cli-actions.ts";
+import type { BoardActions, CliActions, CliContext } from "../cli/cli-actions.ts";
 import { runCli } from "../cli/run-cli.ts";
 import { Interruption } from "../lib/errors.ts";
+import { boardOnly } from "../platform/host/board-only.ts";
 import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts";
 import { bramble } from "../platform/host/release.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
@@ -21,11 +23,10 @@ const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
 const connectAttemptMs = 2_000;
 setDefaultAutoSelectFamilyAttemptTimeout(connectAttemptMs);
 
-// Late, one command at a time: what `run` needs is large, and `token create` should not wait for it.
-const actions: CliActions = {
+// Each action loads its code when it is called: the code of `run` is large, and `token create` should not wait for it.
+const boardActions: BoardActions = {
   init: async (options) => (await import("./commands/init.ts")).initFleet(options),
   join: async (options) => (await import("./commands/join.ts")).joinFleet(options),
-  hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
   firstBoot: async (options, progress) =>
     (await import("./first-boot/first-boot.ts")).firstBoot(
       options,
@@ -45,17 +46,6 @@ const actions: CliActions = {
   chosenEngine: async () => (await import("../platform/docker/engine-socket.ts")).chosenEngine(),
   chooseEngine: async (choice, progress) =>
     (await import("./commands/choose-engine.ts")).chooseEngine(choice, progress),
-  makeReleaseKey: async (secretPath, publicPath) =>
-    (await import("../capabilities/upgrades/linux/key-files.ts")).writeNewKey(secretPath, publicPath),
-  signRelease: async (directory, options) =>
-    (await import("../capabilities/upgrades/linux/sign-release.ts")).signRelease(directory, options),
-  openRelease: async (...given) =>
-    (await import("../capabilities/upgrades/linux/open-release.ts")).openRelease(...given),
-  readPublicKey: async (path) => (await import("../capabilities/upgrades/linux/key-files.ts")).readPublicKey(path),
-  signKeyList: async (list, keyPath) =>
-    (await import("../capabilities/upgrades/linux/trusted-keys.ts")).signKeyList(list, keyPath),
-  keepKeys: async (dataDir, keys) =>
-    (await import("../capabilities/upgrades/linux/trusted-keys.ts")).keepKeys(dataDir, keys),
   ownNode: async (dataDir, options) => (await import("./commands/own-node.ts")).readOwnNode(dataDir, options),
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
@@ -63,30 +53,23 @@ const actions: CliActions = {
     // The second is that of a board without a fleet.
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
-  hardware: async () => (await import("../platform/host/measurements/read-hardware.ts")).readHardware(),
-  journal: async () => (await import("./commands/report-files.ts")).readJournal(),
-  writeArchive: async (path, files) => (await import("./commands/report-files.ts")).writeArchive(path, files),
   meshPeers: async () => (await import("./commands/mesh-peers.ts")).readMeshPeers(),
   localPods: async (dataDir, warn) =>
     (await import("./commands/local-pods/open-local-pods.ts")).openLocalPods(dataDir, warn),
-  boardOfFleet: async (files) => (await import("./commands/local-pods/board-of-fleet.ts")).findBoardOfFleet(files),
+  restoreSnapshot: async (options, progress) => (await import("./commands/restore.ts")).restoreFleet(options, progress),
+};
+
+const actions: CliActions = {
+  ...boardOnly(boardActions),
+  hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
+  boardOfFleet: async (files) =>
+    process.platform !== "linux"
+      ? undefined
+      : (await import("./commands/local-pods/board-of-fleet.ts")).findBoardOfFleet(files),
   saveSnapshot: async (files, path, progress) =>
     (await import("./commands/snapshot-files.ts")).saveSnapshot(files, path, progress),
   inspectSnapshot: async (path) => (await import("./commands/snapshot-files.ts")).inspectSnapshot(path),
-  restoreSnapshot: async (options, progress) => (await import("./commands/restore.ts")).restoreFleet(options, progress),
-  listRepository: async (options, signal) =>
-    (await import("../capabilities/backups/linux/open-repository.ts")).listRepository(options, signal),
-  restoreBackup: async (options, progress, signal) =>
-    (await import("../capabilities/backups/linux/restore-backup.ts")).restoreFleetFromBackup(options, progress, signal),
   connect: async (files) => (await import("../platform/host/clients/administrator.ts")).connectAsAdministrator(files),
-  checkVolumeFile: async (path, purpose) =>
-    (await import("../capabilities/volumes/linux/copy-volume.ts")).checkVolumeFile(path, purpose),
-  copyVolume: async (files, request, progress, signal) =>
-    (await import("../capabilities/volumes/linux/copy-volume.ts")).copyVolume(files, request, progress, signal),
-  openImages: async (sources, name, signal) =>
-    (await import("../capabilities/images/linux/open-images.ts")).openImages(sources, name, signal),
-  buildImage: async (args, input, signal) =>
-    (await import("./commands/build-image.ts")).buildImage(args, input, signal),
   exec: async (files, request) =>
     (await import("../platform/host/clients/administrator.ts")).executeAsAdministrator(files, request),
   kubeconfig: async (files) =>
@@ -129,9 +112,8 @@ const context: CliContext = {
 };
 
 async function main(): Promise<void> {
-  const { platform } = process;
-  const own = platform === "linux" ? actions : (await import("./client-actions.ts")).clientActions(actions, platform);
-  const exitCode = await runCli(process.argv.slice(2), own, context);
+  const loadSets = async () => (await import("./lists/commands.ts")).commandSets;
+  const exitCode = await runCli(process.argv.slice(2), actions, context, loadSets);
   // A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error.
   for (const stream of [process.stdout, process.stderr])
     await new Promise((resolve) => stream.on("error", resolve).write("", resolve));

@@ -1,13 +1,9 @@
-/** `bramble drain`: moves a board's claims, evicts its pods as their disruption budgets allow, and waits until they are gone. */
+/** `bramble drain`: evicts a board's pods as their disruption budgets allow, and waits until they are gone. */
 import { ApiError } from "../../api/api-error.ts";
 import { type DrainChoices, type DrainObstacle, planDrain } from "../../api/drain-plan.ts";
-import { type Pod, podSchema } from "../../api/kinds/pod.ts";
-import { writtenPathsOf } from "../../capabilities/backups/contract/host-paths.ts";
-import type { Copy } from "../../capabilities/volumes/cli/copy-volume.ts";
-import { claimNames, takeClaimsAlong } from "../../capabilities/volumes/cli/take-claims-along.ts";
+import type { Pod } from "../../api/kinds/pod.ts";
 import { successBody } from "../../client/reply.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
-import { oneLine } from "../../lib/one-line.ts";
 import { poll } from "../poll.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -15,16 +11,33 @@ import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
 
 export interface DrainFlags extends DrainChoices {
   readonly gracePeriod?: number;
-  readonly leaveClaims: boolean;
   /** 0 for as long as it takes. */
   readonly timeoutMs: number;
+}
+
+/** A drain whose evictions have not begun. */
+export interface Drain {
+  readonly session: ObjectSession;
+  readonly board: string;
+  /** The pods to evict. */
+  readonly pods: readonly PlainObject[];
+  readonly deadlineMs: number;
+  /** Evicts some of them now, and waits until they are gone. */
+  evict(pods: readonly Pod[]): Promise<unknown>;
+  /** Leaves some of them on the board. The drain evicts the others, and then fails with `reason`. */
+  spare(pods: readonly Pod[], reason: string): void;
 }
 
 const retryEvictionMs = 2_000;
 const askEveryMs = 250;
 
 /** Throws `UsageError`: for pods that a person must decide about, having evicted none, and for those that did not go. */
-export async function drainBoard(session: ObjectSession, board: string, flags: DrainFlags, copy: Copy): Promise<void> {
+export async function drainBoard(
+  session: ObjectSession,
+  board: string,
+  flags: DrainFlags,
+  prepare: (drain: Drain) => Promise<void>,
+): Promise<void> {
   await setSchedulable(session, board, false);
   const list = await session.ask({
     method: "GET",
@@ -34,7 +47,6 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
   const { evict, leave, refuse } = planDrain(plainList(list).items, flags);
   if (refuse.length > 0) throw new UsageError(`${board} cannot be drained: ${refuse.map(obstacleText).join("; ")}`);
   if (leave.length > 0) session.io.err(`Warning: ignoring pods of DaemonSets: ${leave.map(shownPod).join(", ")}\n`);
-  for (const pod of evict) warnOfPaths(session, pod);
   const deadlineMs = flags.timeoutMs === 0 ? Number.POSITIVE_INFINITY : session.io.nowMs() + flags.timeoutMs;
   const left = new Map(evict.map((pod) => [pod.metadata.uid, pod]));
   const take = (pods: readonly Pod[]) =>
@@ -44,31 +56,23 @@ export async function drainBoard(session: ObjectSession, board: string, flags: D
       return pod ?? [];
     });
   const evictAll = (pods: readonly PlainObject[]) => pods.map((pod) => evictAndWait(session, pod, flags, deadlineMs));
-  const departure = { force: true, deadlineMs, stopPods: (pods: readonly Pod[]) => Promise.all(evictAll(take(pods))) };
   const failures: string[] = [];
-  for (const staying of flags.leaveClaims ? [] : await takeClaimsAlong(session, board, departure, copy)) {
-    if (staying.cause !== "failed") {
-      session.io.err(
-        `Warning: the claim ${claimNames(staying)} stays on ${board}, and its pods wait: ${staying.why}\n`,
-      );
-      continue;
-    }
-    // They could start nowhere else.
-    take(staying.pods);
-    failures.push(`${staying.why} (--leave-claims drains without moving claims)`);
-  }
+  await prepare({
+    session,
+    board,
+    pods: evict,
+    deadlineMs,
+    evict: (pods) => Promise.all(evictAll(take(pods))),
+    spare(pods, reason) {
+      take(pods);
+      failures.push(reason);
+    },
+  });
   // A pod that cannot be evicted does not delay the others.
   const gone = await Promise.allSettled(evictAll([...left.values()]));
   failures.push(...gone.flatMap((outcome) => (outcome.status === "rejected" ? [messageOf(outcome.reason)] : [])));
   if (failures.length > 0) throw new UsageError(`${board} is not drained: ${failures.join("; ")}`);
   session.io.out(`node/${board} drained\n`);
-}
-
-/** Its replacement on another board finds other files at these paths, or none. */
-function warnOfPaths({ io }: ObjectSession, object: PlainObject): void {
-  const pod = podSchema.safeParse(object).data;
-  for (const { board, path } of pod === undefined ? [] : writtenPathsOf(pod))
-    io.err(`Warning: pod ${shownPod(object)} writes to the hostPath ${oneLine(path)}, which stays on ${board}\n`);
 }
 
 const obstacles: Readonly<Record<keyof DrainChoices, string>> = {

@@ -1,7 +1,5 @@
 /** Finds the objects that `--prune` deletes: those that this field manager applied, and that the manifests no longer have. */
-
 import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prune.ts";
-import { projectKinds } from "../../capabilities/compose/contract/is-compose.ts";
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
@@ -13,8 +11,8 @@ export interface PruneFlags {
   readonly all: boolean;
   readonly selector?: string;
   readonly fieldManager: string;
-  /** A Compose project has objects only of a few kinds, in its own namespace. */
-  readonly isProject?: boolean;
+  /** Looks only at objects of these kinds, and only in the namespaces of the applied objects. */
+  readonly onlyKinds?: readonly string[];
 }
 
 interface Candidate {
@@ -32,16 +30,16 @@ const listsAtOnce = 8;
 export async function findPruned(
   session: ObjectSession,
   applied: readonly PlainObject[],
-  { prune, selector, fieldManager, all, isProject }: PruneFlags,
+  { prune, selector, fieldManager, all, onlyKinds }: PruneFlags,
 ): Promise<readonly Candidate[]> {
   if (!prune) return [];
   const namespaces = [...new Set(applied.flatMap(({ metadata }) => metadata.namespace ?? []))];
   // A selector also reaches a namespace whose last object has left the manifests, if the command names it.
-  if (!all && !isProject && session.namespace !== undefined && !namespaces.includes(session.namespace))
+  if (!all && onlyKinds === undefined && session.namespace !== undefined && !namespaces.includes(session.namespace))
     namespaces.push(session.namespace);
   const places = session.kinds
     .preferred(["list", "delete"])
-    .filter(({ kind }) => (isProject ? projectKinds.has(kind) : kind !== "Event"))
+    .filter(({ kind }) => onlyKinds?.includes(kind) ?? kind !== "Event")
     .flatMap((kind) =>
       (kind.namespaced ? namespaces : all ? [] : [undefined]).map((namespace) => ({ kind, namespace })),
     );

@@ -1,8 +1,8 @@
 /** Options that several commands for objects have. */
 import { type Command, InvalidArgumentError, Option } from "commander";
-import type { AdministratorFiles } from "../cli-actions.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../cli-actions.ts";
 import { administratorOptions } from "../shared-options.ts";
-import type { ObjectSession } from "./object-session.ts";
+import { ObjectSession } from "./object-session.ts";
 import { naturalValue } from "./object-values.ts";
 import { outputFormValue } from "./output-form.ts";
 
@@ -11,10 +11,14 @@ export interface PlaceFlags extends AdministratorFiles {
   readonly allNamespaces?: boolean;
 }
 
-/** What an action is given: the session, the words, and the options as commander read them. */
+/** The options of a command, as commander has read them. */
 export type Flags = PlaceFlags & Record<string, unknown>;
 
 export type Open = (flags: PlaceFlags) => Promise<ObjectSession>;
+
+export function sessionOpener(actions: CliActions, io: CliContext): Open {
+  return async (flags) => ObjectSession.open(await actions.connect(flags), io, flags);
+}
 
 /** A command in a namespace. */
 export function namespacedCommand(command: Command, allNamespaces = false): Command {

@@ -1,16 +1,16 @@
 /** Registers the commands for boards' maintenance and for pods. */
 
 import { type Command, Option } from "commander";
-import { copyWith } from "../../capabilities/volumes/cli/volume-commands.ts";
 import { isNotFound } from "../../client/refusal.ts";
 import { UsageError } from "../../lib/errors.ts";
-import type { CliActions, CliContext } from "../cli-actions.ts";
+import type { CliActions } from "../cli-actions.ts";
+import type { CommandStep } from "../command-set.ts";
 import { podNameOf } from "../local/local-session.ts";
 import type { FallBack } from "../local/without-fleet.ts";
 import { durationValue } from "../option-values.ts";
 import { administratorOptions } from "../shared-options.ts";
 import { setSchedulable } from "./cordon-command.ts";
-import { type DrainFlags, drainBoard } from "./drain-command.ts";
+import { type Drain, type DrainFlags, drainBoard } from "./drain-command.ts";
 import { ExitCode } from "./exit-code.ts";
 import { findRuns, type HistoryFlags, printRuns, requireHistoryFlags } from "./log-history.ts";
 import { findLogs, type LogsFlags, NoPodsError, printLogs } from "./logs-command.ts";
@@ -18,7 +18,7 @@ import { type Flags, graceOption, namespacedCommand, type Open, selectorOption }
 import type { ObjectSession } from "./object-session.ts";
 import { naturalValue, optionalDuration } from "./object-values.ts";
 
-export function addBoardMaintenanceCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
+export function addBoardMaintenanceCommands(program: Command, open: Open, steps: readonly CommandStep<Drain>[]): void {
   for (const [word, schedulable, what] of [
     ["cordon", false, "stop scheduling new pods on a board"],
     ["uncordon", true, "schedule new pods on a board again"],
@@ -27,7 +27,7 @@ export function addBoardMaintenanceCommands(program: Command, actions: CliAction
       .argument("<board>")
       .action(async (board: string, flags: Flags) => setSchedulable(await open(flags), board, schedulable));
   }
-  administratorOptions(
+  const drain = administratorOptions(
     program
       .command("drain")
       .description("move a board's claims and pods to other boards, and stop scheduling new ones on it"),
@@ -35,8 +35,9 @@ export function addBoardMaintenanceCommands(program: Command, actions: CliAction
     .argument("<board>")
     .option("--ignore-daemonsets", "leave pods of DaemonSets on the board", false)
     .option("--delete-emptydir-data", "also evict pods with emptyDir volumes, whose data is lost", false)
-    .option("--force", "also evict pods that no controller recreates", false)
-    .option("--leave-claims", "do not move claims to other boards: their pods wait for this one", false)
+    .option("--force", "also evict pods that no controller recreates", false);
+  for (const { option } of steps) if (option !== undefined) drain.addOption(option);
+  drain
     .addOption(graceOption())
     .addOption(
       new Option("--timeout <duration>", "give up after this long, as in 90s")
@@ -44,7 +45,9 @@ export function addBoardMaintenanceCommands(program: Command, actions: CliAction
         .argParser(optionalDuration("--timeout")),
     )
     .action(async (board: string, flags: Flags & Omit<DrainFlags, "timeoutMs"> & { readonly timeout: number }) =>
-      drainBoard(await open(flags), board, { ...flags, timeoutMs: flags.timeout }, copyWith(actions, flags, io)),
+      drainBoard(await open(flags), board, { ...flags, timeoutMs: flags.timeout }, async (subject) => {
+        for (const step of steps) await step.run(subject, flags);
+      }),
     );
 }
 

@@ -1,13 +1,20 @@
 /** Runs the command as a person would, on a machine where nothing is done that a test did not ask for. */
+
 import type { Command } from "commander";
 import type { ApiTransport } from "../../api/exchange.ts";
+import { commandSets } from "../../daemon/lists/commands.ts";
 import { seededRandom } from "../../lib/random.ts";
 import type { CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
 import { buildProgram } from "../program.ts";
 import { runCli } from "../run-cli.ts";
 
+type Intersection<Union> = (Union extends unknown ? (each: Union) => void : never) extends (all: infer All) => void
+  ? All
+  : never;
+type ActionsOfSets = Intersection<NonNullable<(typeof commandSets)[number]["actions"]>>;
+
 export interface Trial {
-  readonly actions?: Partial<CliActions>;
+  readonly actions?: Partial<CliActions & ActionsOfSets>;
   readonly debug?: boolean;
   /** As on a board with the package. */
   readonly hasService?: boolean;
@@ -22,6 +29,9 @@ export interface Trial {
 const unexpected = () => Promise.reject(new Error("not expected to be called"));
 
 const noActions: CliActions = {
+  ...Object.fromEntries(
+    commandSets.flatMap(({ actions = {} }) => Object.keys(actions)).map((name) => [name, unexpected]),
+  ),
   init: unexpected,
   join: unexpected,
   hasFleet: unexpected,
@@ -34,34 +44,19 @@ const noActions: CliActions = {
   uninstall: unexpected,
   chosenEngine: unexpected,
   chooseEngine: unexpected,
-  makeReleaseKey: unexpected,
-  signRelease: unexpected,
-  openRelease: unexpected,
-  readPublicKey: unexpected,
-  signKeyList: unexpected,
-  keepKeys: unexpected,
   ownNode: unexpected,
   ownHealth: async () => undefined,
   staticPodProblems: async () => [],
-  hardware: unexpected,
-  journal: unexpected,
-  writeArchive: unexpected,
   meshPeers: unexpected,
   localPods: unexpected,
   boardOfFleet: async () => undefined,
   endPods: unexpected,
   connect: unexpected,
   exec: unexpected,
-  checkVolumeFile: unexpected,
-  buildImage: unexpected,
-  openImages: unexpected,
-  copyVolume: unexpected,
   kubeconfig: unexpected,
   saveSnapshot: unexpected,
   inspectSnapshot: unexpected,
   restoreSnapshot: unexpected,
-  listRepository: unexpected,
-  restoreBackup: unexpected,
 };
 
 const stillContext: CliContext = {
@@ -79,7 +74,7 @@ const stillContext: CliContext = {
 
 /** The command itself, to look at its words; what they do cannot be done. */
 export function programOfBramble(): Command {
-  return buildProgram(noActions, stillContext);
+  return buildProgram(noActions, stillContext, commandSets);
 }
 
 /** `words` are the arguments, or a line of them without quotes. */
@@ -110,6 +105,7 @@ export async function brambleCommand(
         said.err += text;
       },
     },
+    async () => commandSets,
   );
   return { code, ...said };
 }

@@ -6,11 +6,6 @@ import { removeDeadLinks, removeIfEmpty, systemLogDirectory } from "../../agent/
 import { pauseImage } from "../../agent/pause-image/pause-name.ts";
 import { label } from "../../agent/pod/observed-pod.ts";
 import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
-import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
-import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
-import { removeUplinkTable } from "../../capabilities/monitoring/linux/uplink-counters.ts";
-import { removeNames } from "../../capabilities/names/linux/start-names.ts";
-import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import type { ResetOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { TerminalError, UsageError } from "../../lib/errors.ts";
@@ -20,13 +15,13 @@ import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { removeNetwork } from "../../platform/host/network/start-network.ts";
-import { runCommand } from "../../platform/host/run-command.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { boardCipher } from "../../platform/level/board-cipher.ts";
 import { LevelSliceStore } from "../../platform/level/level-slice-store.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { DamagedStateError } from "../../store/layout.ts";
+import { serverRemovals, serviceDirectories } from "../lists/removals.ts";
 import { emptyDirectory, removeData } from "./remove-data.ts";
 
 /** Throws `UsageError`, having changed nothing, where there is no fleet, where it runs, or where no engine answers. */
@@ -34,21 +29,19 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   const directory = new FleetDirectory(dataDir);
   const { ports, voterOnly } = await directory.readIdentity();
   await requireStopped(directory);
-  // The machine's engine and network are none of bramble's business.
+  // Such a voter uses neither the machine's engine nor its network.
   if (voterOnly) return keepsData ? undefined : emptyDirectory(dataDir);
   if (!keepsPods) await removePods(engineSocketPath(process.env), keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
-  // They are the service's. After it has forgotten its fleet, it runs the package's version again.
+  // Without its fleet, the service runs the package's version again.
   if (dataDir === defaultDataDir && !keepsData && !keepsPods)
-    await rm(programDirectory, { recursive: true, force: true });
+    for (const path of serviceDirectories) await rm(path, { recursive: true, force: true });
 }
 
-/** Ends all that runs for pods without bramble: the proxy, the name server and the network. */
+/** Removes the servers and the network that pods use also while bramble is stopped. */
 export async function removeServers(dataDir: string, listenPort: number): Promise<void> {
-  await removeIngressProxy(ingressDirectory);
-  await removeNames();
-  await removeUplinkTable(runCommand);
+  for (const remove of serverRemovals) await remove();
   await removeNetwork({ dataDir, listenPort, clock: systemClock, log: silentLogger });
 }
 

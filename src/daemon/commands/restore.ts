@@ -1,4 +1,5 @@
 /** Restores a fleet from a snapshot: the same CA and objects, this board as its only voter, and a new administrator. */
+
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type EncryptionKey, parseKeyring } from "../../apiserver/encryption/keyring.ts";
@@ -10,16 +11,17 @@ import { UsageError } from "../../lib/errors.ts";
 import { FileDisk } from "../../platform/disk/file-disk.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory, type FleetFiles } from "../../platform/host/fleet-directory.ts";
+import type { StateSource } from "../../platform/host/state-source.ts";
 import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { bootstrapFromSnapshot } from "../../replication/bootstrap-from-snapshot.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 import { serversOnLan } from "../board/lan-discovery.ts";
+import { snapshotAmendments } from "../lists/snapshot-amendments.ts";
 import { fleetKeyKey } from "../voter/fleet-key.ts";
 import { quarantine } from "../voter/quarantine.ts";
 import { foundingFiles } from "./founding-files.ts";
 import { describeBoard, newVoterId, thisMachine } from "./new-board.ts";
-import { amendForKeptBoards } from "./restored-objects.ts";
 import { readKeys, readSnapshot } from "./snapshot-files.ts";
 
 const answerMsMax = 3_000;
@@ -31,19 +33,11 @@ interface NewVoter {
   readonly voterId: VoterId;
 }
 
-/** For a snapshot that comes out of a backup. */
-interface StateSource {
-  /** Its name in messages. */
-  readonly title?: string;
-  /** Further changes of the restored state, whose secrets are encrypted with `keys`. `node` is this board. */
-  readonly amend?: (reader: StoreReader, node: string, keys: readonly EncryptionKey[]) => Promise<readonly Mutation[]>;
-}
-
 /** Throws `UsageError`, having founded nothing, for a damaged file, and where a fleet would travel back in time. */
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
-  { title = options.path, amend = amendForKeptBoards }: StateSource = {},
+  { title = options.path, amend = amendSnapshot }: StateSource = {},
 ): Promise<RestoredFleet> {
   const { dataDir, path, ports } = options;
   const directory = new FleetDirectory(dataDir);
@@ -83,6 +77,10 @@ export async function restoreFleet(
     for (const part of ["raft", "state"]) await rm(join(dataDir, part), { recursive: true, force: true });
     throw error;
   }
+}
+
+async function amendSnapshot(reader: StoreReader): Promise<readonly Mutation[]> {
+  return (await Promise.all(snapshotAmendments.map((amend) => amend(reader)))).flat();
 }
 
 /** Certified by the CA whose key is in the state. */

@@ -3,7 +3,6 @@
 import { existsSync } from "node:fs";
 import { readdir, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import type { UninstallOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -11,14 +10,14 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removePodmanService } from "../../platform/podman/podman-service.ts";
+import { serviceDirectories } from "../lists/removals.ts";
 import { removeData } from "./remove-data.ts";
 import { resetBoard } from "./reset.ts";
 
-/** Where `install.sh` puts them on a system without dpkg, and the configuration and upgrades on every one. */
+/** Where `install.sh` puts them on a system without dpkg, and the configuration on every one. */
 const placed = {
   starter: "usr/local/bin/bramble",
   program: "usr/local/lib/bramble",
-  upgrades: programDirectory,
   unit: "etc/systemd/system/bramble.service",
   podsUnit: "etc/systemd/system/bramble-pods.service",
   dropIns: "etc/systemd/system/bramble.service.d",
@@ -69,8 +68,9 @@ export async function uninstallBramble(
   progress("removing what is left of the installation");
   for (const name of ["enabled", "podsEnabled", "unit", "podsUnit", "starter"] as const)
     await rm(path(name), { force: true });
-  for (const name of ["program", "upgrades", "dropIns", "configuration"] as const)
-    await rm(path(name), { recursive: true, force: true });
+  const ofCapabilities = serviceDirectories.map((directory) => join(root, directory));
+  for (const directory of [path("program"), ...ofCapabilities, path("dropIns"), path("configuration")])
+    await rm(directory, { recursive: true, force: true });
   // It stays if other units are in it.
   await rmdir(dirname(path("podsEnabled"))).catch(() => {});
   for (const unit of keptOff) await letStartAgain(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);

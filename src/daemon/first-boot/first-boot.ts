@@ -26,7 +26,7 @@ export interface FirstBootBoard {
   readonly random: Random;
   pause(delayMs: number): Promise<void>;
   readonly ports: JoinOptions["ports"];
-  /** See `loadBootImages`. */
+  /** Loads the images on the boot partition. Resolves with a line for each one that has failed. */
   loadImages(bootDir: string, progress: (line: string) => void): Promise<readonly string[]>;
 }
 

@@ -1,4 +1,5 @@
 /** `bramble upgrade` and `bramble reboot` with real files and an API server in this process, whose boards agree to everything. */
+
 import { once } from "node:events";
 import {
   appendFileSync,
@@ -16,6 +17,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { administrator, TestApi } from "../../../src/apiserver/testing/test-api.ts";
+import { uploadFile } from "../../../src/capabilities/images/linux/upload-file.ts";
 import { followKeys } from "../../../src/capabilities/upgrades/board/follow-keys.ts";
 import { readKeptKeys } from "../../../src/capabilities/upgrades/linux/kept-keys.ts";
 import { readPublicKey, readSecretKey, writeNewKey } from "../../../src/capabilities/upgrades/linux/key-files.ts";
@@ -40,7 +42,13 @@ async function passChecks(): Promise<void> {
 
 function bramble(line: string | readonly string[], nowMs = Date.now()) {
   const connect = async () => connectionTo(fleet.api.asTransport(administrator));
-  const actions = { connect, openRelease, readPublicKey, signKeyList, keepKeys };
+  const actions = {
+    connect,
+    openRelease: openRelease.bind(undefined, uploadFile),
+    readPublicKey,
+    signKeyList,
+    keepKeys,
+  };
   return brambleCommand(line, { actions, nowMs, meanwhile: passChecks });
 }
 

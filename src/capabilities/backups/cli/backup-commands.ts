@@ -1,6 +1,7 @@
 /** Registers `bramble backup`. */
+
 import { type Command, Option } from "commander";
-import type { CliActions, CliContext, RepositoryOptions } from "../../../cli/cli-actions.ts";
+import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { nameValue } from "../../../cli/option-values.ts";
@@ -13,8 +14,11 @@ import {
   startLine,
 } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import type { ClaimOperations } from "../../volumes/contract/claim-operations.ts";
 import { parseRepository } from "../contract/repository-address.ts";
+import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
 import { backupsText, restoredFleetText } from "./backup-texts.ts";
+import type { RestoreSession } from "./replace-data.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
 import { backUpNow, listBackups, releaseBackup, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
 
@@ -23,8 +27,16 @@ type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output:
 type FleetFlags = BoardFlags &
   RepositoryOptions & { backup?: string; fleet?: string; keepBoard: string[]; cordon: boolean };
 
-export function addBackupCommands(program: Command, actions: CliActions, io: CliContext): void {
-  const open = async (flags: PlaceFlags) => ObjectSession.open(await actions.connect(flags), io, flags);
+export function addBackupCommands(
+  program: Command,
+  actions: CliActions & BackupActions,
+  io: CliContext,
+  claimsOf: (session: ObjectSession) => ClaimOperations,
+): void {
+  const open = async (flags: PlaceFlags): Promise<RestoreSession> => {
+    const session = await ObjectSession.open(await actions.connect(flags), io, flags);
+    return Object.assign(session, { claims: claimsOf(session) });
+  };
   const backup = program.command("backup").description("make, list and restore the backups of a BackupSchedule");
   administratorOptions(backup.command("now").description("make a backup, and wait for its end"))
     .addOption(scheduleOption())

@@ -1,12 +1,13 @@
 /** What `bramble backup` prints. */
+
 import { formatTime } from "../../../api/meta/time.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
-import type { FleetFromBackup } from "../../../cli/cli-actions.ts";
 import { textTable } from "../../../cli/output.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import type { Backup } from "../contract/backup-catalogue.ts";
 import { parsePathKey } from "../contract/host-paths.ts";
+import type { FleetFromBackup } from "./backup-actions.ts";
 
 const claimsNamedMax = 4;
 

@@ -12,8 +12,7 @@ import { annotate, askEveryMs, insist, read, requireReady } from "../../../cli/o
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { assign, readVolumeOf } from "../../volumes/cli/copy-volume.ts";
-import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "../../volumes/cli/without-pods.ts";
+import { type ClaimOperations, requireMovable, type VolumeFlags } from "../../volumes/contract/claim-operations.ts";
 import { requireReadablePlan } from "../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
@@ -24,6 +23,8 @@ import {
   restoreRequestOf,
   restoringText,
 } from "../contract/restoring.ts";
+
+export type RestoreSession = ObjectSession & { readonly claims: ClaimOperations };
 
 export interface ReplaceFlags extends VolumeFlags {
   /** The board for a claim that has none, or a lost one. */
@@ -57,7 +58,7 @@ interface Replacement extends ClaimRequest {
  * they wait for the rest, which the leader goes on trying.
  */
 export async function replaceData(
-  session: ObjectSession,
+  session: RestoreSession,
   claims: readonly ClaimRequest[],
   flags: ReplaceFlags,
   others?: (signal: AbortSignal) => Promise<void>,
@@ -86,8 +87,7 @@ export async function replaceData(
       board: first.to,
       outlasts: true,
     };
-    return withoutPodsOfAll(
-      session,
+    return session.claims.withoutPods(
       batch.map(({ claim }) => claim),
       reason,
       flags,
@@ -100,7 +100,8 @@ export async function replaceData(
     isPreparing = false;
     mayBeMixed = !isAlone;
     for (const { claim, request, to, lostVolume } of all) {
-      if (lostVolume !== undefined && to !== undefined) await insist(session, () => assign(session, lostVolume, to));
+      if (lostVolume !== undefined && to !== undefined)
+        await insist(session, () => session.claims.assign(lostVolume, to));
       // An attempt on a lost board may have failed meanwhile.
       if (!isAlone || to === undefined || lostVolume !== undefined)
         await insist(session, () => annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }));
@@ -128,7 +129,7 @@ export async function replaceData(
       // The leader does nothing for a claim that is only being prepared, so none stays like that.
       if (isPreparing && earlier !== undefined)
         await insist(session, () => annotate(session, claim, restoreAnnotations(earlier)));
-      else if (isPreparing || !mustWait) await release(session, claim);
+      else if (isPreparing || !mustWait) await session.claims.release(claim);
     }
     throw thrown;
   }
@@ -141,11 +142,11 @@ export async function replaceData(
 }
 
 /** Changes nothing. Throws `UsageError`. */
-async function replacementOf(session: ObjectSession, wanted: ClaimRequest, flags: ReplaceFlags): Promise<Replacement> {
+async function replacementOf(session: RestoreSession, wanted: ClaimRequest, flags: ReplaceFlags): Promise<Replacement> {
   const { claim } = wanted;
   const { name } = claim.metadata;
   if (claim.spec.volumeName === undefined) return { ...wanted, mustWait: true };
-  const volume = await readVolumeOf(session, claim);
+  const volume = await session.claims.volumeOf(claim);
   requireReadablePlan(volume);
   const board = volume.metadata.labels?.[boardLabel];
   if (board === undefined)
@@ -155,7 +156,7 @@ async function replacementOf(session: ObjectSession, wanted: ClaimRequest, flags
   if (to === undefined)
     throw new UsageError(`board ${board}, which has ${name}, is not connected: start it, or name another with --to`);
   await requireReady(session, to);
-  for (const pod of await podsOf(session, claim)) requireMovable(pod, { why: preparing, board: to }, flags);
+  for (const pod of await session.claims.podsOf(claim)) requireMovable(pod, { why: preparing, board: to }, flags);
   return {
     ...wanted,
     to,

@@ -22,7 +22,14 @@ import { backupObjectsPath, backupsUpTo, chooseBackup, momentAsOf } from "../con
 import { handMadePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { entriesOf, sourceText } from "../contract/source-entries.ts";
-import { awaitData, type ClaimRequest, isConnected, type ReplaceFlags, replaceData } from "./replace-data.ts";
+import {
+  awaitData,
+  type ClaimRequest,
+  isConnected,
+  type ReplaceFlags,
+  type RestoreSession,
+  replaceData,
+} from "./replace-data.ts";
 import { preparePaths } from "./replace-paths.ts";
 import { restoredTogether } from "./restored-together.ts";
 import { listBackups, scheduleCalled } from "./schedule-requests.ts";
@@ -34,7 +41,7 @@ export interface ClaimFlags extends ReplaceFlags {
   readonly only?: boolean;
 }
 
-export async function restoreClaim(session: ObjectSession, name: string, flags: ClaimFlags): Promise<void> {
+export async function restoreClaim(session: RestoreSession, name: string, flags: ClaimFlags): Promise<void> {
   const key = `${session.namespace}/${name}`;
   const present = await findClaim(session, name);
   const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${session.namespace}` });
@@ -51,7 +58,7 @@ export async function restoreClaim(session: ObjectSession, name: string, flags: 
 }
 
 export async function restorePath(
-  session: ObjectSession,
+  session: RestoreSession,
   text: string,
   flags: ClaimFlags & { readonly board: string },
 ): Promise<void> {
@@ -62,7 +69,7 @@ export async function restorePath(
 }
 
 async function restoreGroup(
-  session: ObjectSession,
+  session: RestoreSession,
   key: string,
   usedWith: readonly string[],
   flags: ClaimFlags,
@@ -93,7 +100,7 @@ async function restoreGroup(
 }
 
 async function restoreKeys(
-  session: ObjectSession,
+  session: RestoreSession,
   keys: readonly string[],
   request: RestoreRequest,
   flags: ClaimFlags,
@@ -138,7 +145,7 @@ function findVolume({ api }: ObjectSession, claim: PersistentVolumeClaim): Promi
 }
 
 /** Objects that exist stay as they are, but claims get their data back. */
-export async function restoreNamespace(session: ObjectSession, flags: ClaimFlags): Promise<void> {
+export async function restoreNamespace(session: RestoreSession, flags: ClaimFlags): Promise<void> {
   const { namespace, io } = session;
   const { backups, request } = await choose(session, flags, (claim) => claim.startsWith(`${namespace}/`));
   const [itself, ...objects] = await objectsOf(session, request);

@@ -1,7 +1,8 @@
 /** Opens a repository of backups on this machine, without a fleet. */
+
 import { readFile } from "node:fs/promises";
-import type { RepositoryOptions } from "../../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
+import type { RepositoryOptions } from "../cli/backup-actions.ts";
 import { type BackupList, backupsOf } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import { listSnapshots } from "./restic/repository-work.ts";

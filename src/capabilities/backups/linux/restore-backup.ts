@@ -1,4 +1,5 @@
 /** Restores a whole fleet from a repository: its state now, and each claim when its first pod has a board. */
+
 import { randomUUID } from "node:crypto";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
@@ -9,14 +10,13 @@ import { readPrimary } from "../../../apiserver/encryption/primary-key.ts";
 import { decryptValue, encryptValue } from "../../../apiserver/encryption/value-cipher.ts";
 import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
-import type { BackupRestoreOptions, FleetFromBackup } from "../../../cli/cli-actions.ts";
-import { restoreFleet } from "../../../daemon/commands/restore.ts";
-import { deleting, putting, readObjects } from "../../../daemon/commands/restored-objects.ts";
 import { assert } from "../../../lib/assert.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import type { RestoreFleet } from "../../../platform/host/state-source.ts";
 import type { Mutation, StoreReader } from "../../../store/types.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination.ts";
+import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-actions.ts";
 import { backupsOf, chooseBackup, momentAsOf, unreadableText } from "../contract/backup-catalogue.ts";
 import type { Repository } from "../contract/backup-jobs.ts";
 import { type FleetChanges, planLostBoards } from "../leader/lost-boards.ts";
@@ -24,9 +24,11 @@ import { openRepository } from "./open-repository.ts";
 import { fetchState } from "./restic/fleet-state.ts";
 import { isOnSystemDisk } from "./restic/repository-disk.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
+import { deleting, putting, readObjects } from "./restored-objects.ts";
 
 /** Throws `UsageError` and `BackupError`, having founded nothing. */
 export async function restoreFleetFromBackup(
+  restoreFleet: RestoreFleet,
   options: BackupRestoreOptions,
   progress: (line: string) => void,
   signal: AbortSignal,

@@ -1,6 +1,9 @@
-/** The options of commands that take Compose files. */
+/** The options and actions of commands that take Compose files. */
+
 import type { Command } from "commander";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { PlaceFlags } from "../../../cli/objects/object-options.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { nameValue } from "../../../cli/option-values.ts";
 
 export interface ComposeFlags extends PlaceFlags {
@@ -21,4 +24,11 @@ export function composeOptions(command: Command): Command {
       "Compose: the board that has the file's absolute paths and devices",
       nameValue("--board"),
     );
+}
+
+export interface ComposeActions {
+  /** Runs `docker build` or `podman build` with these arguments, and `input` on its standard input. */
+  buildImage(args: readonly string[], input: string | undefined, signal: AbortSignal): Promise<void>;
+  /** Loads an image of this machine's engine into the fleet. */
+  loadBuiltImage(session: ObjectSession, files: AdministratorFiles, image: string, signal: AbortSignal): Promise<void>;
 }

@@ -1,11 +1,12 @@
 /** `bramble convert`: prints the manifests of a Compose project, without a fleet. */
+
 import type { Command } from "commander";
 import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import { readInput } from "../../../cli/objects/manifests.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type ComposeFlags, composeOptions } from "./compose-options.ts";
+import { readInput } from "./read-input.ts";
 
 export function addConvertCommand(program: Command, actions: CliActions, io: CliContext): void {
   const command = program

@@ -1,9 +1,9 @@
 /** Converts Compose files of this machine. */
+
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { cwd, env } from "node:process";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
-import type { ProjectPaths } from "../../../cli/objects/manifests.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
 import { type Build, buildOf } from "../contract/convert/image.ts";
@@ -12,6 +12,7 @@ import { noteText } from "../contract/notes.ts";
 import type { ProjectFiles } from "../contract/project-files.ts";
 import type { ComposeFlags } from "./compose-options.ts";
 import { projectPath, systemPath } from "./project-paths.ts";
+import type { ProjectPaths } from "./read-input.ts";
 
 export interface ReadProject {
   readonly builds: readonly Build[];

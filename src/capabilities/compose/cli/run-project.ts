@@ -3,20 +3,19 @@
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { CliActions } from "../../../cli/cli-actions.ts";
-import type { ProjectPaths } from "../../../cli/objects/manifests.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { untilAborted } from "../../../lib/until-aborted.ts";
-import { loadImage } from "../../images/cli/load-images.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { fitProject } from "../contract/convert/fit-project.ts";
 import type { Build } from "../contract/convert/image.ts";
+import { projectKinds } from "../contract/is-compose.ts";
 import { ComposeError } from "../contract/notes.ts";
-import type { ComposeFlags } from "./compose-options.ts";
+import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
 import { liveObjects } from "./live-objects.ts";
+import type { ProjectPaths } from "./read-input.ts";
 import { printNotes, readProject } from "./read-project.ts";
 import { refuseLosingData, warnOfOlderBoards } from "./unkept-data.ts";
 
@@ -36,7 +35,7 @@ export async function prepareProject(
   session: ObjectSession,
   paths: ProjectPaths,
   flags: ProjectFlags,
-  actions: CliActions,
+  actions: CliActions & ComposeActions,
   earlier: readonly PlainObject[],
 ) {
   if (flags.selector !== undefined)
@@ -61,14 +60,17 @@ export async function prepareProject(
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
   const objects = converted.objects.map(({ object }) => object);
-  return { objects, pruning: { prune: true, all: false, selector: converted.selector, isProject: true } };
+  return {
+    objects,
+    pruning: { prune: true, all: false, selector: converted.selector, onlyKinds: [...projectKinds.keys()] },
+  };
 }
 
 /** As `docker compose down`, it leaves the data. */
 export async function objectsToDelete(
   paths: ProjectPaths,
   flags: ComposeFlags,
-  actions: CliActions,
+  actions: CliActions & ComposeActions,
 ): Promise<PlainObject[]> {
   const { objects } = (await readProject(paths, flags, actions)).convert();
   return objects
@@ -78,13 +80,13 @@ export async function objectsToDelete(
 }
 
 async function buildAndLoad(
-  { api, io }: ObjectSession,
+  session: ObjectSession,
   build: Build,
   flags: ComposeFlags,
-  actions: CliActions,
+  actions: CliActions & ComposeActions,
 ): Promise<void> {
-  const client = new ApiClient(api);
-  const { items: nodes } = await client.list(nodeResource);
+  const { api, io } = session;
+  const { items: nodes } = await new ApiClient(api).list(nodeResource);
   const [usual] = [...Map.groupBy(nodes, ({ status }) => status.nodeInfo.architecture)].sort(
     ([, one], [, other]) => other.length - one.length,
   );
@@ -96,13 +98,8 @@ async function buildAndLoad(
       throw new ComposeError(build.at, `${build.image} cannot be built: ${messageOf(error)}`);
     });
     // With its tag, so that a folder of the same name is not taken for it.
-    await using images = await actions.openImages(
-      [/:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`],
-      undefined,
-      signal,
-    );
+    const tagged = /:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`;
     const { board: _, ...files } = flags;
-    for (const name of images.names)
-      await untilAborted(loadImage(client, images, name, { ...files, restartsPods: true }, io), signal);
+    await actions.loadBuiltImage(session, files, tagged, signal);
   });
 }

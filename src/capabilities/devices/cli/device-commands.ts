@@ -1,9 +1,11 @@
 /** `bramble devices`: what is plugged into the boards, and the names by which pods ask for it. */
+
 import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import type { CommandSet } from "../../../cli/command-set.ts";
 import { nameValue } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
@@ -30,7 +32,11 @@ interface NameFlags extends AdministratorFiles, NamingFlags {
 
 const askedAtOnce = 16;
 
-export function addDeviceCommands(program: Command, actions: CliActions, io: CliContext): void {
+export const deviceCommands: CommandSet = {
+  extend: (actions, io) => ({ commands: { afterToken: (program) => addDeviceCommands(program, actions, io) } }),
+};
+
+function addDeviceCommands(program: Command, actions: CliActions, io: CliContext): void {
   const devices = program.command("devices").description("show what is plugged into the boards, and name it for pods");
   administratorOptions(
     devices.command("list", { isDefault: true }).description("show the boards' devices; the default"),

@@ -24,9 +24,10 @@ import {
   loadedImageResource,
   storedBytes,
 } from "../contract/loaded-image.ts";
+import type { ImageActions } from "./image-actions.ts";
 import { type LoadFlags, loadImage } from "./load-images.ts";
 
-export function addImageCommands(program: Command, actions: CliActions, io: CliContext): void {
+export function addImageCommands(program: Command, actions: CliActions & ImageActions, io: CliContext): void {
   const image = program.command("image").description("give your own images to the fleet, without a registry");
   const command = (name: string, description: string) =>
     administratorOptions(image.command(name).description(description));

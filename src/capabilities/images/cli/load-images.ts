@@ -1,17 +1,16 @@
 /** `bramble image load`: sends each image to one board, names it in the fleet, and waits for its copies. */
-import { type Node, nodeResource } from "../../../api/kinds/node.ts";
-import { findCondition, isConditionTrue } from "../../../api/meta/condition.ts";
+
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { findCondition } from "../../../api/meta/condition.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
-import { repositoryOf, shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
+import { shortDigest, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import type { AdministratorFiles, CliContext, OpenedImages } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
-import { UsageError } from "../../../lib/errors.ts";
 import { runnableOn } from "../contract/architectures.ts";
-import { keptAnnotation, meteredAnnotation, sharesImages } from "../contract/image-settings.ts";
 import {
   copiedCondition,
   holdersOf,
@@ -20,6 +19,8 @@ import {
   loadedImageResource,
   storedBytes,
 } from "../contract/loaded-image.ts";
+import { planUpload } from "../contract/plan-upload.ts";
+import type { OpenedImages } from "./image-actions.ts";
 
 export interface LoadFlags extends AdministratorFiles {
   readonly copies?: number;
@@ -85,51 +86,6 @@ export async function loadImage(
   await reportCopies(client, written, io);
   if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
-}
-
-/** The board that is best suited to get something new, and to pass it on. */
-export function chooseReceiver(nodes: readonly Node[]): string {
-  return planUpload("", [], nodes, undefined).board;
-}
-
-/** The board that has the former build needs only the differences from it. Pure. */
-function planUpload(image: string, loaded: readonly LoadedImage[], nodes: readonly Node[], wanted: string | undefined) {
-  const ready = nodes.filter((node) => isConditionTrue(node.status.conditions, "Ready") && !isBeforeLoadedImages(node));
-  const shares = ({ metadata: { annotations } }: Node) =>
-    sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
-  const holds = ({ metadata }: Node, each: LoadedImage | undefined) =>
-    each !== undefined && (metadata.annotations?.[keptAnnotation] ?? "").includes(shortDigest(each.spec.digest));
-  const former = loaded
-    .filter((each) => repositoryOf(each.spec.image) === repositoryOf(image) && ready.some((node) => holds(node, each)))
-    .toSorted(
-      (one, other) => Number(other.spec.image === image) - Number(one.spec.image === image) || ageOrder(one, other),
-    )[0];
-  const isVoter = ({ metadata }: Node) => metadata.labels?.["node-role.kubernetes.io/voter"] !== undefined;
-  const merit = (node: Node) =>
-    [shares(node), !isConditionTrue(node.status.conditions, "DiskPressure"), holds(node, former), isVoter(node)].reduce(
-      (sum, isSo) => 2 * sum + Number(isSo),
-      0,
-    );
-  const [board] = ready
-    .filter(({ metadata }) => (wanted ?? metadata.name) === metadata.name)
-    .toSorted((a, b) => merit(b) - merit(a));
-  if (board === undefined)
-    throw new UsageError(
-      `${wanted === undefined ? "no board is ready" : `there is no ready board ${wanted}`}: see \`bramble get nodes\``,
-    );
-  const givers = ready.filter((node) => node === board || shares(node));
-  const known = loaded.filter((each) => givers.some((node) => holds(node, each)));
-  return {
-    board: board.metadata.name,
-    known: known.flatMap(({ spec }) => spec.platforms),
-    holders: givers.filter((node) => known.some((each) => holds(node, each))).map(({ metadata }) => metadata.name),
-    former: former?.spec.platforms ?? [],
-  };
-}
-
-/** The newest first. */
-function ageOrder({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
-  return (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? "");
 }
 
 /** The boards go on copying if this stops waiting. */

@@ -1,14 +1,18 @@
 /** Loads the archives in the boot partition's folder `images` into this board's engine. */
+
 import { mkdir, mkdtemp, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName, shortImageName } from "../../../api/rules/images/image-name.ts";
 import { messageOf } from "../../../lib/errors.ts";
+import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
+import { readBoardFacts } from "../../../platform/host/measurements/board-facts.ts";
 import { openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { loadArchiveImage } from "../board/engine/load-archive-image.ts";
 import { chooseFor, noBuildFor } from "../board/manifests.ts";
 import type { ImageStore } from "../board/ports.ts";
+import { openImageStore } from "./engines/open-image-store.ts";
 import { unpackWith } from "./unpack-with.ts";
 
 export interface BootImagesOptions {
@@ -21,6 +25,13 @@ export interface BootImagesOptions {
 
 /** What Windows and macOS leave on a card, and checksums beside archives. */
 const noArchive = /^(\.|desktop\.ini$|thumbs\.db$)|\.(txt|md|sha256)$/i;
+
+/** `loadBootImages` with this board's engine and architecture. */
+export async function loadOwnBootImages(bootDir: string, progress: (line: string) => void): Promise<readonly string[]> {
+  const { arch: architecture } = await readBoardFacts("/");
+  const engine = await openImageStore(engineSocketPath(process.env));
+  return loadBootImages(bootDir, { engine, architecture, scratch: "/var/tmp", progress });
+}
 
 /** Returns what went wrong, one line for each archive. The others are loaded nevertheless. */
 export async function loadBootImages(bootDir: string, options: BootImagesOptions): Promise<readonly string[]> {

@@ -1,19 +1,20 @@
 /** Reads images from archives or from this machine's engine, and sends them to a board. */
+
 import { rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { fullImageName, isImageName } from "../../../api/rules/images/image-name.ts";
-import type { ImageUpload, OpenedImages, SentImage } from "../../../cli/cli-actions.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { freeingBuffers, readLargeFile } from "../../../platform/host/large-files.ts";
-import { isInstalled } from "../../../platform/host/run-command.ts";
+import { localEngine } from "../../../platform/host/local-engine.ts";
 import { makeScratch, whileScratchFits } from "../../../platform/host/scratch-directory.ts";
 import { type ArchiveSource, openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { sendImage } from "../board/upload/send-image.ts";
 import { UploadClient } from "../board/upload/upload-client.ts";
+import type { ImageUpload, OpenedImages, SentImage } from "../cli/image-actions.ts";
 import { outputOf, unpackWith } from "./unpack-with.ts";
 import { openUploadLink } from "./upload-socket.ts";
 
@@ -59,10 +60,6 @@ async function sourceOf(text: string): Promise<ArchiveSource & { readonly isOfEn
   if (engine === undefined)
     throw new UsageError(`there is no file ${text}, and neither docker nor podman to save such an image`);
   return { name: text, chunks: savedBy(engine, text), isOfEngine: true };
-}
-
-export function localEngine(): string | undefined {
-  return ["docker", "podman"].find(isInstalled);
 }
 
 async function* fileChunks(path: string): AsyncIterable<Uint8Array> {

@@ -1,4 +1,5 @@
 /** `bramble hardware`: what this board or another one is made of. */
+
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
 import { formatOption, type OutputFormat, textTable } from "../../../cli/output.ts";
@@ -6,8 +7,9 @@ import { administratorOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type BoardHardware, boardHardwareSchema, wifiText } from "../../../protocol/board-hardware.ts";
+import type { MonitoringActions } from "./monitoring-actions.ts";
 
-export function addHardwareCommand(program: Command, actions: CliActions, io: CliContext): void {
+export function addHardwareCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
   administratorOptions(program.command("hardware").description("show a board's model, disks, USB devices and Wi-Fi"))
     .argument("[board]", "a board of the fleet; by default this machine")
     .addOption(formatOption())

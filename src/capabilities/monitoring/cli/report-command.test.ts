@@ -2,8 +2,9 @@ import { expect, it } from "vitest";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
 import type { CliActions } from "../../../cli/cli-actions.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import type { MonitoringActions } from "./monitoring-actions.ts";
 
-async function report(actions: Partial<CliActions>) {
+async function report(actions: Partial<CliActions & MonitoringActions>) {
   const archives: ReadonlyMap<string, string>[] = [];
   const said = await brambleCommand("report", {
     actions: { ...actions, writeArchive: async (_, all) => void archives.push(all) },

@@ -2,6 +2,7 @@
  * `bramble report`: one archive for a bug report. Of objects it takes chosen fields only, so no variables, arguments,
  * annotations or data; pods' logs are left out. A part that cannot be read is named, and the rest is written.
  */
+
 import type { Command } from "commander";
 import { eventResource } from "../../../api/kinds/event.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
@@ -25,6 +26,7 @@ import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 import { votersPath } from "../../../protocol/operations-exchange.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { hardwareOf } from "./hardware-command.ts";
+import type { MonitoringActions } from "./monitoring-actions.ts";
 import { secretsRemover } from "./without-secrets.ts";
 
 /** By the file's name. */
@@ -34,7 +36,7 @@ type Parts = Readonly<Record<string, () => unknown>>;
 const hardwareBoardsMax = 20;
 const partsAtOnce = 4;
 
-export function addReportCommand(program: Command, actions: CliActions, io: CliContext): void {
+export function addReportCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
   administratorOptions(
     program.command("report").description("write an archive to attach to a bug report, without secrets"),
   )
@@ -43,7 +45,7 @@ export function addReportCommand(program: Command, actions: CliActions, io: CliC
 }
 
 async function writeReport(
-  actions: CliActions,
+  actions: CliActions & MonitoringActions,
   file: string | undefined,
   files: AdministratorFiles,
   io: CliContext,
@@ -81,7 +83,7 @@ async function writeReport(
   );
 }
 
-function boardParts(actions: CliActions, { dataDir }: AdministratorFiles): Parts {
+function boardParts(actions: CliActions & MonitoringActions, { dataDir }: AdministratorFiles): Parts {
   return {
     "this-board/hardware.json": async () => withoutNetworkNames(await actions.hardware()),
     "this-board/health.json": async () =>

@@ -1,11 +1,12 @@
 /** `bramble release`: makes a key, and signs releases with it. Neither needs a fleet. */
+
 import type { Command } from "commander";
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import { durationValue } from "../../../cli/option-values.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import type { ReleaseActions } from "./release-actions.ts";
+import type { UpgradeActions } from "./upgrade-actions.ts";
 
-export function addReleaseCommands(program: Command, actions: ReleaseActions, io: CliContext): void {
+export function addReleaseCommands(program: Command, actions: UpgradeActions, io: CliContext): void {
   const release = program.command("release").description("sign releases, so that a fleet can upgrade to them");
   release
     .command("keygen")

@@ -7,7 +7,7 @@ import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { chooseReceiver } from "../../images/cli/load-images.ts";
+import { chooseReceiver } from "../../images/contract/plan-upload.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
 import { checkName, fileFor, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
 import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";

@@ -1,4 +1,5 @@
 /** `bramble upgrade trust`: tells the fleet, or this board alone, whose releases it may install. */
+
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
@@ -9,6 +10,7 @@ import { areSameKeys, type KeyList, keysMax, readKeyList } from "../contract/key
 import { upgradeName } from "../contract/orders.ts";
 import { type ReleaseTrust, releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
 import { FleetSession } from "./fleet-session.ts";
+import type { UpgradeActions } from "./upgrade-actions.ts";
 
 export interface TrustFlags extends AdministratorFiles {
   readonly signWith?: string;
@@ -18,7 +20,12 @@ export interface TrustFlags extends AdministratorFiles {
 const waitMsMax = 30_000;
 const askEveryMs = 250;
 
-export async function trustKeys(paths: readonly string[], flags: TrustFlags, actions: CliActions, io: CliContext) {
+export async function trustKeys(
+  paths: readonly string[],
+  flags: TrustFlags,
+  actions: CliActions & UpgradeActions,
+  io: CliContext,
+) {
   if (paths.length > keysMax) throw new UsageError(`a fleet trusts at most ${keysMax} keys: give fewer`);
   const given = new Map<string, string>();
   for (const { text, id } of await Promise.all(paths.map(actions.readPublicKey))) given.set(text, id);
@@ -41,7 +48,12 @@ export async function trustKeys(paths: readonly string[], flags: TrustFlags, act
   await reportBoards(session, keys);
 }
 
-async function signatureOf(list: string, last: KeyList | undefined, { signWith }: TrustFlags, actions: CliActions) {
+async function signatureOf(
+  list: string,
+  last: KeyList | undefined,
+  { signWith }: TrustFlags,
+  actions: CliActions & UpgradeActions,
+) {
   const signed = signWith === undefined ? undefined : await actions.signKeyList(list, signWith);
   if (last === undefined || (signed !== undefined && last.keys.includes(signed.signer))) return signed?.signature;
   const why = signed === undefined ? "the fleet has keys already" : `the fleet does not trust ${signWith}`;

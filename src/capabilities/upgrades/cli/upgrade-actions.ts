@@ -1,5 +1,5 @@
-/** What `bramble upgrade` needs of this machine. Each function throws `UsageError` for what a person can correct. */
-
+/** The actions behind `bramble upgrade` and `bramble release`. Each throws `UsageError` for a problem that a person can solve. */
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { ReleaseFile, ReleaseList, SignedRelease } from "../contract/release-list.ts";
 import type { UpgradeFile } from "../contract/upgrade.ts";
 
@@ -17,7 +17,24 @@ export interface OpenedRelease extends SignedRelease, AsyncDisposable {
   send(file: ReleaseFile, board: string, onProgress: OnProgress): Promise<UpgradeFile & { readonly sentBytes: number }>;
 }
 
-export interface TrustActions {
+export interface SignOptions {
+  /** The file of the secret key. */
+  readonly key: string;
+  readonly version: string | undefined;
+  readonly validMs: number | undefined;
+}
+
+export interface SignedList {
+  readonly list: ReleaseList;
+  readonly keyId: string;
+}
+
+export interface UpgradeActions {
+  /** Writes two new files, and resolves with the key's id. */
+  makeReleaseKey(secretPath: string, publicPath: string): Promise<string>;
+  signRelease(directory: string, options: SignOptions): Promise<SignedList>;
+  /** `source` is a directory, a file in one, or the URL of either. */
+  openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
   /** `text` is the key on one line. */
   readPublicKey(path: string): Promise<{ readonly id: string; readonly text: string }>;
   /** `signer` is the public key of the secret one in `keyPath`. */

@@ -1,4 +1,5 @@
 /** `bramble upgrade`: starts the fleet's upgrade, shows it, and steers it. */
+
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
@@ -13,6 +14,7 @@ import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { FleetSession } from "./fleet-session.ts";
 import { requireBoards, type StartFlags, startUpgrade } from "./start-upgrade.ts";
 import { type TrustFlags, trustKeys } from "./trust-keys.ts";
+import type { UpgradeActions } from "./upgrade-actions.ts";
 import { followUpgrade, hasSettled, requireSuccess, statusJson, statusText } from "./upgrade-status.ts";
 
 interface SteerFlags extends AdministratorFiles {
@@ -23,7 +25,7 @@ interface SteerFlags extends AdministratorFiles {
 const noUpgrade = "the fleet has no upgrade: start one with `bramble upgrade --to RELEASE`";
 const noWait = ["--no-wait", "return at once; the fleet goes on by itself"] as const;
 
-export function addUpgradeCommands(program: Command, actions: CliActions, io: CliContext): void {
+export function addUpgradeCommands(program: Command, actions: CliActions & UpgradeActions, io: CliContext): void {
   const upgrade = program.command("upgrade").description("upgrade all boards to a signed release: --to RELEASE");
   const command = (name: string, description: string, isDefault = false) =>
     administratorOptions(upgrade.command(name, { isDefault }).description(description));

@@ -1,18 +1,14 @@
 /** Reads a release, checks its files against its list, and sends them to a board. */
-import { rm } from "node:fs/promises";
+
+import { createHash } from "node:crypto";
+import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import { counted } from "../../../lib/counted.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
-import { freeingBuffers } from "../../../platform/host/large-files.ts";
 import { makeScratch, whileScratchFits } from "../../../platform/host/scratch-directory.ts";
-import { gzipped } from "../../images/board/archive/compression.ts";
-import { collect, digestOf, newHash, readRange, writeHashed } from "../../images/board/bytes.ts";
-import type { Blob, Chunks } from "../../images/board/ports.ts";
-import { sendFile } from "../../images/board/upload/send-file.ts";
-import { UploadClient } from "../../images/board/upload/upload-client.ts";
-import { openUploadLink } from "../../images/linux/upload-socket.ts";
+import type { FileUpload, SentFile } from "../../images/contract/file-upload.ts";
 import { parsePublicKey } from "../board/minisign.ts";
 import { verifyRelease } from "../board/verify-release.ts";
 import type { OnProgress, OpenedRelease } from "../cli/upgrade-actions.ts";
@@ -20,7 +16,10 @@ import { signedTextBytesMax } from "../contract/orders.ts";
 import { type ReleaseFile, releaseListName, signatureName } from "../contract/release-list.ts";
 import { findReleaseSource, type ReleaseSource } from "./release-source.ts";
 
+export type UploadFile = (files: AdministratorFiles, upload: FileUpload) => Promise<SentFile>;
+
 export async function openRelease(
+  uploadFile: UploadFile,
   files: AdministratorFiles,
   text: string,
   signal: AbortSignal,
@@ -47,16 +46,14 @@ export async function openRelease(
     check: (file, onProgress) => whileScratchFits(checkFile(source, file, pathOf(file), onProgress, signal)),
     async send(file, board, onProgress) {
       const { name, size, architecture = "unknown" } = file;
-      const plain = { path: pathOf(file), digest: `sha256:${file.sha256}`, size };
-      // A system's bundle is compressed already, and too large for a board to keep twice.
-      const packed = file.kind === "system" ? plain : await pack(plain, join(scratch, ".packed"), name, onProgress);
-      const { server, user } = await administratorTransport(files);
-      using client = new UploadClient(board, () =>
-        openUploadLink({ ...user, server: `https://${server}` }, board, "upgrade"),
-      );
-      const manifest = await sendFile(client, packed, (bytes) => onProgress(`${name}: sending`, bytes, packed.size));
-      const layer = { diffID: plain.digest, digest: packed.digest, size: packed.size };
-      return { name, architecture, ...manifest, layer, sentBytes: client.bytes };
+      const sent = await uploadFile(files, {
+        file: { path: pathOf(file), digest: `sha256:${file.sha256}`, size },
+        board,
+        // A system's bundle is compressed already, and too large for a board to keep twice.
+        packedPath: file.kind === "system" ? undefined : join(scratch, ".packed"),
+        onProgress: (doing, bytes, totalBytes) => onProgress(`${name}: ${doing}`, bytes, totalBytes),
+      });
+      return { name, architecture, ...sent };
     },
     [Symbol.asyncDispose]: () => rm(scratch, { recursive: true, force: true }),
   };
@@ -70,7 +67,11 @@ async function readSmall(source: ReleaseSource, name: string, signal: AbortSigna
         `${source.placeOf(name)} has more than ${signedTextBytesMax} bytes: it is not part of a release`,
       );
   };
-  return chunks && collect(counted(chunks, refuse));
+  if (chunks === undefined) return undefined;
+  const parts: Buffer[] = [];
+  // A source may use its buffers again.
+  for await (const chunk of counted(chunks, refuse)) parts.push(Buffer.from(chunk));
+  return Buffer.concat(parts);
 }
 
 async function checkFile(
@@ -84,37 +85,16 @@ async function checkFile(
   const wrong = (what: string) => new UsageError(`${source.placeOf(name)} ${what}: copy the release again`);
   const chunks = await source.read(name, signal);
   if (chunks === undefined) throw wrong("is missing");
-  const limited = counted(chunks, (bytes) => {
+  const hash = createHash("sha256");
+  let readBytes = 0;
+  const limited = counted(chunks, (bytes, chunk) => {
     if (bytes > size) throw wrong(`has more than the ${size} bytes that were signed`);
+    hash.update(chunk);
+    readBytes = bytes;
     onProgress(`${name}: reading`, bytes, size);
   });
-  const found = await (source.directory === undefined ? writeHashed(path, limited) : hashed(limited));
-  if (found.size < size) throw wrong(`is cut short, with ${found.size} of ${size} bytes`);
-  if (found.digest !== `sha256:${file.sha256}`) throw wrong("was changed after the release was signed");
-}
-
-async function pack(plain: Blob & { readonly path: string }, path: string, name: string, onProgress: OnProgress) {
-  const chunks = counted(freeingBuffers(readRange({ ...plain, start: 0 })), (bytes) =>
-    onProgress(`${name}: compressing`, bytes, plain.size),
-  );
-  return { path, ...(await whileScratchFits(writeHashed(path, gzipped(chunks)))) };
-}
-
-async function hashed(chunks: Chunks): Promise<Blob> {
-  const hash = newHash();
-  let size = 0;
-  for await (const chunk of chunks) {
-    hash.update(chunk);
-    size += chunk.length;
-  }
-  return { digest: digestOf(hash), size };
-}
-
-async function* counted(chunks: Chunks, onBytes: (sum: number) => void): Chunks {
-  let sum = 0;
-  for await (const chunk of chunks) {
-    sum += chunk.length;
-    onBytes(sum);
-    yield chunk;
-  }
+  if (source.directory === undefined) await writeFile(path, limited, { mode: 0o600 });
+  else for await (const _chunk of limited);
+  if (readBytes < size) throw wrong(`is cut short, with ${readBytes} of ${size} bytes`);
+  if (hash.digest("hex") !== file.sha256) throw wrong("was changed after the release was signed");
 }

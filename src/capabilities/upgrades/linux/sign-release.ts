@@ -1,5 +1,5 @@
 /** `bramble release sign`. */
-import type { SignedList, SignOptions } from "../cli/release-actions.ts";
+import type { SignedList, SignOptions } from "../cli/upgrade-actions.ts";
 import { readSecretKey } from "./key-files.ts";
 import { listRelease } from "./list-release.ts";
 

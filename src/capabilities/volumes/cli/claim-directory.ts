@@ -1,4 +1,5 @@
 /** `bramble volume trash restore` and `bramble volume adopt`: makes a claim of a directory, on the board that has it. */
+
 import { randomUUID } from "node:crypto";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
@@ -15,6 +16,7 @@ import { defaultDataDir } from "../../../cli/shared-options.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
 import { isBeforeTrash } from "../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
@@ -24,7 +26,7 @@ import { apartWarning } from "./claim-siblings.ts";
 import { type Copy, removeOldCopy, volumeOf } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
 import { request } from "./volume-requests.ts";
-import { type VolumeFlags, withoutPods } from "./without-pods.ts";
+import { withoutPods } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {
   /** Without it, the claim gets its former namespace. */

@@ -1,11 +1,11 @@
 import { beforeEach, expect, it } from "vitest";
 import type { ApiTransport } from "../../../api/exchange.ts";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
-import type { VolumeCopyRequest } from "../../../cli/cli-actions.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { type CopyPlan, copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
+import type { VolumeCopyRequest } from "./volume-actions.ts";
 
 const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
 const volumes = "/api/v1/persistentvolumes";

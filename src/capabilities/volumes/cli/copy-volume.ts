@@ -9,20 +9,21 @@ import {
 import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
-import type { CliActions, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { annotate, askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
+import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanAnnotation, copyPlanOrder, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
+import type { VolumeCopyRequest } from "./volume-actions.ts";
 import { patiently } from "./volume-requests.ts";
-import { type VolumeFlags, withoutPods, withoutPodsOfAll } from "./without-pods.ts";
+import { withoutPods, withoutPodsOfAll } from "./without-pods.ts";
 
 /** Copies data, and prints how far it is. */
-export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => ReturnType<CliActions["copyVolume"]>;
+export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => Promise<readonly string[]>;
 
 const bindingMsMax = 60_000;
 

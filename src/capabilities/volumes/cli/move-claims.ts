@@ -2,6 +2,7 @@
  * Moves claims to another board. That board gets a copy while the pods run, and they stop only for the last pass. The
  * leader and the boards do the work (`docs/design/claim-copies.md`); this asks for it, stops the pods, and waits.
  */
+
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
@@ -10,6 +11,7 @@ import { askEveryMs, insist, list, read, requireReady } from "../../../cli/objec
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
+import { requireMovable, type VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
 import { forMove, isBeforeVerifiedCopies, isVerified } from "../contract/copy-verification.ts";
@@ -17,7 +19,7 @@ import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volu
 import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
 import { type Copy, claimCalled, moveAsArchives, volumeOf } from "./copy-volume.ts";
 import { reportOn, request } from "./volume-requests.ts";
-import { podsOf, release, requireMovable, type VolumeFlags, withoutPodsOfAll } from "./without-pods.ts";
+import { podsOf, release, withoutPodsOfAll } from "./without-pods.ts";
 
 export interface Move extends VolumeFlags {
   readonly from: string;

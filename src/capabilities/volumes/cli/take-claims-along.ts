@@ -1,4 +1,5 @@
 /** Moves all claims off a board that is drained or removed. Claims of the same pods go to the same board. */
+
 import { ApiError } from "../../../api/api-error.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -10,6 +11,7 @@ import { storageClassNamed } from "../../../api/rules/volumes/storage-class-name
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import type { Drain } from "../../../cli/objects/drain-command.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { list, read } from "../../../cli/objects/typed-requests.ts";
 import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
@@ -25,13 +27,13 @@ interface Group {
   readonly pods: readonly Pod[];
 }
 
-export interface StayingClaims extends Group {
+interface StayingClaims extends Group {
   readonly why: string;
   /** `offline`: the board is. `tied`: no board can take them. `failed`: their move has. */
   readonly cause: "offline" | "tied" | "failed";
 }
 
-export interface Departure {
+interface Departure {
   /** Also stop pods that no controller starts again. */
   readonly force: boolean;
   readonly stopPods?: (pods: readonly Pod[]) => Promise<unknown>;
@@ -39,7 +41,7 @@ export interface Departure {
 }
 
 /** One group after the other, so that each application stops only for its own last pass. */
-export async function takeClaimsAlong(
+async function takeClaimsAlong(
   session: ObjectSession,
   from: string,
   { stopPods, ...departure }: Departure,
@@ -63,6 +65,17 @@ export async function takeClaimsAlong(
   return staying;
 }
 
+/** The step of `bramble drain`. The pods of a claim whose move has failed stay, as they could start nowhere else. */
+export async function drainClaims({ session, board, deadlineMs, evict, spare }: Drain, copy: Copy): Promise<void> {
+  for (const staying of await takeClaimsAlong(session, board, { force: true, deadlineMs, stopPods: evict }, copy)) {
+    if (staying.cause === "failed") spare(staying.pods, `${staying.why} (--leave-claims drains without moving claims)`);
+    else
+      session.io.err(
+        `Warning: the claim ${claimNames(staying)} stays on ${board}, and its pods wait: ${staying.why}\n`,
+      );
+  }
+}
+
 /** Before `bramble boards remove`. Throws `UsageError` if a board that is connected would take data along. */
 export async function rescueClaims(fleet: FleetConnection, board: string, io: CliContext, copy: Copy): Promise<void> {
   const session = await ObjectSession.open(fleet, { ...io, out: io.err }, {});
@@ -81,7 +94,7 @@ export async function rescueClaims(fleet: FleetConnection, board: string, io: Cl
   }
 }
 
-export function claimNames({ claims }: Group): string {
+function claimNames({ claims }: Group): string {
   return claims.map(({ claim: { metadata } }) => `${metadata.namespace}/${metadata.name}`).join(", ");
 }
 

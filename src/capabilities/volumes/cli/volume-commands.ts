@@ -1,7 +1,7 @@
 /** Registers `bramble volume`. */
 
 import type { Command } from "commander";
-import type { AdministratorFiles, CliActions, CliContext, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
@@ -11,11 +11,12 @@ import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 import { addTrashCommands } from "./trash-commands.ts";
 import { verifyCopies } from "./verify-copies.ts";
+import type { VolumeActions, VolumeCopyRequest } from "./volume-actions.ts";
 import { forceText } from "./without-pods.ts";
 
 const progressEveryMs = 5_000;
 
-export function addVolumeCommands(program: Command, actions: CliActions, io: CliContext, open: Open): void {
+export function addVolumeCommands(program: Command, actions: VolumeActions, io: CliContext, open: Open): void {
   const volume = program
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
@@ -81,7 +82,7 @@ export function addVolumeCommands(program: Command, actions: CliActions, io: Cli
   addTrashCommands(volume, open, (flags) => copyWith(actions, flags, io));
 }
 
-export function copyWith(actions: CliActions, flags: AdministratorFiles, io: CliContext): Copy {
+export function copyWith(actions: VolumeActions, flags: AdministratorFiles, io: CliContext): Copy {
   return async (request: VolumeCopyRequest, signal: AbortSignal) => {
     let saidMs = io.nowMs();
     return actions.copyVolume(

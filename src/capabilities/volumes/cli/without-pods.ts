@@ -1,9 +1,9 @@
 /** Stops the pods that use a claim while its data is copied. */
+
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
-import { controllerOf } from "../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -13,25 +13,10 @@ import { poll } from "../../../cli/poll.ts";
 import { isNotFound } from "../../../client/refusal.ts";
 import { objectPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { type HoldReason, requireMovable, type VolumeFlags } from "../contract/claim-operations.ts";
 import { patiently } from "./volume-requests.ts";
 
-export interface VolumeFlags {
-  /** Also stop pods that nobody starts again, and pods of boards that are away. */
-  readonly force: boolean;
-}
-
 export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
-
-interface Reason {
-  /** Shown with pods that wait. */
-  readonly why: string;
-  /** Further annotations, written together with the hold. */
-  readonly annotations?: Readonly<Record<string, string>>;
-  /** Where the pods will run. */
-  readonly board?: string;
-  /** The claim is not released afterwards: its volume has no data until somebody else does that. */
-  readonly outlasts?: boolean;
-}
 
 /**
  * Stops the pods that use the claim while `action` runs, also if it fails or is interrupted. Controllers start them
@@ -40,7 +25,7 @@ interface Reason {
 export function withoutPods<T>(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
-  reason: Reason,
+  reason: HoldReason,
   flags: VolumeFlags,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
@@ -51,7 +36,7 @@ export function withoutPods<T>(
 export async function withoutPodsOfAll<T>(
   session: ObjectSession,
   claims: readonly PersistentVolumeClaim[],
-  reason: Reason,
+  reason: HoldReason,
   flags: VolumeFlags,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
@@ -94,18 +79,6 @@ export async function podsOf(
     .map((item) => podResource.schema.parse(item))
     .filter((pod) => !isPodFinished(pod))
     .filter((pod) => claimsOfPod(pod).some(({ name }) => claims.some(({ metadata }) => metadata.name === name)));
-}
-
-/** Throws `UsageError` for a pod that would not start again. */
-export function requireMovable(pod: Pod, { board }: Reason, { force }: VolumeFlags): void {
-  const { name } = pod.metadata;
-  if (controllerOf(pod) === undefined && !force) {
-    throw new UsageError(`pod ${name} has no controller that would start it again: delete it first, or use --force`);
-  }
-  const chosen = pod.spec.nodeSelector?.["kubernetes.io/hostname"];
-  if (board !== undefined && chosen !== undefined && chosen !== board) {
-    throw new UsageError(`pod ${name} runs only on ${chosen}: change the nodeSelector of its controller first`);
-  }
 }
 
 /** Throws `UsageError` for such a pod, unless it is to be stopped by force. */

@@ -1,13 +1,15 @@
 /** Copies volumes between boards, and between boards and files of this machine. */
+
 import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import type { AdministratorFiles, VolumeCopyRequest } from "../../../cli/cli-actions.ts";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { requireNewFile } from "../../../platform/host/new-file.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import { ArchiveSummer } from "../board/archives/archive-sum.ts";
+import type { VolumeCopyRequest } from "../cli/volume-actions.ts";
 import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";
 import { type ClientEnds, requestVolumeCopy } from "./volume-client.ts";
 

@@ -1,19 +1,18 @@
 /** Reads and changes the objects of a state that is being restored, before any voter runs. */
-
-import { nodeResource } from "../../api/kinds/node.ts";
-import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
-import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import type { ApiObject } from "../../api/meta/object-meta.ts";
-import type { Resource } from "../../api/resource.ts";
-import { decodeObject, encodeObject } from "../../apiserver/storage/object-codec.ts";
-import { collectionPrefix, objectKey } from "../../apiserver/storage/object-key.ts";
-import { backupScheduleResource } from "../../capabilities/backups/contract/backup-schedule.ts";
-import { keptObjects, keptSchedule } from "../../capabilities/backups/leader/kept-volumes.ts";
-import type { RestoredObjects } from "../../capabilities/backups/leader/lost-boards.ts";
-import { assert } from "../../lib/assert.ts";
-import type { Mutation, StoreReader } from "../../store/types.ts";
-import { builtInKinds } from "../lists/kinds.ts";
+import { nodeResource } from "../../../api/kinds/node.ts";
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { Resource } from "../../../api/resource.ts";
+import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
+import { collectionPrefix, objectKey } from "../../../apiserver/storage/object-key.ts";
+import { builtInKinds } from "../../../daemon/lists/kinds.ts";
+import { assert } from "../../../lib/assert.ts";
+import type { Mutation, StoreReader } from "../../../store/types.ts";
+import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { keptObjects, keptSchedule } from "../leader/kept-volumes.ts";
+import type { RestoredObjects } from "../leader/lost-boards.ts";
 
 export async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
   return {

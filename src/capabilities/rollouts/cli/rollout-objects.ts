@@ -1,21 +1,16 @@
 /** Reads what a rollout's progress is made of, beside the workload itself. */
-
-import { ApiError } from "../../api/api-error.ts";
-import { daemonSetResource } from "../../api/kinds/apps/daemon-set.ts";
-import { isNodeReady, nodeResource } from "../../api/kinds/node.ts";
-import { podResource } from "../../api/kinds/pod.ts";
-import { controllerOf } from "../../api/meta/owner.ts";
-import { labelSelectorText } from "../../api/selectors/label-selector.ts";
-import { wantsRollout } from "../../capabilities/rollouts/contract/annotations.ts";
-import { boardSteps, type NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
-import {
-  type RolloutStatus,
-  rolloutStateName,
-  rolloutStateResource,
-} from "../../capabilities/rollouts/contract/rollout-state.ts";
-import { ApiClient } from "../../client/api-client.ts";
-import type { ObjectSession } from "./object-session.ts";
-import type { PlainObject } from "./plain-object.ts";
+import { ApiError } from "../../../api/api-error.ts";
+import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { labelSelectorText } from "../../../api/selectors/label-selector.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { wantsRollout } from "../contract/annotations.ts";
+import { boardSteps, type NodeStep } from "../contract/board-steps.ts";
+import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../contract/rollout-state.ts";
 
 /** Undefined if the workload has no RolloutState, or the user may not read it. */
 export async function readRolloutStatus(

@@ -1,8 +1,8 @@
 /** Registers the commands about the program itself: completion, version and help. */
 import { Argument, type Command } from "commander";
-import type { CliContext } from "../../../cli/cli-actions.ts";
-import { refuseCommand } from "../../../cli/mistyped-commands.ts";
-import { completionScript, type Shell, shells, shellValue } from "../../../cli/objects/completion.ts";
+import type { CliContext } from "./cli-actions.ts";
+import { refuseCommand } from "./mistyped-commands.ts";
+import { completionScript, type Shell, shells, shellValue } from "./objects/completion.ts";
 
 export function addProgramCommands(program: Command, io: CliContext): void {
   program
@@ -24,7 +24,7 @@ export function addProgramCommands(program: Command, io: CliContext): void {
 }
 
 /** Throws `UsageError` where the words name no command. */
-function commandNamed(program: Command, words: readonly string[]): Command {
+export function commandNamed(program: Command, words: readonly string[]): Command {
   let command = program;
   for (const word of words) {
     const next = command.commands.find((each) => each.name() === word || each.aliases().includes(word));

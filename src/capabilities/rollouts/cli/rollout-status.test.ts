@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { administrator } from "../../apiserver/testing/test-api.ts";
-import { RolloutFleet } from "../../capabilities/rollouts/leader/stages/testing/rollout-fleet.ts";
-import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
+import { administrator } from "../../../apiserver/testing/test-api.ts";
+import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
+import { RolloutFleet } from "../leader/stages/testing/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
 beforeEach(async () => {

@@ -1,16 +1,17 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
-import { undoneWarnings } from "../../capabilities/rollouts/contract/annotations.ts";
-import type { NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
-import { decisiveFailure } from "../../capabilities/rollouts/contract/failure-text.ts";
-import { successBody } from "../../client/reply.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
-import { type PlainObject, plainObject } from "./plain-object.ts";
-import { requireRollout } from "./rollout-commands.ts";
+
+import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { type PlainObject, plainObject } from "../../../cli/objects/plain-object.ts";
+import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
+import { successBody } from "../../../client/reply.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { undoneWarnings } from "../contract/annotations.ts";
+import type { NodeStep } from "../contract/board-steps.ts";
+import { decisiveFailure } from "../contract/failure-text.ts";
 import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
 import { isObserved, rolloutProgress } from "./rollout-progress.ts";
 import { failedText, logText, stepsText, waitText } from "./rollout-report.ts";
-import { parseTarget, type Target } from "./targets.ts";
+import { requireRollout } from "./steer-rollout.ts";
 
 export async function rolloutStatus(
   session: ObjectSession,

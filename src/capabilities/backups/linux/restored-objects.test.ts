@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
-import { decodeObject } from "../../apiserver/storage/object-codec.ts";
-import { TestApi } from "../../apiserver/testing/test-api.ts";
+import { decodeObject } from "../../../apiserver/storage/object-codec.ts";
+import { TestApi } from "../../../apiserver/testing/test-api.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../../capabilities/volumes/contract/volume-names.ts";
 import { amendForKeptBoards } from "./restored-objects.ts";
 

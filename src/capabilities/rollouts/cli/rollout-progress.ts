@@ -1,9 +1,9 @@
 /** How far a rollout is by the figures of its workload, in the words of `kubectl rollout status`. */
 import { z } from "zod";
-import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
-import { hasEarlierRevision } from "../../api/rules/workload-revisions.ts";
-import { UsageError } from "../../lib/errors.ts";
-import type { PlainObject } from "./plain-object.ts";
+import { rolloutWait } from "../../../api/rules/daemon-set/boards-reached.ts";
+import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
+import type { PlainObject } from "../../../cli/objects/plain-object.ts";
+import { UsageError } from "../../../lib/errors.ts";
 
 const workloadSchema = z.object({
   metadata: z.looseObject({ generation: z.number().default(0) }),

@@ -1,9 +1,9 @@
 /** What `bramble rollout status` prints about stages and boards. Pure. */
 
-import type { NodeStep } from "../../capabilities/rollouts/contract/board-steps.ts";
-import type { RolloutStatus } from "../../capabilities/rollouts/contract/rollout-state.ts";
-import { oneLine } from "../../lib/one-line.ts";
-import { textTable } from "../output.ts";
+import { textTable } from "../../../cli/output.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { NodeStep } from "../contract/board-steps.ts";
+import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 /** The first time a table, unless all boards are done. Then a line for each board whose step has changed. */
 export function stepsText(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {

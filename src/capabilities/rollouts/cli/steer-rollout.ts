@@ -1,14 +1,14 @@
-import { formatTime } from "../../api/meta/time.ts";
-import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
-import { approvalPatch, pausePatch } from "../../capabilities/rollouts/contract/patches.ts";
-import { UsageError } from "../../lib/errors.ts";
-import { oneLine } from "../../lib/one-line.ts";
-import { textTable } from "../output.ts";
-import { type ObjectSession, shownName } from "./object-session.ts";
-import { plainList, plainObject } from "./plain-object.ts";
+import { formatTime } from "../../../api/meta/time.ts";
+import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
+import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
+import { plainList, plainObject } from "../../../cli/objects/plain-object.ts";
+import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
+import { textTable } from "../../../cli/output.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { readRolloutStatus } from "./rollout-objects.ts";
 import { logText } from "./rollout-report.ts";
-import { parseTarget, type Target } from "./targets.ts";
 
 /** Throws `UsageError` for Kubernetes' own kinds without a rollout. Kinds of applications may have one. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {

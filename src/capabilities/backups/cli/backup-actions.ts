@@ -1,0 +1,44 @@
+/** The actions behind `bramble backup` that need no fleet. */
+import type { RestoredFleet, RestoreOptions } from "../../../cli/cli-actions.ts";
+import type { Backup, BackupList } from "../contract/backup-catalogue.ts";
+
+/** A repository of backups, and the files with its credentials. Others are taken from restic's own variables. */
+export interface RepositoryOptions {
+  /** In restic's notation. */
+  readonly repository: string;
+  readonly passwordFile?: string;
+  readonly sshKey?: string;
+  readonly knownHosts?: string;
+  readonly caFile?: string;
+}
+
+export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOptions, "path"> {
+  /** By default the newest. */
+  readonly backup?: string;
+  /** Boards that still have their data. */
+  readonly keptBoards: readonly string[];
+  /** No pod is placed on this board until it is uncordoned. */
+  readonly cordon: boolean;
+}
+
+export interface FleetFromBackup extends RestoredFleet {
+  readonly backup: Backup;
+  readonly lostBoards: readonly string[];
+  /** The claims of lost boards, with the times of their data; without one if no backup has the claim. */
+  readonly claims: readonly { readonly claim: string; readonly timeMs: number | undefined }[];
+  /** Claims of lost boards that have a copy on a kept one. */
+  readonly copied: readonly string[];
+  /** Claims whose volumes were made by hand on a board. */
+  readonly byHand: readonly string[];
+}
+
+export interface BackupActions {
+  /** Runs restic on this machine, and needs no fleet. */
+  listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList>;
+  /** Creates the fleet again from a repository, with this board as its only voter. */
+  restoreBackup(
+    options: BackupRestoreOptions,
+    progress: (line: string) => void,
+    signal: AbortSignal,
+  ): Promise<FleetFromBackup>;
+}

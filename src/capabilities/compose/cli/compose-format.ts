@@ -1,0 +1,35 @@
+/** Lets `apply`, `diff` and `delete` read Compose files beside manifests. The converter is loaded for the first project. */
+import type { CliActions } from "../../../cli/cli-actions.ts";
+import type { Batch, BatchFlags, InputFormat } from "../../../cli/objects/input-format.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { type ComposeActions, composeOptions } from "./compose-options.ts";
+import { readInput } from "./read-input.ts";
+
+export function composeFormat(actions: CliActions & ComposeActions): InputFormat {
+  return {
+    files: "manifests or Compose files",
+    addOptions: composeOptions,
+    /** The manifests, and then each project, which prunes its own objects. */
+    async batches(session, flags: BatchFlags & { readonly build?: boolean }) {
+      const { manifests, projects } = readInput(flags.filename, flags);
+      if (flags.prune && manifests.length > 0 && projects.length > 0)
+        throw new UsageError("--prune cannot tell manifests from the objects of Compose files: apply them separately");
+      const builds = flags.build !== false && !flags.isPreview;
+      const batches: Batch[] = manifests.length > 0 ? [{ objects: manifests }] : [];
+      for (const project of projects) {
+        const { prepareProject } = await import("./run-project.ts");
+        const earlier = batches.flatMap(({ objects }) => objects);
+        batches.push(await prepareProject(session, project, { ...flags, builds }, actions, earlier));
+      }
+      return batches;
+    },
+    async toDelete(flags) {
+      const { manifests, projects } = readInput(flags.filename, flags);
+      for (const project of projects) {
+        const { objectsToDelete } = await import("./run-project.ts");
+        manifests.push(...(await objectsToDelete(project, flags, actions)));
+      }
+      return { objects: manifests, ignoreNotFound: projects.length > 0 };
+    },
+  };
+}

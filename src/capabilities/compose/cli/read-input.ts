@@ -1,0 +1,68 @@
+/** Sorts the files of a command into manifests and Compose projects. */
+
+import { dirname, join, relative, sep } from "node:path";
+import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
+import {
+  bytesOf,
+  filesOf,
+  noObjectsError,
+  objectsIn,
+  requirePaths,
+  shownPath,
+} from "../../../cli/objects/manifests.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { composeFileNames, hasManifestKeys, isComposeFile } from "../contract/is-compose.ts";
+
+export interface ProjectPaths {
+  /** A Compose file and its overrides; `-` is standard input. */
+  readonly paths: readonly [string, ...string[]];
+  readonly input?: Uint8Array | undefined;
+}
+
+interface Input {
+  /** In the order given. */
+  readonly manifests: PlainObject[];
+  readonly projects: readonly ProjectPaths[];
+}
+
+/**
+ * Compose files that are named form one project. A folder's own Compose file is another one, and of the files beside and
+ * below it only manifests count. Throws `UsageError` that names the file.
+ */
+export function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Input {
+  requirePaths(paths);
+  const manifests: PlainObject[] = [];
+  const projects: ProjectPaths[] = [];
+  const named: string[] = [];
+  let input: Uint8Array | undefined;
+  for (const path of paths) {
+    const files = filesOf(path, recursive);
+    const usual = [
+      ...Map.groupBy(
+        files.filter((file) => file !== path),
+        dirname,
+      ),
+    ]
+      .flatMap(
+        ([folder]) => composeFileNames.map((name) => join(folder, name)).find((file) => files.includes(file)) ?? [],
+      )
+      .filter((file) => isComposeFile(file, bytesOf(file)));
+    projects.push(...usual.map((file) => ({ paths: [file] as const })));
+    for (const file of files) {
+      const bytes = bytesOf(file);
+      if (file === "-") input = bytes;
+      const isOfProject = usual.some((each) => !relative(dirname(each), file).startsWith(`..${sep}`));
+      if (onlyCompose && file === path && hasManifestKeys(bytes))
+        throw new UsageError(`${shownPath(file)} has manifests already: apply it as it is`);
+      if (file === path && (onlyCompose || isComposeFile(file, bytes))) named.push(file);
+      else if (onlyCompose || (isOfProject && !hasManifestKeys(bytes))) continue;
+      else if (isComposeFile(file, bytes))
+        throw new UsageError(`${file} is a Compose file: name it with -f, or call it compose.yaml`);
+      else manifests.push(...objectsIn(bytes, shownPath(file)));
+    }
+  }
+  const [first, ...overrides] = named;
+  if (first !== undefined) projects.push({ paths: [first, ...overrides], input });
+  if (manifests.length + projects.length === 0 && !onlyCompose) throw noObjectsError(paths);
+  return { manifests, projects };
+}

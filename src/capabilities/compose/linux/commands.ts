@@ -1,0 +1,23 @@
+import type { CommandSet } from "../../../cli/command-set.ts";
+import { commandNamed } from "../../../cli/program-commands.ts";
+import { composeFormat } from "../cli/compose-format.ts";
+import type { ComposeActions } from "../cli/compose-options.ts";
+import { addConvertCommand } from "../cli/convert-command.ts";
+
+export function composeCommands(loadBuiltImage: ComposeActions["loadBuiltImage"]): CommandSet<ComposeActions> {
+  return {
+    actions: {
+      buildImage: async (...given) => (await import("./build-image.ts")).buildImage(...given),
+      loadBuiltImage,
+    },
+    extend: (actions, io) => ({
+      inputFormat: composeFormat(actions),
+      commands: {
+        afterAnnotate(program) {
+          commandNamed(program, ["apply"]).option("--no-build", "Compose: build no images, and use the loaded ones");
+          addConvertCommand(program, actions, io);
+        },
+      },
+    }),
+  };
+}

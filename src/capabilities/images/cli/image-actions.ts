@@ -1,0 +1,37 @@
+/** The actions behind `bramble image`. */
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import type { ImagePlatform } from "../contract/loaded-image.ts";
+
+/** Images that are ready to be sent. Disposing of them removes their temporary files. */
+export interface OpenedImages extends AsyncDisposable {
+  /** Full names. */
+  readonly names: readonly string[];
+  /** Resolves when the board has the whole image. Throws `ApiError` and `UsageError`. */
+  send(name: string, upload: ImageUpload): Promise<SentImage>;
+}
+
+export interface ImageUpload {
+  readonly files: AdministratorFiles;
+  readonly board: string;
+  /** Images whose layers need not be sent, and the boards that have them. */
+  readonly known: readonly ImagePlatform[];
+  readonly holders: readonly string[];
+  /** The build that this one replaces: changed layers are sent as their differences from its. */
+  readonly former: readonly ImagePlatform[];
+  /** `what`: `layer 2 of 5: sending`. */
+  readonly onProgress: (what: string, bytes: number, totalBytes: number) => void;
+  readonly onWarning: (text: string) => void;
+}
+
+export interface SentImage {
+  readonly digest: string;
+  readonly size: number;
+  readonly platforms: ImagePlatform[];
+  /** In both directions. */
+  readonly sentBytes: number;
+}
+
+export interface ImageActions {
+  /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
+  openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
+}

@@ -1,0 +1,20 @@
+/** Any file can be sent to a board as an image that boards keep and pass on, but do not run. */
+
+interface Content {
+  readonly digest: string;
+  readonly size: number;
+}
+
+export interface FileUpload {
+  readonly file: Content & { readonly path: string };
+  readonly board: string;
+  /** Where a compressed copy is written, which is sent instead of the file. */
+  readonly packedPath: string | undefined;
+  readonly onProgress: (doing: "compressing" | "sending", bytes: number, totalBytes: number) => void;
+}
+
+/** The image's manifest, and its only layer. */
+export interface SentFile extends Content {
+  readonly layer: Content & { readonly diffID: string };
+  readonly sentBytes: number;
+}

@@ -1,0 +1,31 @@
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import { counted } from "../../../lib/counted.ts";
+import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
+import { freeingBuffers } from "../../../platform/host/large-files.ts";
+import { whileScratchFits } from "../../../platform/host/scratch-directory.ts";
+import { gzipped } from "../board/archive/compression.ts";
+import { readRange, writeHashed } from "../board/bytes.ts";
+import { sendFile } from "../board/upload/send-file.ts";
+import { UploadClient } from "../board/upload/upload-client.ts";
+import type { FileUpload, SentFile } from "../contract/file-upload.ts";
+import { openUploadLink } from "./upload-socket.ts";
+
+/** Resolves when the board has all of the file. Continues an upload that was interrupted. */
+export async function uploadFile(files: AdministratorFiles, upload: FileUpload): Promise<SentFile> {
+  const { file, board, packedPath, onProgress } = upload;
+  const packed = packedPath === undefined ? file : await pack(upload, packedPath);
+  const { server, user } = await administratorTransport(files);
+  using client = new UploadClient(board, () =>
+    openUploadLink({ ...user, server: `https://${server}` }, board, "upgrade"),
+  );
+  const manifest = await sendFile(client, packed, (bytes) => onProgress("sending", bytes, packed.size));
+  const layer = { diffID: file.digest, digest: packed.digest, size: packed.size };
+  return { ...manifest, layer, sentBytes: client.bytes };
+}
+
+async function pack({ file, onProgress }: FileUpload, path: string): Promise<FileUpload["file"]> {
+  const chunks = counted(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
+    onProgress("compressing", bytes, file.size),
+  );
+  return { path, ...(await whileScratchFits(writeHashed(path, gzipped(chunks)))) };
+}

@@ -1,0 +1,11 @@
+/** The actions behind `bramble hardware` and `bramble report`. */
+import type { BoardHardware } from "../../../protocol/board-hardware.ts";
+
+export interface MonitoringActions {
+  /** Of this machine, with or without a fleet. */
+  hardware(): Promise<BoardHardware>;
+  /** Bramble's own recent log on this machine. Throws where the system has no journal. */
+  journal(): Promise<string>;
+  /** Writes texts, by their names, into a new compressed archive that only its owner can read. */
+  writeArchive(path: string, files: ReadonlyMap<string, string>): Promise<void>;
+}

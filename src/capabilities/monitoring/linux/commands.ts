@@ -1,0 +1,32 @@
+import type { CommandSet } from "../../../cli/command-set.ts";
+import { commandNamed } from "../../../cli/program-commands.ts";
+import { boardOnly } from "../../../platform/host/board-only.ts";
+import { addAlertCommands } from "../cli/alert-commands.ts";
+import { addHardwareCommand } from "../cli/hardware-command.ts";
+import type { MonitoringActions } from "../cli/monitoring-actions.ts";
+import { addPublishCommands } from "../cli/publish-commands.ts";
+import { addReportCommand } from "../cli/report-command.ts";
+import { addUplinkCommand } from "../cli/uplink-command.ts";
+
+export const monitoringCommands: CommandSet<MonitoringActions> = {
+  actions: {
+    ...boardOnly({
+      hardware: async () => (await import("../../../platform/host/measurements/read-hardware.ts")).readHardware(),
+      journal: async () => (await import("./report-files.ts")).readJournal(),
+    }),
+    writeArchive: async (path, files) => (await import("./report-files.ts")).writeArchive(path, files),
+  },
+  extend: (actions, io) => ({
+    commands: {
+      afterDoctor(program) {
+        addHardwareCommand(program, actions, io);
+        addReportCommand(program, actions, io);
+      },
+      afterToken: (program) => addUplinkCommand(program, actions, io),
+      afterTelemetry(program) {
+        addPublishCommands(commandNamed(program, ["telemetry"]), actions, io);
+        addAlertCommands(program, actions, io);
+      },
+    },
+  }),
+};

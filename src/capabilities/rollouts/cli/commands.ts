@@ -1,0 +1,68 @@
+/** Registers `bramble rollout` and `bramble values`. */
+
+import { type Command, Option } from "commander";
+import type { CommandSet } from "../../../cli/command-set.ts";
+import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
+import { naturalValue, optionalDuration } from "../../../cli/objects/object-values.ts";
+import { rolloutStatus } from "./rollout-status.ts";
+import { approveStage, restartRollout, rolloutHistory, setPaused, undoRollout } from "./steer-rollout.ts";
+import { addValuesCommands } from "./values/values-commands.ts";
+
+export const rolloutCommands: CommandSet = {
+  extend: (actions, io) => ({
+    commands: {
+      afterAnnotate: (program) => addRolloutCommands(program, sessionOpener(actions, io)),
+      afterResume: (program) => addValuesCommands(program, sessionOpener(actions, io)),
+    },
+  }),
+};
+
+function addRolloutCommands(program: Command, open: Open): void {
+  const rollout = program.command("rollout").description("follow, steer or undo a workload's rollout");
+  namespacedCommand(
+    rollout
+      .command("status")
+      .description("follow a rollout board by board, until it is complete on every reachable one"),
+  )
+    .argument("<object...>", "as in daemonset/web")
+    .addOption(
+      new Option("-w, --watch <bool>", "wait until the rollout is complete")
+        .default(true)
+        .argParser((text) => text !== "false"),
+    )
+    .addOption(
+      new Option("--timeout <duration>", "give up after this long, as in 90s")
+        .default(0)
+        .argParser(optionalDuration("--timeout")),
+    )
+    .action(async (words: string[], flags: Flags & { readonly watch: boolean; readonly timeout: number }) =>
+      rolloutStatus(await open(flags), words, { watch: flags.watch, timeoutMs: flags.timeout }),
+    );
+  namespacedCommand(rollout.command("restart").description("replace all pods, with the same template"))
+    .argument("<object...>")
+    .action(async (words: string[], flags: Flags) => restartRollout(await open(flags), words));
+  namespacedCommand(rollout.command("history").description("show the revisions to which a workload can return"))
+    .argument("<object...>")
+    .action(async (words: string[], flags: Flags) => rolloutHistory(await open(flags), words));
+  namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
+    .argument("<object...>")
+    .addOption(
+      new Option("--to-revision <n>", "revision to return to; 0 for the previous one")
+        .default(0)
+        .argParser(naturalValue),
+    )
+    .action(async (words: string[], flags: Flags & { readonly toRevision: number }) =>
+      undoRollout(await open(flags), words, flags.toRevision),
+    );
+  namespacedCommand(rollout.command("approve").description("let the stage begin that waits for a person"))
+    .argument("<object...>", "as in daemonset/web")
+    .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
+  for (const [word, description] of [
+    ["pause", "keep a workload's pods as they are while its template changes"],
+    ["resume", "let a paused workload roll out its changes"],
+  ] as const) {
+    namespacedCommand(rollout.command(word).description(description))
+      .argument("<object...>", "as in deployment/web")
+      .action(async (words: string[], flags: Flags) => setPaused(await open(flags), words, word === "pause"));
+  }
+}

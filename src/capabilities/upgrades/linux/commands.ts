@@ -1,0 +1,32 @@
+import type { CommandSet } from "../../../cli/command-set.ts";
+import { boardOnly } from "../../../platform/host/board-only.ts";
+import { addRebootCommand } from "../cli/reboot-command.ts";
+import { addReleaseCommands } from "../cli/release-commands.ts";
+import type { UpgradeActions } from "../cli/upgrade-actions.ts";
+import { addUpgradeCommands } from "../cli/upgrade-commands.ts";
+import type { UploadFile } from "./open-release.ts";
+
+export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActions> {
+  return {
+    actions: {
+      makeReleaseKey: async (secretPath, publicPath) =>
+        (await import("./key-files.ts")).writeNewKey(secretPath, publicPath),
+      signRelease: async (directory, options) => (await import("./sign-release.ts")).signRelease(directory, options),
+      openRelease: async (...given) => (await import("./open-release.ts")).openRelease(uploadFile, ...given),
+      readPublicKey: async (path) => (await import("./key-files.ts")).readPublicKey(path),
+      signKeyList: async (list, keyPath) => (await import("./trusted-keys.ts")).signKeyList(list, keyPath),
+      ...boardOnly<Pick<UpgradeActions, "keepKeys">>({
+        keepKeys: async (dataDir, keys) => (await import("./trusted-keys.ts")).keepKeys(dataDir, keys),
+      }),
+    },
+    extend: (actions, io) => ({
+      commands: {
+        afterTelemetry(program) {
+          addUpgradeCommands(program, actions, io);
+          addRebootCommand(program, actions, io);
+        },
+        beforeCompletion: (program) => addReleaseCommands(program, actions, io),
+      },
+    }),
+  };
+}

@@ -1,0 +1,52 @@
+/** What the commands of other capabilities may do with claims while they replace their data. */
+import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
+import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { Pod } from "../../../api/kinds/pod.ts";
+import { controllerOf } from "../../../api/meta/owner.ts";
+import { UsageError } from "../../../lib/errors.ts";
+
+export interface VolumeFlags {
+  /** Also stop pods that nobody starts again, and pods of boards that are away. */
+  readonly force: boolean;
+}
+
+export interface HoldReason {
+  /** Shown with pods that wait. */
+  readonly why: string;
+  /** Further annotations, written together with the hold. */
+  readonly annotations?: Readonly<Record<string, string>>;
+  /** Where the pods will run. */
+  readonly board?: string;
+  /** The claim is not released afterwards: its volume has no data until somebody else does that. */
+  readonly outlasts?: boolean;
+}
+
+/** Each throws `UsageError` for a problem that a person can solve. */
+export interface ClaimOperations {
+  /** The volume that serves the claim. */
+  volumeOf(claim: PersistentVolumeClaim): Promise<PersistentVolume>;
+  podsOf(claim: PersistentVolumeClaim): Promise<readonly Pod[]>;
+  /** Stops the pods of these claims, which are of one namespace, while `action` runs. */
+  withoutPods<T>(
+    claims: readonly PersistentVolumeClaim[],
+    reason: HoldReason,
+    flags: VolumeFlags,
+    action: () => Promise<T>,
+  ): Promise<T>;
+  /** Lets pods use the claim again. */
+  release(claim: PersistentVolumeClaim): Promise<void>;
+  /** Gives the volume to another board, without its data. */
+  assign(volume: PersistentVolume, board: string): Promise<void>;
+}
+
+/** Throws `UsageError` for a pod that would not start again. */
+export function requireMovable(pod: Pod, { board }: HoldReason, { force }: VolumeFlags): void {
+  const { name } = pod.metadata;
+  if (controllerOf(pod) === undefined && !force) {
+    throw new UsageError(`pod ${name} has no controller that would start it again: delete it first, or use --force`);
+  }
+  const chosen = pod.spec.nodeSelector?.["kubernetes.io/hostname"];
+  if (board !== undefined && chosen !== undefined && chosen !== board) {
+    throw new UsageError(`pod ${name} runs only on ${chosen}: change the nodeSelector of its controller first`);
+  }
+}

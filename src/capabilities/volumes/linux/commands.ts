@@ -1,0 +1,48 @@
+/** The commands of volumes, and their steps in `drain`, `boards remove` and `status`. */
+import { Option } from "commander";
+import type { CommandSet } from "../../../cli/command-set.ts";
+import { sessionOpener } from "../../../cli/objects/object-options.ts";
+import type { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { lossesTable } from "../cli/claim-losses.ts";
+import { assign, readVolumeOf } from "../cli/copy-volume.ts";
+import { drainClaims, rescueClaims } from "../cli/take-claims-along.ts";
+import type { VolumeActions } from "../cli/volume-actions.ts";
+import { addVolumeCommands, copyWith } from "../cli/volume-commands.ts";
+import { podsOf, release, withoutPodsOfAll } from "../cli/without-pods.ts";
+import type { ClaimOperations } from "../contract/claim-operations.ts";
+
+const leaveClaims = (description: string) => new Option("--leave-claims", description).default(false);
+
+export const volumeCommands: CommandSet<VolumeActions> = {
+  actions: {
+    checkVolumeFile: async (path, purpose) => (await import("./copy-volume.ts")).checkVolumeFile(path, purpose),
+    copyVolume: async (files, request, progress, signal) =>
+      (await import("./copy-volume.ts")).copyVolume(files, request, progress, signal),
+  },
+  extend: (actions, io) => ({
+    commands: { afterExec: (program) => addVolumeCommands(program, actions, io, sessionOpener(actions, io)) },
+    beforeDrain: {
+      option: leaveClaims("do not move claims to other boards: their pods wait for this one"),
+      async run(drain, flags) {
+        if (!flags["leaveClaims"]) await drainClaims(drain, copyWith(actions, flags, io));
+      },
+    },
+    beforeBoardRemoval: {
+      option: leaveClaims("cut it off at once, without moving its claims first; for a board that was stolen"),
+      async run({ fleet, board }, flags) {
+        if (!flags["leaveClaims"]) await rescueClaims(fleet, board, io, copyWith(actions, flags, io));
+      },
+    },
+    statusSection: lossesTable,
+  }),
+};
+
+export function claimOperations(session: ObjectSession): ClaimOperations {
+  return {
+    volumeOf: (claim) => readVolumeOf(session, claim),
+    podsOf: (claim) => podsOf(session, claim),
+    withoutPods: (claims, reason, flags, action) => withoutPodsOfAll(session, claims, reason, flags, action),
+    release: (claim) => release(session, claim),
+    assign: (volume, board) => assign(session, volume, board),
+  };
+}

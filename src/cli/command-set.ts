@@ -1,0 +1,41 @@
+/** How a capability adds commands to `bramble`, and steps to the commands that exist. `daemon/lists/commands.ts` lists them. */
+import type { Command, Option } from "commander";
+import type { Overview } from "../protocol/telemetry/overview.ts";
+import type { CliActions, CliContext, FleetConnection } from "./cli-actions.ts";
+import type { Drain } from "./objects/drain-command.ts";
+import type { InputFormat } from "./objects/input-format.ts";
+import type { Flags } from "./objects/object-options.ts";
+
+export interface CommandSet<Own extends object = object> {
+  /** What its commands do on this machine. Each action loads its code when it is called; tests replace them. */
+  readonly actions?: Own;
+  extend(actions: CliActions & Own, io: CliContext): CliExtension;
+}
+
+/** A place in `bramble --help`. Commands of the same place are in the order of the list. */
+export type HelpPlace =
+  | "afterDoctor"
+  | "afterToken"
+  | "afterTelemetry"
+  | "afterSnapshot"
+  | "afterAnnotate"
+  | "afterResume"
+  | "afterExec"
+  | "beforeCompletion";
+
+export interface CliExtension {
+  readonly commands?: Partial<Record<HelpPlace, (program: Command) => void>>;
+  /** Reads the files of `apply`, `diff` and `delete`. Only the first one in the list is used. */
+  readonly inputFormat?: InputFormat;
+  /** Runs after the board is cordoned, and before its pods are evicted. */
+  readonly beforeDrain?: CommandStep<Drain>;
+  readonly beforeBoardRemoval?: CommandStep<{ readonly fleet: FleetConnection; readonly board: string }>;
+  /** A section of `bramble status`, below the applications. */
+  readonly statusSection?: (overview: Overview) => string | undefined;
+}
+
+export interface CommandStep<Subject> {
+  /** Added to the command's options. */
+  readonly option?: Option;
+  run(subject: Subject, flags: Flags): Promise<void>;
+}

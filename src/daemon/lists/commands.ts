@@ -1,0 +1,20 @@
+/** The commands of capabilities. Their order here is their order in `bramble --help`, and that of their steps in `drain`. */
+import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
+import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
+import { deviceCommands } from "../../capabilities/devices/cli/device-commands.ts";
+import { imageCommands, loadBuiltImage, uploadFile } from "../../capabilities/images/linux/commands.ts";
+import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
+import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
+import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
+import { claimOperations, volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
+
+export const commandSets = [
+  imageCommands,
+  deviceCommands,
+  monitoringCommands,
+  upgradeCommands(uploadFile),
+  backupCommands(claimOperations, async (...given) => (await import("../commands/restore.ts")).restoreFleet(...given)),
+  composeCommands(loadBuiltImage),
+  rolloutCommands,
+  volumeCommands,
+] as const;
