@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { decodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { TestApi } from "../../../apiserver/testing/test-api.ts";
-import { beginWithAnnotation, emptyStartPrefix } from "../../capabilities/volumes/contract/volume-names.ts";
+import { beginWithAnnotation, emptyStartPrefix } from "../../volumes/contract/volume-names.ts";
 import { amendForKeptBoards } from "./restored-objects.ts";
 
 it("marks the volumes of a restored snapshot as created, and calls an old order to start empty off", async () => {

@@ -155,16 +155,17 @@ async function copyAhead(
   const isCopied = ({ plan, target }: MoveState) =>
     target?.copy?.epoch === plan?.epoch && !target?.copy?.isStale && isVerified(target?.copy, forMove);
   let hasBegun = false;
-  return watchMove(session, claims, move, signal, (states) => {
+  const outcome = await watchMove(session, claims, move, signal, (states) => {
     const held = states.find(({ plan }) => plan?.stage === "held");
     if (held !== undefined && io.nowMs() > dueMs)
       throw new UsageError(`another command holds ${held.claim}: wait, or remove its annotation ${copyingAnnotation}`);
     hasBegun ||= states.every(isAnswered);
-    if (states.every(isAnswered) && states.every(isCopied)) return true;
+    if (states.every(isAnswered) && states.every(isCopied)) return "copied";
     if (hasBegun || io.nowMs() <= dueMs) return undefined;
     io.err("the boards do not answer, as with an earlier release: the pods stop for the whole copy\n");
-    return false;
+    return "unanswered";
   });
+  return outcome === "copied";
 }
 
 /** The verification for a command that was killed may be weeks old. */
@@ -199,7 +200,7 @@ async function awaitLastPass(
 type MoveState = Awaited<ReturnType<typeof readMove>>;
 
 /** Asks until `judge` has an answer, or one of the claims an obstacle. */
-async function watchMove<T>(
+async function watchMove<T extends string | true>(
   session: ObjectSession,
   claims: readonly BoundClaim[],
   move: Move,
