@@ -12,7 +12,7 @@ const root = join(import.meta.dirname, "..");
 const entry = join(root, "dist/bramble.cjs");
 const parts = join(root, "dist/bramble.parts");
 
-const { firstLoad, all } = await bundleDashboard(join(root, "src/dashboard"), join(root, "dist/dashboard"));
+const { firstLoad, all } = await bundleDashboard(join(root, "dist/dashboard"));
 console.log(`dist/dashboard ${kilobytes(firstLoad)} to begin with, ${kilobytes(all)} in all (Brotli)`);
 
 writeFileSync(`${entry}.new`, await bundleEntry(join(root, "src/daemon/program-beside.ts")));

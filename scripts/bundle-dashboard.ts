@@ -5,6 +5,9 @@ import { basename, extname, join } from "node:path";
 import { brotliCompressSync, gzipSync, constants as zlib } from "node:zlib";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 
+const root = join(import.meta.dirname, "..");
+const source = join(root, "src/dashboard");
+
 const contentTypes: Readonly<Record<string, string>> = {
   ".html": "text/html; charset=utf-8",
   ".js": "text/javascript; charset=utf-8",
@@ -21,11 +24,11 @@ export interface DashboardSizes {
 }
 
 /** Writes into `directory`, replacing what is there in one step. */
-export async function bundleDashboard(source: string, directory: string): Promise<DashboardSizes> {
+export async function bundleDashboard(directory: string): Promise<DashboardSizes> {
   const fresh = `${directory}.new`;
   rmSync(fresh, { recursive: true, force: true });
   mkdirSync(fresh, { recursive: true });
-  const { metafile } = await build(buildOptions(source, fresh));
+  const { metafile } = await build(buildOptions(fresh));
   const names = Object.keys(metafile.outputs).map((path) => basename(path));
   const icon = addHashed(fresh, "icon", ".svg", readFileSync(join(source, "icon.svg")));
   const named = (stem: string, extension: string) =>
@@ -56,16 +59,14 @@ export async function bundleDashboard(source: string, directory: string): Promis
 
 /** The files that the dashboard is made of, relative to the repository. Writes nothing. */
 export async function dashboardInputs(): Promise<readonly string[]> {
-  const root = join(import.meta.dirname, "..");
-  const options = buildOptions(join(root, "src/dashboard"), root);
-  const { metafile } = await build({ ...options, absWorkingDir: root, write: false });
+  const { metafile } = await build({ ...buildOptions(root), absWorkingDir: root, write: false });
   const inputs = Object.values(metafile.outputs).flatMap((output) => Object.keys(output.inputs));
   return inputs.filter((input) => !input.startsWith("english-only:"));
 }
 
-function buildOptions(source: string, outdir: string) {
+function buildOptions(outdir: string) {
   return {
-    entryPoints: { app: join(source, "main.tsx"), style: join(source, "styles/main.css") },
+    entryPoints: { app: join(root, "src/daemon/dashboard.tsx"), style: join(root, "src/daemon/lists/styles.css") },
     outdir,
     entryNames: "[name]-[hash]",
     chunkNames: "[name]-[hash]",

@@ -18,10 +18,10 @@ export type Route =
   | { readonly view: "configs"; readonly resource: ConfigKind }
   | ({ readonly view: "config"; readonly board?: string } & ConfigPlace)
   | { readonly view: "devices" }
-  | { readonly view: "storage" }
   | { readonly view: "attention" }
   | { readonly view: "add-board" }
-  | { readonly view: "upgrade" }
+  /** The page of an extension. */
+  | { readonly view: "added"; readonly name: string }
   /** An object to edit; absent for a new manifest. */
   | { readonly view: "apply"; readonly edited?: ObjectPlace };
 
@@ -56,23 +56,23 @@ function pathOf(route: Route): readonly string[] {
       const { edited } = route;
       return edited === undefined ? ["apply"] : ["apply", edited.namespace, edited.resource, edited.name];
     }
+    case "added":
+      return [route.name];
     case "fleet":
     case "add-board":
-    case "upgrade":
     case "workloads":
     case "pods":
     case "mesh":
     case "services":
     case "ingresses":
     case "devices":
-    case "storage":
     case "attention":
       return [route.view];
   }
 }
 
-/** Unknown addresses show the fleet. */
-export function routeOf(hash: string): Route {
+/** `added` are the pages of extensions. Unknown addresses show the fleet. */
+export function routeOf(hash: string, added: readonly { readonly name: string }[] = []): Route {
   const [first, second, third, fourth] = hash
     .replace(/^#?\/?/, "")
     .split("/")
@@ -101,13 +101,13 @@ export function routeOf(hash: string): Route {
     case "services":
     case "ingresses":
     case "devices":
-    case "storage":
     case "attention":
     case "add-board":
-    case "upgrade":
       return { view: first };
-    default:
-      return { view: "fleet" };
+    default: {
+      const page = added.find(({ name }) => name === first);
+      return page === undefined ? { view: "fleet" } : { view: "added", name: page.name };
+    }
   }
 }
 

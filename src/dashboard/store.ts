@@ -1,13 +1,13 @@
 /** The state of the page, as signals that views read; signing in and out. */
 import { computed, signal } from "@preact/signals";
-import { forgetDevice } from "../capabilities/devices/dashboard/devices.ts";
 import type { FleetFacts } from "./link/fleet-facts.ts";
 import { forgetToken, keepToken, takeLinkCode, takeLinkToken } from "./link/kept-token.ts";
 import { knownNamespaces, rememberNamespace } from "./link/known-namespaces.ts";
 import { KubeApi, RefusedError, unauthorized } from "./link/kube-api.ts";
 import { type Connection, LiveFeed } from "./link/live-feed.ts";
+import { forgetDevice } from "./link/remembered-browsers.ts";
 import { heardNamespaces, hiddenSubjects, type Scope } from "./link/topic-filters.ts";
-import { codeIn, type Route, routeOf } from "./routes.ts";
+import { codeIn } from "./routes.ts";
 import { applyMessages } from "./state/apply-messages.ts";
 import { isCurrent, type Moment } from "./state/board-status.ts";
 import { sorted } from "./state/by-name.ts";
@@ -51,11 +51,8 @@ export const now = signal(Date.now());
 takeLinkToken();
 /** The code of the sign-in link that opened this page, until it is used. */
 export const linkCode = signal(takeLinkCode());
-const address = signal<Route>(routeOf(location.hash));
-/** The current view. Users who may not see nodes start with the workloads. */
-export const route = computed<Route>(() =>
-  address.value.view === "fleet" && hidden.value.has("nodes") ? { view: "workloads" } : address.value,
-);
+/** The part of the address after `#`, which names the current view. */
+export const hash = signal(location.hash);
 /** Why the page asks to sign in again. */
 export const signInReason = signal<string | undefined>(undefined);
 
@@ -67,7 +64,7 @@ window.setInterval(() => {
 window.addEventListener("hashchange", () => {
   // A sign-in link was opened in this tab.
   if (codeIn(location.hash) !== undefined || takeLinkToken()) location.reload();
-  else address.value = routeOf(location.hash);
+  else hash.value = location.hash;
 });
 
 /** The times from which views judge how old their data is. */

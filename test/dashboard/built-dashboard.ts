@@ -6,8 +6,6 @@ import { bundleDashboard, type DashboardSizes } from "../../scripts/bundle-dashb
 import type { DashboardAssets } from "../../src/apiserver/dashboard/dashboard-assets.ts";
 import { openDashboardAssets } from "../../src/platform/host/dashboard-assets.ts";
 
-const source = join(import.meta.dirname, "../../src/dashboard");
-
 export interface BuiltDashboard extends AsyncDisposable {
   readonly assets: DashboardAssets;
   readonly sizes: DashboardSizes;
@@ -16,7 +14,7 @@ export interface BuiltDashboard extends AsyncDisposable {
 export async function buildDashboard(): Promise<BuiltDashboard> {
   const scratch = await mkdtemp(join(tmpdir(), "bramble-dashboard-"));
   const directory = join(scratch, "dashboard");
-  const sizes = await bundleDashboard(source, directory);
+  const sizes = await bundleDashboard(directory);
   const assets = await openDashboardAssets([directory]);
   if (assets === undefined) throw new Error("what was just built is not there");
   return { assets, sizes, [Symbol.asyncDispose]: () => rm(scratch, { recursive: true }) };

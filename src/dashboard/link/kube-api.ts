@@ -2,7 +2,6 @@
 import { z } from "zod";
 import { manualJob } from "../../api/rules/cron-job/manual-job.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../api/rules/workload-revisions.ts";
-import { approvalPatch, pausePatch } from "../../capabilities/rollouts/contract/patches.ts";
 import type { ObjectPlace } from "../routes.ts";
 
 const causeSchema = z.object({ field: z.string().default(""), message: z.string().default("") });
@@ -106,14 +105,6 @@ export class KubeApi {
   async setSuspended(workload: ObjectPlace, isSuspended: boolean): Promise<void> {
     const spec = workload.resource === "deployments" ? { paused: isSuspended } : { suspend: isSuspended };
     await this.merge(objectPath(workload), { spec });
-  }
-
-  async setPaused(workload: ObjectPlace, isPaused: boolean): Promise<void> {
-    await this.merge(objectPath(workload), pausePatch(workload.resource, isPaused));
-  }
-
-  async approve(workload: ObjectPlace, approval: string): Promise<void> {
-    await this.merge(objectPath(workload), approvalPatch(approval));
   }
 
   /** Like `kubectl create job --from=cronjob/<name>`. */

@@ -1,6 +1,7 @@
-/** Applies a pasted manifest or Compose file. Previews the changes first, and shows each error at its line. */
+/** Applies a pasted manifest or project. Previews the changes first, and shows each error at its line. */
 import { type Signal, signal, useSignal } from "@preact/signals";
-import { useEffect, useRef } from "preact/hooks";
+import { useContext, useEffect, useRef } from "preact/hooks";
+import { Extensions, type Files } from "../extension.tsx";
 import type { Applier, Fault, Outcome } from "../link/apply-manifest.ts";
 import type { Manifest } from "../link/read-manifests.ts";
 import { wordsOf } from "../parts/actions.tsx";
@@ -16,13 +17,12 @@ const library = () =>
     import("../link/read-manifests.ts"),
     import("../link/apply-manifest.ts"),
     import("../link/edited-object.ts"),
-    import("../../capabilities/compose/contract/is-compose.ts"),
   ]);
 
 /** Kept while the user looks at another view. */
 const draft = signal("");
-/** The files that were opened together with a Compose file, such as its `.env`. */
-const beside = signal<ReadonlyMap<string, Uint8Array>>(new Map());
+/** The files that were opened together with a project's main file, such as its `.env`. */
+const beside = signal<Files>(new Map());
 
 interface Round {
   readonly isDryRun: boolean;
@@ -38,6 +38,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const isBusy = useSignal(false);
   const version = useSignal<string | undefined>(undefined);
   const field = useRef<HTMLTextAreaElement>(null);
+  const format = useContext(Extensions).find((each) => each.format)?.format;
 
   const write = (changed: string) => {
     text.value = changed;
@@ -70,20 +71,15 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     round.value = undefined;
     faults.value = [];
     try {
-      const [{ readManifests }, { Applier }, , { isComposeFile }] = await library();
-      const isCompose = edited === undefined && isComposeFile("", new TextEncoder().encode(text.value));
-      const compose = isCompose ? await import("../../capabilities/compose/dashboard/compose-project.ts") : undefined;
-      const project = await compose?.convertPasted(
-        value.api,
-        text.value,
-        beside.value,
-        namespace.value.trim() || "default",
-      );
+      const [{ readManifests }, { Applier }] = await library();
+      const defaultNamespace = namespace.value.trim() || "default";
+      const project =
+        edited === undefined ? await format?.convert(value.api, text.value, beside.value, defaultNamespace) : undefined;
       notes.value = project?.notes ?? [];
-      const live = (project && (await compose?.liveObjects(value.api, project))) ?? [];
+      const removeLeft = await project?.planRemoval();
       const manifests = project?.manifests ?? readManifests(text.value);
       const options = {
-        namespace: namespace.value.trim() || "default",
+        namespace: defaultNamespace,
         isDryRun,
         isForced,
         ...(version.value !== undefined && { editedVersion: version.value }),
@@ -97,10 +93,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
         faults.value = results.flatMap(({ outcome }) => (outcome.type === "refused" ? outcome.faults : []));
       });
       if (reloads && faults.value.length === 0) await load().catch(refuse);
-      const removed =
-        project && faults.value.length === 0
-          ? await compose?.removeLeft(value.api, project, live, isDryRun)
-          : undefined;
+      const removed = faults.value.length === 0 ? await removeLeft?.(isDryRun) : undefined;
       const removals = (removed ?? []).map((manifest) => ({ manifest, outcome: { type: "removed" } as const }));
       round.value = { isDryRun, results: [...(told?.results ?? []), ...removals] };
     } catch (error) {
@@ -112,19 +105,13 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const open = async (files: readonly File[]) => {
     try {
       const { textOfBytes } = await import("../../lib/text-of-bytes.ts");
-      const [, , , { composeFileNames, isComposeFile }] = await library();
       const contents = new Map(
         await Promise.all(files.map(async (file) => [file.name, new Uint8Array(await file.arrayBuffer())] as const)),
       );
-      const main =
-        composeFileNames.find((name) => contents.has(name)) ??
-        [...contents].find((file) => isComposeFile(...file))?.[0];
-      write(
-        [...contents].flatMap(([name, bytes]) => (name === (main ?? name) ? textOfBytes(bytes) : [])).join("\n---\n"),
-      );
-      const others = [...contents].filter(([name]) => main !== undefined && name !== main);
-      // The text counts as compose.yaml, whatever its file was called.
-      beside.value = new Map(others.map(([name, bytes]) => [name.replace(/^docker-(?=compose\.override)/, ""), bytes]));
+      const project = await format?.open(contents);
+      const shown = project === undefined ? [...contents.values()] : [project.main];
+      write(shown.map((bytes) => textOfBytes(bytes)).join("\n---\n"));
+      beside.value = project?.beside ?? new Map();
     } catch (error) {
       refuse(error);
     }

@@ -1,4 +1,6 @@
 /** Problems that need a person's attention, and the latest events. */
+
+import { type AddedPage, useAddedPages } from "../extension.tsx";
 import { Command } from "../parts/command.tsx";
 import { Age, Badge } from "../parts/figures.tsx";
 import { Nothing, Page } from "../parts/page.tsx";
@@ -52,7 +54,7 @@ function TroubledPods() {
 
 function Item({ item }: { readonly item: AttentionState }) {
   const { severity, title, advice, impact, command, log, since } = item;
-  const place = placeOf(item);
+  const place = placeOf(item, useAddedPages());
   const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
   return (
     <li class={`card asking tone-${severity === "critical" ? "bad" : "warning"}`}>
@@ -77,15 +79,18 @@ function Item({ item }: { readonly item: AttentionState }) {
 }
 
 /** The page with the cause: the log of a crashing pod, or the events of one that never started. */
-export function placeOf(item: AttentionState): { readonly to: Route; readonly words: string } | undefined {
+export function placeOf(
+  item: AttentionState,
+  pages: readonly AddedPage[],
+): { readonly to: Route; readonly words: string } | undefined {
   const { node, namespace, kind, name, command } = item;
   if (kind === "Pod" && namespace !== undefined && name !== undefined) {
     const tab = command?.startsWith("bramble logs") === true ? "log" : "events";
     return { to: { view: "pod", namespace, name, tab }, words: `${tab === "log" ? "Log" : "Events"} of ${name}` };
   }
-  if (kind === "Upgrade") return { to: { view: "upgrade" }, words: "Upgrade" };
+  const page = kind === undefined ? undefined : pages.find((each) => each.kind === kind);
+  if (page !== undefined) return { to: { view: "added", name: page.name }, words: page.words };
   if (kind === "Service") return { to: { view: "services" }, words: "Services" };
-  if (kind === "PersistentVolumeClaim") return { to: { view: "storage" }, words: "Storage" };
   const resource = `${kind?.toLowerCase()}s`;
   if (workloads.value.has(`${namespace}/${resource}/${name}`) && namespace !== undefined && name !== undefined) {
     return { to: { view: "workload", namespace, resource, name }, words: `${kind} ${name}` };

@@ -2,9 +2,8 @@
 
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
-import { BoardDevices } from "../../capabilities/devices/dashboard/board-devices.tsx";
-import { BoardVariants } from "../../capabilities/rollouts/dashboard/board-variants.tsx";
 import type { HealthRow } from "../../lib/parts/fault.ts";
+import { Sections } from "../extension.tsx";
 import { ActionButton, notAllowed, useMay } from "../parts/actions.tsx";
 import { BoardCharts } from "../parts/board-charts.tsx";
 import { Ago, Badge, BoardBadge } from "../parts/figures.tsx";
@@ -72,13 +71,13 @@ export function BoardView({ node }: { readonly node: string }) {
           <BoardFacts board={board} />
         </section>
       </div>
-      {status?.state === "online" && <BoardDevices node={node} />}
+      {status?.state === "online" && <Sections at="boardHardware" props={{ node }} />}
       {status?.state === "online" && <Hardware node={node} />}
       <section class="card" aria-labelledby="board-pods">
         <h2 id="board-pods">{counted(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods on ${node}`} />
       </section>
-      <BoardVariants board={{ name: node, labels: status?.labels }} />
+      <Sections at="boardSettings" props={{ board }} />
       {board.mesh !== undefined && (
         <section class="card" aria-labelledby="board-mesh">
           <h2 id="board-mesh">Network links</h2>

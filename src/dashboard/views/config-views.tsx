@@ -1,10 +1,12 @@
-/** The lists of ConfigMaps and Secrets. */
+/** The lists of ConfigMaps and Secrets, and the page of one. */
+
+import { Sections } from "../extension.tsx";
 import { type ListedConfig, listConfigs } from "../link/list-objects.ts";
 import { Page, Tabs } from "../parts/page.tsx";
-import { type ConfigKind, hrefOf } from "../routes.ts";
+import { type ConfigKind, type ConfigPlace, hrefOf } from "../routes.ts";
 import { type ListedColumn, ListedTable } from "./listed-table.tsx";
 
-export const kindWords: Readonly<Record<ConfigKind, string>> = { configmaps: "ConfigMaps", secrets: "Secrets" };
+const kindWords: Readonly<Record<ConfigKind, string>> = { configmaps: "ConfigMaps", secrets: "Secrets" };
 const tabs = (["configmaps", "secrets"] as const).map((resource) => ({
   to: { view: "configs", resource } as const,
   words: kindWords[resource],
@@ -34,6 +36,21 @@ export function ConfigsView({ resource }: { readonly resource: ConfigKind }) {
         list={(api, namespaces) => listConfigs(api, resource, namespaces)}
         hrefOf={({ namespace, name }) => hrefOf({ view: "config", resource, namespace, name })}
       />
+    </Page>
+  );
+}
+
+export function ConfigView({ resource, namespace, name, board }: ConfigPlace & { readonly board?: string }) {
+  const place = { resource, namespace, name };
+  const edit = (
+    <a class="button" href={hrefOf({ view: "apply", edited: place })}>
+      Edit
+    </a>
+  );
+  return (
+    <Page title={name} back={{ to: { view: "configs", resource }, label: kindWords[resource] }} aside={edit}>
+      <p class="quiet">In the namespace {namespace}</p>
+      <Sections at="config" props={{ place, board }} />
     </Page>
   );
 }

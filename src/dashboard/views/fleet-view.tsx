@@ -1,6 +1,7 @@
 /** The first page: what is wrong, the applications, and the nodes with their faults and load. */
 import { useSignal } from "@preact/signals";
 import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
+import { Sections, useAddedPages } from "../extension.tsx";
 import { Age, Badge, BoardBadge, Meter, Spark } from "../parts/figures.tsx";
 import { LongTable } from "../parts/long-table.tsx";
 import { memo } from "../parts/memo.tsx";
@@ -10,7 +11,7 @@ import { hrefOf } from "../routes.ts";
 import { type BoardStatus, boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
 import { shareOf } from "../state/metric-history.ts";
-import { attention, boardsByName, moment, summary, workloads } from "../store.ts";
+import { attention, boardsByName, moment, workloads } from "../store.ts";
 import { byUrgency, placeOf } from "./attention-view.tsx";
 import { HealthNotice } from "./board-view.tsx";
 import { FleetSummary } from "./fleet-summary.tsx";
@@ -46,7 +47,6 @@ export function FleetView() {
   const text = useSignal("");
   const wanted = useSignal<Wanted>("all");
   const at = moment();
-  const upgrade = summary.value?.upgrade;
   const boardStatuses = new Map(boardsByName.value.map((board) => [board.node, boardStatusOf(board, at)]));
   const troubled = Array.from(boardStatuses.values()).filter((boardStatus) => boardStatus !== "ready").length;
   const shown = boardsByName.value
@@ -58,11 +58,7 @@ export function FleetView() {
       title="Fleet"
       aside={
         <div class="actions">
-          <a class="button" href={hrefOf({ view: "upgrade" })}>
-            {upgrade === undefined || upgrade.done === upgrade.total
-              ? "Upgrade"
-              : `Upgrade: ${upgrade.done} of ${upgrade.total}`}
-          </a>
+          <Sections at="fleetActions" props={{}} />
           <a class="button" href={hrefOf({ view: "add-board" })}>
             Add a node
           </a>
@@ -154,13 +150,14 @@ const urgentShown = 5;
 
 /** The most urgent problems, each with a link to the place where it can be solved. */
 function Urgent() {
+  const pages = useAddedPages();
   const all = byUrgency(attention.value.values());
   if (all.length === 0) return null;
   return (
     <ul class="urgent" aria-label="Needs attention">
       {all.slice(0, urgentShown).map((item) => (
         <li key={item.id} class={`tone-${item.severity === "critical" ? "bad" : "warning"}`}>
-          <a href={hrefOf(placeOf(item)?.to ?? { view: "attention" })}>{item.title}</a>
+          <a href={hrefOf(placeOf(item, pages)?.to ?? { view: "attention" })}>{item.title}</a>
         </li>
       ))}
       {all.length > urgentShown && (

@@ -1,20 +1,18 @@
 /** The frame around every view: navigation, connection state, colours and signing out. */
 
-import { DevicesView } from "../../capabilities/devices/dashboard/devices-view.tsx";
-import { UpgradeView } from "../../capabilities/upgrades/dashboard/upgrade-view.tsx";
-import { StorageView } from "../../capabilities/volumes/dashboard/storage-view.tsx";
+import { type AddedPage, useAddedPages } from "../extension.tsx";
 import { Dialogs } from "../parts/actions.tsx";
 import { Icon, type IconName } from "../parts/icons.tsx";
 import { Logo } from "../parts/logo.tsx";
 import { type Theme, theme, themes } from "../parts/theme.ts";
-import { hrefOf, type Route } from "../routes.ts";
-import { attention, hidden, route, type Session, signOut } from "../store.ts";
+import { hrefOf, type Route, routeOf } from "../routes.ts";
+import { attention, hash, hidden, type Session, signOut } from "../store.ts";
 import { AddBoardView } from "./add-board-view.tsx";
 import { ApplyView } from "./apply-view.tsx";
 import { AttentionView } from "./attention-view.tsx";
 import { BoardView } from "./board-view.tsx";
-import { ConfigView } from "./config-view.tsx";
-import { ConfigsView } from "./config-views.tsx";
+import { BrowsersView } from "./browsers-view.tsx";
+import { ConfigsView, ConfigView } from "./config-views.tsx";
 import { ConnectionBanner, ConnectionState } from "./connection.tsx";
 import { FleetView } from "./fleet-view.tsx";
 import { MeshView } from "./mesh-view.tsx";
@@ -26,6 +24,10 @@ import { WorkloadView } from "./workload-view.tsx";
 import { WorkloadsView } from "./workloads-view.tsx";
 
 export function Shell({ session }: { readonly session: Session }) {
+  const pages = useAddedPages();
+  const named = routeOf(hash.value, pages);
+  // Users who may not see nodes start with the workloads.
+  const route: Route = named.view === "fleet" && hidden.value.has("nodes") ? { view: "workloads" } : named;
   return (
     <div class="shell">
       <button type="button" class="skip" onClick={() => document.getElementById("content")?.focus()}>
@@ -50,18 +52,23 @@ export function Shell({ session }: { readonly session: Session }) {
           <span class="narrow-only unseen">Sign out</span>
         </button>
       </header>
-      <Navigation />
+      <Navigation route={route} pages={pages} />
       <main id="content" class="content" tabIndex={-1}>
         <ConnectionBanner />
         <ScopeBanner />
-        <View route={route.value} />
+        <View route={route} pages={pages} />
       </main>
       <Dialogs />
     </div>
   );
 }
 
-function View({ route: { ...at } }: { readonly route: Route }) {
+interface RouteProps {
+  readonly route: Route;
+  readonly pages: readonly AddedPage[];
+}
+
+function View({ route: { ...at }, pages }: RouteProps) {
   switch (at.view) {
     case "fleet":
       return <FleetView />;
@@ -86,41 +93,51 @@ function View({ route: { ...at } }: { readonly route: Route }) {
     case "config":
       return <ConfigView key={`${at.resource}/${at.namespace}/${at.name}`} {...at} />;
     case "devices":
-      return <DevicesView />;
-    case "storage":
-      return <StorageView />;
+      return <BrowsersView />;
     case "attention":
       return <AttentionView />;
     case "add-board":
       return <AddBoardView />;
-    case "upgrade":
-      return <UpgradeView />;
+    case "added": {
+      const page = pages.find(({ name }) => name === at.name);
+      return page && <page.View />;
+    }
     case "apply":
       return <ApplyView key={hrefOf(at)} {...at} />;
   }
 }
 
-const places: readonly {
+interface Entry {
   readonly to: Route;
   readonly icon: IconName;
   readonly words: string;
-  readonly also?: readonly Route["view"][];
-  /** The view is left out for users who may not see these. */
+  /** The entry is marked on these views, too. Pages of extensions go by their names. */
+  readonly also?: readonly string[];
+  /** The entry is left out for users who may not see these. */
   readonly shows?: string;
-}[] = [
-  { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board", "upgrade"], shows: "nodes" },
-  { to: { view: "workloads" }, icon: "workloads", words: "Workloads", also: ["workload", "apply"] },
-  { to: { view: "pods" }, icon: "pods", words: "Pods", also: ["pod"] },
-  { to: { view: "services" }, icon: "mesh", words: "Network", also: ["ingresses", "mesh"] },
-  { to: { view: "storage" }, icon: "storage", words: "Storage" },
-  { to: { view: "configs", resource: "configmaps" }, icon: "config", words: "Config", also: ["config"] },
-  { to: { view: "attention" }, icon: "attention", words: "Attention" },
-];
+}
 
-function Navigation() {
-  const at = route.value.view;
+function entriesWith(pages: readonly AddedPage[]): readonly Entry[] {
+  const ofFleet = pages.filter(({ icon }) => icon === undefined).map(({ name }) => name);
+  return [
+    { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board", ...ofFleet], shows: "nodes" },
+    { to: { view: "workloads" }, icon: "workloads", words: "Workloads", also: ["workload", "apply"] },
+    { to: { view: "pods" }, icon: "pods", words: "Pods", also: ["pod"] },
+    { to: { view: "services" }, icon: "mesh", words: "Network", also: ["ingresses", "mesh"] },
+    ...pages.flatMap(({ name, icon, words }): Entry[] => (icon ? [{ to: { view: "added", name }, icon, words }] : [])),
+    { to: { view: "configs", resource: "configmaps" }, icon: "config", words: "Config", also: ["config"] },
+    { to: { view: "attention" }, icon: "attention", words: "Attention" },
+  ];
+}
+
+function viewName(route: Route): string {
+  return route.view === "added" ? route.name : route.view;
+}
+
+function Navigation({ route, pages }: RouteProps) {
+  const at = viewName(route);
   const asking = attention.value.size;
-  const shown = places.filter(({ shows }) => shows === undefined || !hidden.value.has(shows));
+  const shown = entriesWith(pages).filter(({ shows }) => shows === undefined || !hidden.value.has(shows));
   return (
     <nav class="nav" aria-label="Views">
       {shown.map(({ to, icon, words, also }) => (
@@ -128,7 +145,7 @@ function Navigation() {
           key={words}
           class="nav-link"
           href={hrefOf(to)}
-          aria-current={at === to.view || also?.includes(at) ? "page" : undefined}
+          aria-current={at === viewName(to) || also?.includes(at) ? "page" : undefined}
         >
           <Icon name={icon} />
           <span>{words}</span>

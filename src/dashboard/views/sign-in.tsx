@@ -1,8 +1,8 @@
 /** Signing in with a token or a link, until the tab is closed or for good. A link waits for a click, so that no preview uses it up. */
 import { useEffect, useRef, useState } from "preact/hooks";
-import { redeemLink, rememberDevice } from "../../capabilities/devices/dashboard/devices.ts";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { RefusedError, unauthorized } from "../link/kube-api.ts";
+import { redeemLink, rememberDevice } from "../link/remembered-browsers.ts";
 import { tell, wordsOf } from "../parts/actions.tsx";
 import { Logo } from "../parts/logo.tsx";
 import { linkCode, signIn, signInReason } from "../store.ts";

@@ -1,6 +1,6 @@
 /** One workload: its verdict, its rollout on each node, its pods and their logs. */
 
-import { WorkloadStaging } from "../../capabilities/rollouts/dashboard/workload-staging.tsx";
+import { Sections } from "../extension.tsx";
 import { Age } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { BoardSteps, ProgressBar } from "../parts/progress.tsx";
@@ -48,7 +48,7 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
         <div class="rollout">
           <ProgressBar progress={progress} />
         </div>
-        <WorkloadStaging workload={workload} />
+        <Sections at="rollout" props={{ workload }} />
         {steps.length > 0 && <BoardSteps steps={steps} />}
         <Facts
           facts={[

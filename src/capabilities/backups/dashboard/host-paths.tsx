@@ -1,4 +1,6 @@
 /** The paths of boards that pods write to, with their backups. */
+
+import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import { Ago } from "../../../dashboard/parts/figures.tsx";
 import { LongName } from "../../../dashboard/parts/long-name.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
@@ -6,7 +8,9 @@ import { sorted } from "../../../dashboard/state/by-name.ts";
 import { counted } from "../../../dashboard/state/format-values.ts";
 import { pods } from "../../../dashboard/store.ts";
 
-export function HostPaths() {
+export const backupsDashboard: DashboardExtension = { sections: { storage: HostPaths } };
+
+function HostPaths() {
   const written = Array.from(pods.value.values()).flatMap(({ node = "", hostPaths = [] }) =>
     hostPaths.map((each) => ({ ...each, node, key: `${each.path} ${node}` })),
   );

@@ -3,7 +3,7 @@ import "../../../dashboard/interpreted-schemas.ts";
 import { z } from "zod";
 import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
 import { planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import type { Fault } from "../../../dashboard/link/apply-manifest.ts";
+import type { Files, Project } from "../../../dashboard/extension.tsx";
 import { type KubeApi, RefusedError } from "../../../dashboard/link/kube-api.ts";
 import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
 import { ServedKinds } from "../../../dashboard/link/served-kinds.ts";
@@ -14,14 +14,6 @@ import { loadProject } from "../contract/load/load-project.ts";
 import { ComposeError, type Note, noteText } from "../contract/notes.ts";
 import { filesInMemory } from "../contract/project-files.ts";
 import { workloadKinds } from "../contract/workload-data.ts";
-
-export interface PastedProject {
-  readonly manifests: readonly Manifest[];
-  readonly notes: readonly Fault[];
-  readonly namespace: string;
-  /** Of the objects that go unless they are among `manifests`. */
-  readonly selector: string;
-}
 
 interface LiveObject {
   readonly live: PlainObject;
@@ -36,12 +28,7 @@ const faultOf = (note: Note) =>
   note.file === file ? { line: note.line, message: note.text } : { line: 1, message: noteText(note) };
 
 /** `beside`: other files of its folder, such as `.env`, by their names. Throws `ManifestError`. */
-export async function convertPasted(
-  api: KubeApi,
-  text: string,
-  beside: ReadonlyMap<string, Uint8Array>,
-  defaultName: string,
-): Promise<PastedProject> {
+export async function convertPasted(api: KubeApi, text: string, beside: Files, defaultName: string): Promise<Project> {
   const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
   const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
   try {
@@ -62,7 +49,11 @@ export async function convertPasted(
       const { apiVersion, kind, metadata } = object;
       return { apiVersion, kind, name: metadata.name ?? "", namespace, body: object, line, lineOf: () => line };
     });
-    return { manifests, notes: notes.map(faultOf), namespace, selector };
+    const planRemoval = async () => {
+      const own = await listObjects(api, projectKinds, namespace, { labelSelector: selector });
+      return (isDryRun: boolean) => removeLeft(api, manifests, own, isDryRun);
+    };
+    return { manifests, notes: notes.map(faultOf), planRemoval };
   } catch (error) {
     if (!(error instanceof ComposeError)) throw error;
     const { line, message } = faultOf(error.note);
@@ -74,11 +65,6 @@ export async function convertPasted(
 }
 
 const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });
-
-/** The project's objects in the fleet. */
-export function liveObjects(api: KubeApi, { namespace, selector }: PastedProject): Promise<readonly LiveObject[]> {
-  return listObjects(api, projectKinds, namespace, { labelSelector: selector });
-}
 
 /** Kinds that the user may not list are passed over. */
 async function listObjects(
@@ -104,18 +90,18 @@ async function listObjects(
   return (await Promise.all(lists)).flat();
 }
 
-const manifestOf = ({ manifests }: PastedProject, { kind, metadata }: PlainObject) =>
+const manifestOf = (manifests: readonly Manifest[], { kind, metadata }: PlainObject) =>
   manifests.find((each) => each.kind === kind && each.name === metadata.name);
 
 /** Deletes the objects of services that have left the file, but no claim. Returns them. */
-export async function removeLeft(
+async function removeLeft(
   api: KubeApi,
-  project: PastedProject,
+  manifests: readonly Manifest[],
   objects: readonly LiveObject[],
   isDryRun: boolean,
 ): Promise<readonly Manifest[]> {
   const left = objects.filter(
-    ({ live }) => !manifestOf(project, live) && !live.metadata.annotations?.[sourceAnnotation],
+    ({ live }) => !manifestOf(manifests, live) && !live.metadata.annotations?.[sourceAnnotation],
   );
   const { remove } = planPrune(left, new Set());
   for (const { live, path } of isDryRun ? [] : remove) {

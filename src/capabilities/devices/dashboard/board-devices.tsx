@@ -1,5 +1,6 @@
 /** What is plugged into a node, which the node reads when this view asks for it. */
 import { z } from "zod";
+import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { useMay } from "../../../dashboard/parts/actions.tsx";
 import { Command } from "../../../dashboard/parts/command.tsx";
@@ -13,6 +14,8 @@ import {
   type NamedDevice,
   namesOf,
 } from "../contract/board-devices.ts";
+
+export const devicesDashboard: DashboardExtension = { sections: { boardHardware: BoardDevices } };
 
 const everyMs = 10_000;
 const answerMsMax = 20_000;
@@ -36,7 +39,7 @@ const namedSchema = z.object({
 });
 
 /** Nothing for users who may not ask nodes. */
-export function BoardDevices({ node }: { readonly node: string }) {
+function BoardDevices({ node }: { readonly node: string }) {
   const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;
   return (

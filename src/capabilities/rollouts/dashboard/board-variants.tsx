@@ -2,11 +2,13 @@
 
 import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
+import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
 import { seenNamespaces } from "../../../dashboard/store.ts";
-import { appliesTo, type Board, baseNameOf } from "../contract/values/variant.ts";
+import { appliesTo, baseNameOf } from "../contract/values/variant.ts";
 import { listVariants } from "./board-values.ts";
 
-export function BoardVariants({ board }: { readonly board: Board }) {
+export function BoardVariants({ board: { node, status } }: { readonly board: BoardState }) {
+  const board = { name: node, labels: status?.labels };
   const namespaces = seenNamespaces.value;
   const { value = [] } = useAnswer((api) => listVariants(api, namespaces), `${namespaces}`);
   const own = value

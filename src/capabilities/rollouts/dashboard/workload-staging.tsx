@@ -1,7 +1,10 @@
 /** What a staged rollout waits for, or why it has failed, and the buttons that steer it. */
+
+import { objectPath } from "../../../dashboard/link/kube-api.ts";
 import { ActionButton } from "../../../dashboard/parts/actions.tsx";
 import type { WorkloadState } from "../../../dashboard/state/fleet-state.ts";
 import { session } from "../../../dashboard/store.ts";
+import { approvalPatch, pausePatch } from "../contract/patches.ts";
 
 export function WorkloadStaging({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, staging, complete } = workload;
@@ -25,7 +28,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
             <ActionButton
               label="Approve"
               action={action}
-              run={async () => session.value?.api.approve(workload, approval)}
+              run={async () => session.value?.api.merge(objectPath(workload), approvalPatch(approval))}
               done={`The next stage of ${name} begins.`}
             />
           )}
@@ -33,7 +36,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
             <ActionButton
               label={paused ? "Resume" : "Pause"}
               action={action}
-              run={async () => session.value?.api.setPaused(workload, !paused)}
+              run={async () => session.value?.api.merge(objectPath(workload), pausePatch(resource, !paused))}
               done={`The rollout of ${name} is ${paused ? "resumed" : "paused"}.`}
             />
           )}

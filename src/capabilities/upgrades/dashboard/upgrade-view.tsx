@@ -1,5 +1,6 @@
 /** The fleet's upgrade: how far each node is, and the buttons that steer it. */
 import { useSignal } from "@preact/signals";
+import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import { ActionButton, type ActionButtonProps } from "../../../dashboard/parts/actions.tsx";
 import { Command } from "../../../dashboard/parts/command.tsx";
 import { Facts, Page } from "../../../dashboard/parts/page.tsx";
@@ -7,9 +8,14 @@ import { ProgressBar } from "../../../dashboard/parts/progress.tsx";
 import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
-import { session } from "../../../dashboard/store.ts";
+import { session, summary } from "../../../dashboard/store.ts";
 import { type Steering, steeringPatch } from "../contract/steering.ts";
 import { readUpgrade, type ShownUpgrade, steerAction, steerUpgrade } from "./upgrade.ts";
+
+export const upgradesDashboard: DashboardExtension = {
+  pages: [{ name: "upgrade", words: "Upgrade", View: UpgradeView, kind: "Upgrade" }],
+  sections: { fleetActions: UpgradeLink },
+};
 
 const askEveryMs = 2_000;
 
@@ -21,7 +27,16 @@ function toneOf(word: string): Tone {
   return ["Waiting", "Skipped"].includes(word) ? "quiet" : "busy";
 }
 
-export function UpgradeView() {
+function UpgradeLink() {
+  const { done, total } = summary.value?.upgrade ?? {};
+  return (
+    <a class="button" href={hrefOf({ view: "added", name: "upgrade" })}>
+      {done === total ? "Upgrade" : `Upgrade: ${done} of ${total}`}
+    </a>
+  );
+}
+
+function UpgradeView() {
   const changes = useSignal(0);
   const answer = useAnswer(readUpgrade, String(changes.value), askEveryMs);
   return (

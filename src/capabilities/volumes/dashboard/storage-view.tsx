@@ -1,4 +1,6 @@
 /** Persistent volume claims with their nodes, the trash, and the disk usage of all nodes. */
+
+import { type DashboardExtension, Sections } from "../../../dashboard/extension.tsx";
 import { Age, Ago, Badge, Meter } from "../../../dashboard/parts/figures.tsx";
 import { LongName } from "../../../dashboard/parts/long-name.tsx";
 import { type Column, inOrder, OrderedHeads } from "../../../dashboard/parts/ordered-table.tsx";
@@ -11,12 +13,15 @@ import { counted, formatBytes } from "../../../dashboard/state/format-values.ts"
 import { shareOf } from "../../../dashboard/state/metric-history.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
 import { attention, boards, claims, hidden, moment } from "../../../dashboard/store.ts";
-import { HostPaths } from "../../backups/dashboard/host-paths.tsx";
 import { StorageTrash } from "./storage-trash.tsx";
+
+export const volumesDashboard: DashboardExtension = {
+  pages: [{ name: "storage", words: "Storage", View: StorageView, icon: "storage", kind: "PersistentVolumeClaim" }],
+};
 
 const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
 
-export function StorageView() {
+function StorageView() {
   const all = sorted(claims.value.values(), ({ key }) => key);
   const measured = Array.from(boards.value.values())
     .filter(({ metrics }) => metrics !== undefined)
@@ -28,7 +33,7 @@ export function StorageView() {
         {all.length === 0 ? <Nothing>There are no persistent volume claims.</Nothing> : <Claims claims={all} />}
       </section>
       {!hidden.value.has("nodes") && <StorageTrash />}
-      <HostPaths />
+      <Sections at="storage" props={{}} />
       {!hidden.value.has("nodes") && (
         <section class="card" aria-labelledby="disks">
           <h2 id="disks">Disk usage</h2>

@@ -1,5 +1,10 @@
-/** One ConfigMap or Secret: its values on all boards or on one, and its variants. A Secret's values appear on request. */
+/** The values of a ConfigMap or Secret, on all boards or on one, and its variants. A Secret's values appear on request. */
 import { useSignal } from "@preact/signals";
+import { ActionButton } from "../../../dashboard/parts/actions.tsx";
+import { Nothing } from "../../../dashboard/parts/page.tsx";
+import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
+import { type ConfigPlace, hrefOf } from "../../../dashboard/routes.ts";
+import { boardsByName, session } from "../../../dashboard/store.ts";
 import {
   boardsText,
   familyFaults,
@@ -7,23 +12,12 @@ import {
   valuesIn,
   valuesOn,
   widestFirst,
-} from "../../capabilities/rollouts/contract/values/family.ts";
-import { baseNameOf, selectionOf, selectorOf } from "../../capabilities/rollouts/contract/values/variant.ts";
-import { changeValue, readFamily, type StoredFamily } from "../../capabilities/rollouts/dashboard/board-values.ts";
-import { SetValue } from "../../capabilities/rollouts/dashboard/set-value.tsx";
-import { ActionButton } from "../parts/actions.tsx";
-import { Nothing, Page } from "../parts/page.tsx";
-import { Answered, useAnswer } from "../parts/use-answer.tsx";
-import { type ConfigPlace, hrefOf } from "../routes.ts";
-import { boardsByName, session } from "../store.ts";
-import { kindWords } from "./config-views.tsx";
+} from "../contract/values/family.ts";
+import { baseNameOf, selectionOf, selectorOf } from "../contract/values/variant.ts";
+import { changeValue, readFamily, type StoredFamily } from "./board-values.ts";
+import { SetValue } from "./set-value.tsx";
 
 const everyMs = 5_000;
-
-export interface ConfigViewProps extends ConfigPlace {
-  /** Shows what this board gets. */
-  readonly board?: string;
-}
 
 interface FamilyProps {
   readonly place: ConfigPlace;
@@ -32,24 +26,13 @@ interface FamilyProps {
   readonly onChanged: () => void;
 }
 
-export function ConfigView({ resource, namespace, name, board }: ConfigViewProps) {
-  const place = { resource, namespace, name };
+export function ConfigValues({ place, board }: Pick<FamilyProps, "place" | "board">) {
   const changes = useSignal(0);
   const answer = useAnswer((api) => readFamily(api, place), String(changes.value), everyMs);
-  const edit = (
-    <a class="button" href={hrefOf({ view: "apply", edited: place })}>
-      Edit
-    </a>
-  );
   return (
-    <Page title={name} back={{ to: { view: "configs", resource }, label: kindWords[resource] }} aside={edit}>
-      <p class="quiet">In the namespace {namespace}</p>
-      <Answered answer={answer}>
-        {(family) => (
-          <FamilyValues place={place} family={family} board={board} onChanged={() => (changes.value += 1)} />
-        )}
-      </Answered>
-    </Page>
+    <Answered answer={answer}>
+      {(family) => <FamilyValues place={place} family={family} board={board} onChanged={() => (changes.value += 1)} />}
+    </Answered>
   );
 }
 

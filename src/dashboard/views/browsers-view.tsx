@@ -1,15 +1,15 @@
 /** The browsers that stay signed in, each with a button that signs it out. */
 import { useSignal } from "@preact/signals";
-import { keptDevice } from "../../../dashboard/link/kept-token.ts";
-import { ActionButton } from "../../../dashboard/parts/actions.tsx";
-import { Ago, Badge } from "../../../dashboard/parts/figures.tsx";
-import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
-import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
-import { session, signOut } from "../../../dashboard/store.ts";
-import type { SignInRecord } from "../../../protocol/dashboard-sign-in.ts";
-import { listDevices, revokeDevice } from "./devices.ts";
+import type { SignInRecord } from "../../protocol/dashboard-sign-in.ts";
+import { keptDevice } from "../link/kept-token.ts";
+import { listDevices, revokeDevice } from "../link/remembered-browsers.ts";
+import { ActionButton } from "../parts/actions.tsx";
+import { Ago, Badge } from "../parts/figures.tsx";
+import { Nothing, Page } from "../parts/page.tsx";
+import { Answered, useAnswer } from "../parts/use-answer.tsx";
+import { session, signOut } from "../store.ts";
 
-export function DevicesView() {
+export function BrowsersView() {
   const changes = useSignal(0);
   const answer = useAnswer(listDevices, String(changes.value));
   const list = (devices: readonly SignInRecord[]) =>

@@ -1,7 +1,5 @@
 /** Sign-in links and remembered devices. A device gets a token of its own through the API, so only if the user's roles allow it. */
 import { z } from "zod";
-import { keepDevice, keptDevice } from "../../../dashboard/link/kept-token.ts";
-import { KubeApi, objectPath, RefusedError } from "../../../dashboard/link/kube-api.ts";
 import {
   deviceNameAnnotation,
   deviceSecretPrefix,
@@ -11,7 +9,9 @@ import {
   redeemPath,
   type SignInRecord,
   signInRecords,
-} from "../../../protocol/dashboard-sign-in.ts";
+} from "../../protocol/dashboard-sign-in.ts";
+import { keepDevice, keptDevice } from "./kept-token.ts";
+import { KubeApi, objectPath, RefusedError } from "./kube-api.ts";
 
 const yearSeconds = 365 * 24 * 60 * 60;
 const forbidden = 403;

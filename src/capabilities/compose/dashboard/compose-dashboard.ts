@@ -1,0 +1,23 @@
+/** "Apply YAML" accepts Compose files. The converter is loaded only when the text is one. */
+import type { DashboardExtension } from "../../../dashboard/extension.tsx";
+
+export const composeDashboard: DashboardExtension = {
+  format: {
+    async open(files) {
+      const { composeFileNames, isComposeFile } = await import("../contract/is-compose.ts");
+      const name =
+        composeFileNames.find((each) => files.has(each)) ?? [...files].find((file) => isComposeFile(...file))?.[0];
+      const main = name === undefined ? undefined : files.get(name);
+      // The main file counts as compose.yaml, whatever it was called.
+      const others = [...files]
+        .filter(([other]) => other !== name)
+        .map(([other, bytes]) => [other.replace(/^docker-(?=compose\.override)/, ""), bytes] as const);
+      return main && { main, beside: new Map(others) };
+    },
+    async convert(api, text, beside, namespace) {
+      const { isComposeFile } = await import("../contract/is-compose.ts");
+      if (!isComposeFile("", new TextEncoder().encode(text))) return undefined;
+      return (await import("./compose-project.ts")).convertPasted(api, text, beside, namespace);
+    },
+  },
+};

@@ -1,0 +1,18 @@
+/** The extensions of the dashboard. Their pages and sections appear in this order. */
+
+import { backupsDashboard } from "../../capabilities/backups/dashboard/host-paths.tsx";
+import { composeDashboard } from "../../capabilities/compose/dashboard/compose-dashboard.ts";
+import { devicesDashboard } from "../../capabilities/devices/dashboard/board-devices.tsx";
+import { rolloutsDashboard } from "../../capabilities/rollouts/dashboard/rollouts-dashboard.ts";
+import { upgradesDashboard } from "../../capabilities/upgrades/dashboard/upgrade-view.tsx";
+import { volumesDashboard } from "../../capabilities/volumes/dashboard/storage-view.tsx";
+import type { DashboardExtension } from "../../dashboard/extension.tsx";
+
+export const dashboardExtensions: readonly DashboardExtension[] = [
+  backupsDashboard,
+  composeDashboard,
+  devicesDashboard,
+  rolloutsDashboard,
+  upgradesDashboard,
+  volumesDashboard,
+];

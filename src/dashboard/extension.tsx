@@ -1,0 +1,76 @@
+/** How a capability adds pages and sections to the dashboard. `daemon/lists/pages.tsx` lists the extensions. */
+import { type ComponentType, createContext, h } from "preact";
+import { useContext } from "preact/hooks";
+import type { Fault } from "./link/apply-manifest.ts";
+import type { KubeApi } from "./link/kube-api.ts";
+import type { Manifest } from "./link/read-manifests.ts";
+import type { IconName } from "./parts/icons.tsx";
+import type { ConfigPlace } from "./routes.ts";
+import type { BoardState, WorkloadState } from "./state/fleet-state.ts";
+
+export interface DashboardExtension {
+  readonly pages?: readonly AddedPage[];
+  readonly sections?: { readonly [Place in keyof SectionProps]?: ComponentType<SectionProps[Place]> };
+  readonly format?: ProjectFormat;
+}
+
+export interface AddedPage {
+  /** The page's address is `#/<name>`. */
+  readonly name: string;
+  /** The text of links to the page. */
+  readonly words: string;
+  readonly View: ComponentType;
+  /** The icon of its entry in the navigation. A page without one belongs to the entry "Fleet". */
+  readonly icon?: IconName;
+  /** Problems of objects of this kind link to the page. */
+  readonly kind?: string;
+}
+
+/** The places on pages where extensions add sections, with the properties that a section gets. */
+interface SectionProps {
+  /** Buttons beside the heading of the first page. */
+  readonly fleetActions: object;
+  /** On the page of a board that is online, before its hardware. */
+  readonly boardHardware: { readonly node: string };
+  /** On the page of a board, after its pods. */
+  readonly boardSettings: { readonly board: BoardState };
+  /** Below the progress of a workload's rollout. */
+  readonly rollout: { readonly workload: WorkloadState };
+  /** The content of a ConfigMap or Secret; with `board`, as that board gets it. */
+  readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
+  /** On the page of storage, after the claims. */
+  readonly storage: object;
+}
+
+/** A format other than manifests that "Apply YAML" accepts. Its code should be loaded on demand. */
+export interface ProjectFormat {
+  /** Undefined if none of the opened files has this format. */
+  open(files: Files): Promise<{ readonly main: Uint8Array; readonly beside: Files } | undefined>;
+  /** Undefined if the text has another format. Throws `ManifestError`. */
+  convert(api: KubeApi, text: string, beside: Files, namespace: string): Promise<Project | undefined>;
+}
+
+/** By their names. */
+export type Files = ReadonlyMap<string, Uint8Array>;
+
+export interface Project {
+  readonly manifests: readonly Manifest[];
+  readonly notes: readonly Fault[];
+  /** Finds the objects that have left the project. Returns a function that deletes them, and returns them. */
+  planRemoval(): Promise<(isDryRun: boolean) => Promise<readonly Manifest[]>>;
+}
+
+export const Extensions = createContext<readonly DashboardExtension[]>([]);
+
+export function useAddedPages(): readonly AddedPage[] {
+  return useContext(Extensions).flatMap(({ pages = [] }) => pages);
+}
+
+/** The sections of all extensions for one place, in the order of the list. */
+export function Sections<Place extends keyof SectionProps>(given: {
+  readonly at: Place;
+  readonly props: SectionProps[Place];
+}) {
+  const sections = useContext(Extensions).map(({ sections }) => sections?.[given.at]);
+  return <>{sections.map((Section) => Section && h<SectionProps[Place]>(Section, given.props))}</>;
+}
