@@ -2,7 +2,7 @@
 import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import { unescape as decoded } from "node:querystring";
 import { pipeline } from "node:stream";
-import { createGunzip } from "node:zlib";
+import { createBrotliDecompress, createUnzip } from "node:zlib";
 import { FetchError } from "../../agent/ports/images.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { basicAuthorization, bodyOf, type Exchange, exchange, followRedirects } from "./http-exchange.ts";
@@ -17,16 +17,17 @@ export interface Download {
 
 const redirectsMax = 20;
 
-/** The login in `url` is sent only to its own origin. This function and the body throw errors for `downloadFailure`. */
+/** The login in `url` is sent until a redirect leaves its origin. This function and the body throw errors for `downloadFailure`. */
 export async function download(
   url: URL,
   limits: Pick<Exchange, "stallMs" | "signal">,
   headers = {},
 ): Promise<Download> {
   const options = { ...limits, who: "the server" };
-  const authorization = url.username && basicAuthorization(decoded(url.username), decoded(url.password));
+  let authorization = url.username && basicAuthorization(decoded(url.username), decoded(url.password));
   const ask = ({ origin, pathname, search }: URL) => {
-    const login = authorization && origin === url.origin && { authorization };
+    if (origin !== url.origin) authorization = "";
+    const login = authorization && { authorization };
     const usual = { "user-agent": "bramble", accept: "*/*", "accept-encoding": "gzip" };
     return exchange(new URL(origin + pathname + search), { ...options, headers: { ...usual, ...headers, ...login } });
   };
@@ -53,6 +54,9 @@ function contentOf(response: IncomingMessage, options: Exchange): AsyncIterable<
   async function* copies(): AsyncGenerator<Buffer> {
     for await (const chunk of bodyOf(response, options)) yield Buffer.from(chunk);
   }
+  // An object store sends a file in the encoding in which it was uploaded, whatever the request accepts.
+  const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "";
+  if (!["gzip", "x-gzip", "deflate", "br"].includes(encoding)) return copies();
   // The reader of the pipeline gets its error.
-  return response.headers["content-encoding"] === "gzip" ? pipeline(copies, createGunzip(), () => {}) : copies();
+  return pipeline(copies, encoding === "br" ? createBrotliDecompress() : createUnzip(), () => {});
 }

@@ -68,8 +68,11 @@ export async function followRedirects(
   let response = first;
   let url = start;
   for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
+    const { location } = response.headers;
+    if (location === undefined) break;
     discard(response);
-    const next = URL.parse(response.headers.location ?? "", url.href);
+    // Node reads headers as Latin-1, and servers write UTF-8.
+    const next = URL.parse(Buffer.from(location, "latin1").toString(), url.href);
     if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
       throw new FetchError("unsupported", `${who} redirects without an end`);
     url = next;

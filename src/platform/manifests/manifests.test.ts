@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { gzipSync } from "node:zlib";
+import { brotliCompressSync, deflateSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { manifestFolder } from "./manifest-folder.ts";
 import { manifestUrl } from "./manifest-url.ts";
@@ -110,6 +110,36 @@ describe("a manifest on a web server", () => {
     answer = (response) => response.writeHead(302, { location }).end();
     await manifestUrl(`http://me:safe@${host}/`).read(signal);
     expect(requests.map(({ authorization }) => authorization)).toEqual([`Basic ${btoa("me:safe")}`, undefined]);
+  });
+
+  it("sends no login to an address that another origin has chosen", async () => {
+    await using other = createServer((_, response) => {
+      answer = (last) => last.end("kind: Pod\n");
+      response.writeHead(302, { location: `http://${host}/other.yaml`, connection: "close" }).end();
+    }).listen(0, "127.0.0.1");
+    await once(other, "listening");
+    const location = `http://127.0.0.1:${(other.address() as AddressInfo).port}/`;
+    answer = (response) => response.writeHead(302, { location }).end();
+    await manifestUrl(`http://me:safe@${host}/`).read(signal);
+    expect(requests.map(({ authorization }) => authorization)).toEqual([`Basic ${btoa("me:safe")}`, undefined]);
+  });
+
+  it("follows a redirect in UTF-8, and none without an address", async () => {
+    const location = Buffer.from("/küche").toString("latin1");
+    answer = (response) => response.writeHead(302, response.req.url === "/" ? { location } : {}).end();
+    const paths: unknown[] = [];
+    server.once("request", () => server.once("request", ({ url }) => paths.push(url)));
+    await expect(manifestUrl(`http://${host}/`).read(signal)).rejects.toThrow("the server answers 302 Found");
+    expect(paths).toEqual(["/k%C3%BCche"]);
+  });
+
+  it.each([
+    ["X-Gzip", gzipSync],
+    ["deflate", deflateSync],
+    ["br", brotliCompressSync],
+  ])("may have the encoding %s", async (encoding, compress) => {
+    answer = (response) => response.setHeader("content-encoding", encoding).end(compress("kind: Pod\n"));
+    expect(await manifestUrl(`http://${host}/`).read(signal)).toEqual([{ name: "", documents: [{ kind: "Pod" }] }]);
   });
 
   it("is refused with the server's reason", async () => {
