@@ -32,6 +32,7 @@ export function manifestUrl(address: string): ManifestSource {
       if (status === 304) return known.manifests;
       if (body === undefined) throw new Error(`the server answers ${status} ${statusText}`.trimEnd());
       const bytes = await bytesOf(body).catch(noAnswer);
+      if (bytes.length > bytesMax) throw new Error("the manifest is larger than 1 MB");
       const { readManifest } = await import("./manifest-documents.ts");
       known = { version: versionOf(headers), manifests: [readManifest("", bytes)] };
       return known.manifests;
@@ -39,13 +40,14 @@ export function manifestUrl(address: string): ManifestSource {
   };
 }
 
+/** Stops reading once it has more than `bytesMax`. */
 async function bytesOf(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of body) {
     chunks.push(chunk);
     length += chunk.length;
-    if (length > bytesMax) throw new Error("the manifest is larger than 1 MB");
+    if (length > bytesMax) break;
   }
   return Buffer.concat(chunks);
 }

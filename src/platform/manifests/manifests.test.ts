@@ -142,6 +142,11 @@ describe("a manifest on a web server", () => {
     expect(await manifestUrl(`http://${host}/`).read(signal)).toEqual([{ name: "", documents: [{ kind: "Pod" }] }]);
   });
 
+  it("is refused for its size without blaming the server, also if it has no end", async () => {
+    answer = (response) => response.write("#".repeat(2 * 1024 * 1024));
+    await expect(manifestUrl(`http://${host}/`).read(signal)).rejects.toThrow(/^the manifest is larger than 1 MB$/);
+  });
+
   it("is refused with the server's reason", async () => {
     answer = (response) => response.writeHead(404).end();
     await expect(manifestUrl(`http://${host}/`).read(signal)).rejects.toThrow("the server answers 404 Not Found");
