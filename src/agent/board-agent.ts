@@ -209,7 +209,7 @@ export class BoardAgent {
   /** Ends all pods as if they were deleted, but keeps their containers: they start again with the board. */
   async shutDown(): Promise<void> {
     this.#ended = true;
-    await Promise.allSettled(this.#extensions.map((extension) => extension.stop?.()));
+    await Promise.allSettled(this.#extensions.map((extension) => extension.beforeShutDown?.()));
     await this.context.claims?.releasePods();
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }

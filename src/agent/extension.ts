@@ -45,7 +45,9 @@ export interface AgentExtension extends PodHooks<AgentContext> {
   podSeen?(pod: Pod, status: PodStatus | undefined): void;
   /** Nothing of the pod is left on the board. */
   podGone?(uid: string): void;
-  /** Called when the board shuts down and when the agent stops, so it may be called twice. */
+  /** The board shuts down. Its pods are ended only after this has resolved. */
+  beforeShutDown?(): Promise<void>;
+  /** The agent stops, and leaves the pods as they are. */
   stop?(): Promise<void>;
 }
 

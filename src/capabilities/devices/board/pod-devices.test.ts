@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { label } from "../../../agent/pod/observed-pod.ts";
 import { type AgentBench, agentBench } from "../../../agent/testing/agent-bench.ts";
 import { nodeObject, podObject } from "../../../agent/testing/test-board.ts";
@@ -85,6 +85,19 @@ describe("a board with Devices", () => {
     const { calls } = sticks;
     await pass(10_000);
     expect(sticks.calls).toBe(calls);
+  });
+
+  it("ends its pods for a shutdown while a device does not answer", async () => {
+    await start(deviceObject(), podObject("plain"));
+    await bench.settled("plain", "Running");
+    const scan = Promise.withResolvers<[]>();
+    const asked = vi.spyOn(sticks, "scan").mockReturnValue(scan.promise);
+    sticks.plug("1", 0, "A");
+    await pass(10_000);
+    expect(asked).toHaveBeenCalled();
+    const ending = bench.board.shutDownPods();
+    await eventually("no container runs", () => bench.running().length === 0).finally(() => scan.resolve([]));
+    await ending;
   });
 
   it("gives the stick only to the container that asks, under the path that the pod names", async () => {

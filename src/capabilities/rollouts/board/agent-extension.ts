@@ -32,6 +32,12 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     for (const [uid, pod] of context.slice().pods) if (isInRollout(pod)) host.wake(uid);
   }
 
+  async function stop(): Promise<void> {
+    hasStopped = true;
+    rollouts?.nextVersions.end();
+    await rollouts?.goingBack.end();
+  }
+
   board.desired.slice.follow(() =>
     board.reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }),
   );
@@ -70,10 +76,7 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     },
     podSeen: (pod, status) => rollouts?.goingBack.podSeen(pod, status),
     podGone: (uid) => rollouts?.goingBack.podGone(uid),
-    async stop() {
-      hasStopped = true;
-      rollouts?.nextVersions.end();
-      await rollouts?.goingBack.end();
-    },
+    beforeShutDown: stop,
+    stop,
   };
 }
