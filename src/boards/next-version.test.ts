@@ -2,9 +2,16 @@
 import { expect, it } from "vitest";
 import { podSchema } from "../api/kinds/pod.ts";
 import { nextVersionAnnotation, referencesOf } from "../api/pod-references.ts";
+import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
 import { pinKeysOf } from "../capabilities/images/contract/image-pins.ts";
 import { readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
+import { valueSlices } from "../capabilities/rollouts/leader/values/value-slices.ts";
+import { ApiClient } from "../client/api-client.ts";
+import { SharedInformers } from "../client/shared-informers.ts";
+import { silentLogger } from "../lib/logger.ts";
+import { seededRandom } from "../lib/random.ts";
 import { planPodStatusReport } from "./reports/plan.ts";
+import { VoterSocket } from "./testing/board-cable.ts";
 
 function podOf(version: string, annotations: object = {}, status: object = {}) {
   const ownerReferences = [{ apiVersion: "apps/v1", kind: "DaemonSet", name: "sensor", uid: "set", controller: true }];
@@ -18,6 +25,14 @@ function podOf(version: string, annotations: object = {}, status: object = {}) {
   });
 }
 
+async function rolloutHooks() {
+  const { api, clock } = await TestApi.open();
+  const client = new ApiClient(api.asTransport(administrator));
+  const environment = { clock, random: seededRandom(1), log: silentLogger };
+  const informers = new SharedInformers(client, environment);
+  return [valueSlices({ ...environment, client, informers, links: new VoterSocket(), touch() {}, touchAll() {} })];
+}
+
 it("the pod refers to the next pod's pins and pull Secrets, beside its own", () => {
   const next = { version: "two", images: [{ image: "sensor:latest", policy: "Always" }], pullSecrets: ["farm"] };
   const announced = podOf("one", { [nextVersionAnnotation]: JSON.stringify(next) });
@@ -25,9 +40,9 @@ it("the pod refers to the next pod's pins and pull Secrets, beside its own", () 
   expect(referencesOf(announced)).toEqual([{ kind: "Secret", name: "farm" }]);
 });
 
-it("the board's answer goes when the board no longer reports it", () => {
+it("the board's answer goes when the board no longer reports it", async () => {
   const answered = podOf("one", {}, { conditions: [readinessCondition("two", { reason: "Ready", message: "" })] });
-  expect(planPodStatusReport("b1", "one", { conditions: [] }, answered)).toMatchObject({
+  expect(planPodStatusReport("b1", "one", { conditions: [] }, answered, await rolloutHooks())).toMatchObject({
     kind: "update",
     status: { conditions: [] },
   });
