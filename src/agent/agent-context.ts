@@ -45,11 +45,10 @@ export interface AgentContext {
   readonly arch: string;
   /** Limits how many containers the engine starts at the same time. */
   readonly starts: Semaphore;
-  /** Removes unused images because there is no room for a new one, which needs these many bytes if that is known. */
+  /** Removes unused images to free space for a new one. `bytes` is the size of the new image, if known. */
   readonly makeSpace: (bytes: number) => Promise<void>;
   readonly onImagePulled: () => void;
   readonly tokens: PodTokens;
-  /** The hooks of the agent's extensions. */
   readonly hooks: readonly PodHooks<AgentContext>[];
   readonly paused: PausedContainers;
   readonly report: (item: ReportItem) => void;
@@ -59,7 +58,7 @@ export interface AgentContext {
   readonly services: () => Iterable<BoardService>;
   /** Resolves once other boards send no new connections to a pod of this board; undefined if it is no endpoint. */
   readonly leavesServices: (uid: string) => Promise<void> | undefined;
-  /** Whether the pod must not start yet: another one of its name is still ending, or an extension says so. */
+  /** Whether the pod must wait: a pod with the same name is still terminating, or an extension blocks it. */
   readonly waitsForOther: (uid: string) => boolean;
   /** Only for a pod that an extension has added: the image to run instead of the one that the pod names. */
   readonly keptImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;

@@ -21,11 +21,11 @@ export const spareSpaceService = defineService<SpareSpace>("spare space");
 
 export const streamServersList = defineServiceList<StreamServers>("stream servers");
 
-/** Further figures for the board's measurements. */
+/** Additional data for the board's measurements. */
 export const volumeUseService = defineService<() => Promise<readonly VolumeUse[]>>("use of volumes");
 export const uplinkUseService = defineService<() => UplinkUse>("use of the uplink");
 
-/** Removes expendable data until the file system of `path` has room for `bytes`, or there is no more. */
+/** Removes expendable data until the file system of `path` has `bytes` free, or no such data is left. */
 export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
 export const makeSpaceService = defineService<MakeSpace>("making space");
 

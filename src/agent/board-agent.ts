@@ -128,7 +128,7 @@ export class BoardAgent {
     return this.#extensions;
   }
 
-  /** By the uid of their pods. */
+  /** Keyed by pod uid. */
   get workers(): ReadonlyMap<string, PodWorker> {
     return this.#workers;
   }
@@ -147,7 +147,7 @@ export class BoardAgent {
     return this.#view;
   }
 
-  /** The slice or the static pods were loaded or have changed, or an extension adjusts them differently. */
+  /** Call it when the slice or the static pods load or change, or when an extension adjusts them differently. */
   sliceChanged(): void {
     if (this.#ended) return;
     this.#view = this.#readSlice();

@@ -1,4 +1,4 @@
-/** The three things that every part of a board gets: the desired state, the reporter, and the link that feeds both. */
+/** The context that all parts of a board share: the desired state, the reporter, and the link that feeds both. */
 import { healthOf } from "../api/rules/board-health.ts";
 import type { Environment } from "../client/controller.ts";
 import { messageOf } from "../lib/errors.ts";
@@ -24,7 +24,7 @@ export interface BoardContext<Link extends AgentLink = AgentLink> extends Enviro
   readonly sliceStore: KeptStore;
   /** Whether the board has a connection to a voter. */
   readonly isConnected: Latest<boolean>;
-  /** For what subscribers of a feed throw. */
+  /** Receives the errors that subscribers of a feed throw. */
   readonly onError: (error: unknown) => void;
 }
 

@@ -1,4 +1,4 @@
-/** How the parts of a board tell the fleet about it: reports, events, its Node, and the changes of its health table. */
+/** Sends the board's reports, events, Node and health changes to the fleet. */
 import { Feed } from "../lib/feed.ts";
 import type { Logger } from "../lib/logger.ts";
 import { describeRow } from "../lib/parts/fault.ts";
@@ -14,13 +14,13 @@ export interface BoardReporterOptions extends NodeReporterOptions {
 }
 
 export class BoardReporter {
-  /** Sends the item as soon as the link allows, instead of older items about the same object. */
+  /** Sends the item as soon as the link allows. It replaces older queued items about the same object. */
   readonly report: (item: ReportItem) => void;
   readonly events: EventRecorder;
   readonly node: NodeReporter;
-  /** The board's Node as the subject of events. As clients expect, the name stands for the uid. */
+  /** The board's Node as the subject of events. Its name is also used as its uid, as clients expect. */
   readonly ownNode: EventSubject;
-  /** Sent when another machine has reported in this board's name. Parts then repeat what they have reported. */
+  /** Sent when another machine has reported in this board's name. Parts then send their reports again. */
   readonly overwritten: Feed<void>;
   readonly #log: Logger;
 

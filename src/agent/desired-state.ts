@@ -1,4 +1,4 @@
-/** What the fleet wants of this board. Every part reads it here, and subscribes to what it needs. */
+/** The board's desired state. Each part reads it here and subscribes to the changes that it needs. */
 import type { BoardPolicyChange } from "../api/rules/network-policy/board-policies.ts";
 import type { BoardServiceChange } from "../api/services/board-service.ts";
 import { Feed, Latest } from "../lib/feed.ts";
@@ -20,11 +20,10 @@ export class DesiredState {
   /** Sent when the board has the whole fleet part of its voter; may be repeated. */
   readonly fleetPartCurrent: Feed<void>;
   /**
-   * Changes of the Services as this board sees them. The first one contains all Services. It comes once the engine has shown
-   * which of the board's pods run.
+   * Changes of this board's Services. The first contains all Services, and is sent once the engine has listed the pods.
    */
   readonly services: Feed<BoardServiceChange>;
-  /** Changes of the NetworkPolicies for this board's pods. Those for a new pod come before it is connected. */
+  /** Changes of the NetworkPolicies for this board's pods. A new pod's policies are sent before it is connected. */
   readonly policies: Feed<BoardPolicyChange>;
   readonly #fleetPart: Feed<FleetChange>;
   #storedFleetPart: FleetChange;
@@ -42,20 +41,20 @@ export class DesiredState {
     this.#storedFleetPart = stored.fleetPart;
   }
 
-  /** Calls `subscriber` with the slice whenever it is known and has changed, and at once if it is known already. */
+  /** Calls `subscriber` with the slice now, if it is loaded, and after each change. */
   followSlice(subscriber: (slice: BoardSlice) => void): void {
     this.slice.follow((slice) => {
       if (slice.isKnown) subscriber(slice);
     });
   }
 
-  /** Calls `subscriber` with the fleet part on the disk, and with each change. Only before the link connects. */
+  /** Calls `subscriber` with the stored fleet part and with each change. Subscribe before the link connects. */
   followFleetPart(subscriber: (change: FleetChange) => void): void {
     this.#fleetPart.subscribe(subscriber);
     subscriber(this.#storedFleetPart);
   }
 
-  /** All parts have started: the stored fleet part need not stay in memory. */
+  /** Releases the stored fleet part from memory. */
   partsHaveStarted(): void {
     this.#storedFleetPart = { upserts: [], removes: [] };
   }

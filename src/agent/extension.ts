@@ -1,4 +1,4 @@
-/** A capability adds to the agent with one `AgentExtension`. Its part gives that to `agentExtensionList`. */
+/** A capability extends the agent with one `AgentExtension`, which its part adds to `agentExtensionList`. */
 
 import type { Pod } from "../api/kinds/pod.ts";
 import type { PodStatus } from "../api/kinds/pod-status.ts";
@@ -28,7 +28,7 @@ export interface AgentExtension extends PodHooks<AgentContext> {
   start?(): Promise<void>;
   /** Adds pods to the slice, or changes or hides some. */
   adjustSlice?(view: SliceView): SliceView;
-  /** Whether `adjustSlice` has added the pod. Such a pod skips admission, and leaves its resources to others. */
+  /** Whether `adjustSlice` has added the pod. Such a pod skips admission, and reserves no resources. */
   hasAdded?(uid: string): boolean;
   /** A context for the worker of this pod, instead of the usual one. */
   contextFor?(uid: string): AgentContext | undefined;
@@ -39,7 +39,7 @@ export interface AgentExtension extends PodHooks<AgentContext> {
   /** Frees disk space before unused images are removed. */
   dropCache?(): Promise<void>;
   sliceChanged?(view: SliceView): void;
-  /** The engine answers, for the first time or again, and each pod on the board has a worker. */
+  /** Called when the engine connects or reconnects, once each pod on the board has a worker. */
   engineReady?(containers: readonly RuntimeContainer[]): void;
   /** A worker has compared its pod. The status is undefined if nothing of the pod runs. */
   podSeen?(pod: Pod, status: PodStatus | undefined): void;
@@ -53,7 +53,7 @@ export interface AgentExtension extends PodHooks<AgentContext> {
 
 export interface PodOnBoard {
   readonly uid: string;
-  /** `daemonsets/sensor` */
+  /** The pod's workload, such as `daemonsets/sensor`. */
   readonly workload: string | undefined;
   readonly isEnding: boolean;
 }

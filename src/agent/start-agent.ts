@@ -1,4 +1,4 @@
-/** The part of a board that runs its pods, with the parts that only it needs: the engine, the disks and the pods' links. */
+/** Starts the agent, which runs the board's pods, and its parts for the engine, the disks and the pods' links. */
 
 import { join } from "node:path";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
@@ -38,8 +38,8 @@ import { TokenRequester } from "./tokens/token-requester.ts";
 import type { ClaimDriver } from "./volumes/claim-driver.ts";
 
 /**
- * Each start needs memory for a moment: runc runs several times, from a copy of its 10 MB that the kernel cannot drop. Eight at
- * once stall a board of 512 MB, and more than eight make no engine faster.
+ * Each start briefly needs memory: runc runs several times, each from a 10 MB copy that the kernel cannot evict. Eight
+ * parallel starts stall a 512 MB board, and more than eight make no engine faster.
  */
 const startsAtOnce = (memoryBytes: number) => Math.min(8, Math.max(2, Math.round(memoryBytes / 256 / 1024 ** 2)));
 
@@ -66,7 +66,7 @@ export interface AgentOptions {
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
   /** Removes the logs of deleted pods, when the disk is full. */
   readonly dropKeptLogs?: () => Promise<void>;
-  /** At which pods find the API; undefined for that of `defaultServiceRange`. */
+  /** The address at which pods reach the API; undefined for the one in `defaultServiceRange`. */
   readonly apiAddress: string | undefined;
   readonly nameResolution: Latest<NameResolution>;
   /** Nodes that this board cannot reach. Services do not use their endpoints while there are others. */
@@ -97,7 +97,7 @@ export async function startAgent(context: BoardContext, options: AgentOptions): 
   const engine = startEngine(context, options, built);
   const awaited = [...staticPods.parts, diskSpacePart(disk), podLinksPart(agent.workers, options.network)];
   const running = awaited.map((part) => runPart(part, context, signal));
-  // The agent's end does not wait for these: they may be counting the files of all pods, which takes minutes on a card.
+  // Stopping the agent does not wait for these parts: counting all pods' files takes minutes on an SD card.
   for (const part of evictionParts(context, options, built, signal)) void runPart(part, context, signal);
   return {
     async shutDownPods(onBegin) {
@@ -169,7 +169,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
   return { agent, staticPods, paused, images, disk };
 }
 
-/** The list of images on the Node, and when unused ones are removed. */
+/** Sets up the Node's image list and the removal of unused images. */
 function openImages(context: BoardContext, options: AgentOptions, agent: BoardAgent, history: ImageHistory) {
   const { desired, reporter, upkeep } = context;
   const unfinished = () => [...agent.slice.pods.values()].filter((pod) => !isPodFinished(pod));

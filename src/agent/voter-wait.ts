@@ -15,11 +15,11 @@ const exclusiveNameLabel = "statefulset.kubernetes.io/pod-name";
 export class VoterWait {
   readonly #context: AgentContext;
   readonly #onChange: () => void;
-  /** The last time limit that has passed; infinite once a voter has confirmed the slice. */
+  /** The longest timeout that has expired; infinite once a voter has confirmed the slice. */
   #waitedMs = 0;
   #cancelTimer = () => {};
 
-  /** `onChange`: some waiting pods may start now. */
+  /** `onChange` is called when waiting pods may start. */
   constructor(context: AgentContext, onChange: () => void) {
     this.#context = context;
     this.#onChange = onChange;

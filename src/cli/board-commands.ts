@@ -179,7 +179,7 @@ function joinedText({ fleet, node, address, voter }: NewBoard): string {
   return `${node} at ${address} has joined the fleet ${fleet}${voter ? " as a voter" : ""}.`;
 }
 
-/** Throws `UsageError` for a file with mistakes: it may name another directory than the default. */
+/** Throws `UsageError` for an invalid file, because it may name a directory other than the default. */
 async function configuredDataDir(): Promise<string | undefined> {
   const read = await readConfigurationFile(undefined);
   if (read.kind === "read") return read.value.dataDir;

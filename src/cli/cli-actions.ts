@@ -46,7 +46,7 @@ export interface JoinOptions extends NewBoardOptions {
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
-  /** With `voter`: the machine only votes, and is no board. */
+  /** With `voter`: the machine only votes, and is not a board. */
   readonly voterOnly?: boolean;
   /** For the board's Node when it is made. */
   readonly labels?: Readonly<Record<string, string>>;
@@ -79,10 +79,10 @@ export interface RunOptions {
   readonly audit?: { readonly file: string; readonly level: AuditLevel };
 }
 
-/** The facts of this machine by which settings are judged. A fact that this user may not read is absent. */
+/** The facts about this machine that settings are checked against. A fact that this user may not read is absent. */
 export interface SettingsFacts {
   readonly board?: { readonly ports: BoardPorts; readonly isVoter: boolean; readonly hasSharedBroker: boolean };
-  /** The data directory belongs to no fleet. `fleetIn` is the default directory, if that does. */
+  /** Set if the data directory has no fleet. `fleetIn` is the default directory, if that one has a fleet. */
   readonly noFleet?: { readonly message: string; readonly fleetIn?: string };
   /** Why the board's identity cannot be read. */
   readonly dataFault?: string;
@@ -120,7 +120,7 @@ export type LeaveOptions = Pick<ResetOptions, "dataDir" | "keepsPods">;
 
 export interface EngineChoice {
   readonly engine: EngineName;
-  /** The board's pods may be ended for it. */
+  /** The user allows the board's pods to be stopped for the change. */
   readonly isConfirmed: boolean;
 }
 
@@ -141,7 +141,7 @@ export interface OwnNode {
   readonly ready: boolean;
   /** Why, where the Node says so. */
   readonly reason: string;
-  /** Only on request; absent if the voter is of an earlier release, or not ready to tell. */
+  /** Present only if requested, and if the voter is recent enough and ready to provide it. */
   readonly overview?: Overview | undefined;
 }
 
@@ -279,13 +279,13 @@ export interface BoardActions {
   chooseEngine(choice: EngineChoice, progress: (line: string) => void): Promise<void>;
   /** Throws where no voter answers. */
   ownNode(dataDir: string, options?: { readonly withOverview: boolean }): Promise<OwnNode>;
-  /** The health table of the bramble that runs here, which needs no voter; undefined if none runs. */
+  /** The health table of the local bramble process; undefined if none runs. Needs no voter. */
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
   /** Needs root, and no voter. */
   meshPeers(): Promise<readonly MeshPeerStatus[]>;
-  /** Needs root, and neither a voter nor a running bramble. */
+  /** Needs root, but neither a voter nor a running bramble. */
   localPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods>;
   /** Creates the fleet again from a file, with this board as its only voter. */
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
@@ -327,7 +327,7 @@ export interface CliContext {
   readonly signal: AbortSignal;
   /** Runs an action that cleans up after itself: if the user interrupts it, `signal` aborts, and it may still finish. */
   interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T>;
-  /** The width of standard error if that is a terminal, where a line can be written over. */
+  /** The width of standard error if it is a terminal, where a line can be redrawn. */
   readonly terminalColumns?: number | undefined;
   /** Whether the user answers yes. False without a terminal. */
   ask?(question: string): Promise<boolean>;

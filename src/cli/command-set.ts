@@ -7,12 +7,12 @@ import type { InputFormat } from "./objects/input-format.ts";
 import type { Flags } from "./objects/object-options.ts";
 
 export interface CommandSet<Own extends object = object> {
-  /** What its commands do on this machine. Each action loads its code when it is called; tests replace them. */
+  /** The local actions of the commands. Each action loads its code when it is called; tests replace them. */
   readonly actions?: Own;
   extend(actions: CliActions & Own, io: CliContext): CliExtension;
 }
 
-/** A place in `bramble --help`. Commands of the same place are in the order of the list. */
+/** A section of `bramble --help`. Commands within a section keep the order of the list. */
 export type HelpPlace =
   | "afterDoctor"
   | "afterToken"

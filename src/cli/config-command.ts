@@ -8,7 +8,7 @@ import type { CliActions, CliContext } from "./cli-actions.ts";
 import { defaultConfigurationPath } from "./configuration-file.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
-import { findingText, type SettingsFinding, settleSettings } from "./settle-settings.ts";
+import { findingText, resolveSettings, type SettingsFinding } from "./settle-settings.ts";
 
 export function addConfigCommand(program: Command, actions: CliActions, io: CliContext): void {
   program
@@ -21,7 +21,7 @@ export function addConfigCommand(program: Command, actions: CliActions, io: CliC
 }
 
 async function checkFile(named: string | undefined, actions: CliActions, io: CliContext): Promise<void> {
-  // As `bramble run` without flags, which has the defaults and the environment's values.
+  // Parses `bramble run` without flags, to get the defaults and the environment's values.
   const run = addRunOptions(new Command()).parse([], { from: "user" });
   if (named !== undefined) {
     const isReadByRun = resolve(named) === resolve(run.opts<RunSettings>().config ?? defaultConfigurationPath);
@@ -29,7 +29,7 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
     if (bootFile !== undefined) return checkBootFile(named, bootFile, io);
     run.setOptionValue("config", named);
   }
-  const { path, findings } = await settleSettings(run, actions);
+  const { path, findings } = await resolveSettings(run, actions);
   report(path, findings, io);
   io.out(
     existsSync(path)
@@ -49,7 +49,7 @@ function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
   io.out(`${path} is valid.\n`);
 }
 
-/** Throws `ExitCode` if there is more than warnings. */
+/** Throws `ExitCode` if any finding is worse than a warning. */
 function report(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
   for (const finding of findings)
     io.out(`${finding.severity === "warning" ? "warning: " : ""}${findingText(path, finding)}\n`);
@@ -58,8 +58,8 @@ function report(path: string, findings: readonly SettingsFinding[], io: CliConte
 }
 
 /**
- * Undefined for any other file, and for one that cannot be read. The two kinds have no key in common, and a boot file
- * may lack any of its own.
+ * Returns the content if the file is a readable boot file. Boot files and configuration files share no key, and every
+ * key of a boot file is optional.
  */
 function bootFileAt(path: string): Uint8Array | undefined {
   const keys = Object.keys(bootFileSchema.shape).join("|");

@@ -79,7 +79,7 @@ export async function listDevices({ api }: FleetConnection, io: CliContext): Pro
     );
 }
 
-/** Its token ends at once; a page that is open is signed out within half a minute. Throws `UsageError`. */
+/** The token is revoked at once; an open page is signed out within 30 s. Throws `UsageError`. */
 export async function revokeDevice({ api }: FleetConnection, id: string, io: CliContext): Promise<void> {
   const device = (await recordsOf(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
   if (device === undefined)
@@ -88,7 +88,7 @@ export async function revokeDevice({ api }: FleetConnection, id: string, io: Cli
   io.out(`${device.device} is signed out\n`);
 }
 
-/** Leaves the token in the fleet for whoever brings the returned code, of 100 random bits. `nowMs` is by the fleet's clock. */
+/** Stores the token in the fleet, and returns a code of 100 random bits that redeems it. `nowMs` is fleet time. */
 async function createLink(api: ApiTransport, token: string, nowMs: number, io: CliContext): Promise<string> {
   await recordsOf(api, linkSecretType, nowMs);
   const code = Array.from({ length: 20 }, () => codeLetters[io.random.below(codeLetters.length)]).join("");
@@ -103,7 +103,7 @@ async function createLink(api: ApiTransport, token: string, nowMs: number, io: C
   return code;
 }
 
-/** Deletes those that have expired. */
+/** Also deletes expired records. */
 async function recordsOf(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
   const query = { fieldSelector: `type=${type}` };
   const all = signInRecords(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));

@@ -71,7 +71,7 @@ async function checkBoard(actions: CliActions, flags: DoctorFlags, io: CliContex
 }
 
 async function checkFleet(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
-  // Late: no other command needs them.
+  // Imported late, because no other command needs these modules.
   const { examineFleet } = await import("./fleet-doctor/examine-fleet.ts");
   const { fleetReportText } = await import("./fleet-doctor/fleet-report-text.ts");
   const report = await examineFleet(await actions.connect(flags), flags.timeout, io);

@@ -1,4 +1,4 @@
-/** The rules for the settings of `bramble run` that go beyond the form of a single value. `config check` has the same. */
+/** Validates the settings of `bramble run` beyond the syntax of single values. `config check` uses the same rules. */
 import { quantityValue } from "../api/meta/quantity.ts";
 import { defaultUpkeep, type EvictionSignal, evictionSignals } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { SettingsFacts } from "./cli-actions.ts";
@@ -23,7 +23,7 @@ export interface Objection {
 export interface JudgedSettings {
   readonly settings: RunSettings;
   readonly facts: SettingsFacts;
-  /** As the user wrote it: a flag, or a key of the file. */
+  /** The setting's name as the user wrote it: a flag, or a key of the file. */
   nameOf(key: SettingKey): string;
   sourceOf(key: SettingKey): "default" | "file" | "command";
 }
@@ -90,7 +90,7 @@ function checkImageThresholds({ settings, nameOf }: JudgedSettings): Objection[]
 
 /** A smaller amount of memory or disk space, except 0, is probably a number without its unit. */
 const bytesMin = 1_000_000;
-/** A smaller number of inodes or processes is probably a share without its sign. */
+/** A smaller number of inodes or processes is probably a percentage without its `%`. */
 const countMin = 100;
 
 function checkAmounts(judged: JudgedSettings): Objection[] {
@@ -128,7 +128,7 @@ function checkEvictionThreshold(judged: JudgedSettings, signal: EvictionSignal):
 interface Amount {
   readonly name: string;
   readonly bytes: number;
-  /** What the board has; undefined if that is not known. */
+  /** The board's total amount; undefined if unknown. */
   readonly total: number | undefined;
   readonly example: string;
 }

@@ -22,7 +22,7 @@ export function addMeshCommands(program: Command, actions: CliActions, io: CliCo
     .action(async ({ output, dataDir }: { output: OutputFormat; dataDir: string }) => {
       const peers = await actions.meshPeers();
       io.out(output === "json" ? `${JSON.stringify({ peers }, undefined, 2)}\n` : peerTable(peers, io.nowMs()));
-      // A path stays "direct" while it carries nothing.
+      // A path is still shown as "direct" when it carries no packets.
       for (const row of (await actions.ownHealth(dataDir)) ?? [])
         if (["mesh", "tunnel", "firewall"].includes(row.part)) io.err(`${describeRow(row)}\n`);
     });

@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { UsageError } from "../lib/errors.ts";
 import { nearestWord } from "../lib/nearest-word.ts";
 
-/** They change the board itself, so a typing mistake must not suggest them. */
+/** These commands change the board itself, so they are never suggested for a typing mistake. */
 const neverProposed = ["init", "join", "reset", "uninstall", "first-boot"];
 
 /** Commands of kubectl that bramble does not have. */

@@ -56,7 +56,7 @@ export function optionalPortValue(option: string): (text: string) => number {
   return (text) => (text === "0" ? 0 : port(text));
 }
 
-/** `10.42.0.0/16`, with space for several boards. */
+/** Parses a range such as `10.42.0.0/16`, which must have space for several boards. */
 export function podCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= podPrefixBitsMin && prefix.bits <= podPrefixBitsMax) return text;
@@ -65,7 +65,7 @@ export function podCidrValue(text: string): string {
   );
 }
 
-/** `10.43.0.0/16`, with space for a few hundred Services. */
+/** Parses a range such as `10.43.0.0/16`, which must have space for a few hundred Services. */
 export function serviceCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= servicePrefixBitsMin && prefix.bits <= servicePrefixBitsMax) return text;

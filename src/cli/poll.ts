@@ -1,4 +1,4 @@
-/** How commands wait: they ask again and again, until there is an answer or the time is over. */
+/** Polling and retries with timeouts, for commands. */
 import type { CliContext } from "./cli-actions.ts";
 
 type Timer = Pick<CliContext, "nowMs" | "pause">;

@@ -23,7 +23,7 @@ export function addProgramCommands(program: Command, io: CliContext): void {
     .action((words: readonly string[]) => commandNamed(program, words).outputHelp());
 }
 
-/** Throws `UsageError` where the words name no command. */
+/** Throws `UsageError` if the words name no command. */
 export function commandNamed(program: Command, words: readonly string[]): Command {
   let command = program;
   for (const word of words) {

@@ -16,7 +16,7 @@ import {
   addVoterCommands,
 } from "./fleet-commands.ts";
 import { addLocalCommands } from "./local/local-commands.ts";
-import { fallBackToBoard, runNamingLocalCommands } from "./local/without-fleet.ts";
+import { fallBackToBoard, runWithLocalHint } from "./local/without-fleet.ts";
 import { addMeshCommands } from "./mesh-commands.ts";
 import { explainMistakes, refuseCommand } from "./mistyped-commands.ts";
 import { addChangingCommands } from "./objects/changing-commands.ts";
@@ -29,14 +29,14 @@ import { addProgramCommands } from "./program-commands.ts";
 import { bareProgram } from "./run-command.ts";
 import { addTelemetryCommands } from "./telemetry-commands.ts";
 
-/** Throws for every mistake; nothing here ends the process. */
+/** Throws on every error, and never exits the process. */
 export function runProgram(
   args: readonly string[],
   actions: CliActions,
   io: CliContext,
   sets: readonly CommandSet[],
 ): Promise<void> {
-  return runNamingLocalCommands(buildProgram(actions, io, sets), args, actions);
+  return runWithLocalHint(buildProgram(actions, io, sets), args, actions);
 }
 
 export function buildProgram(actions: CliActions, io: CliContext, sets: readonly CommandSet[]): Command {

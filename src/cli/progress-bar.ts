@@ -1,4 +1,4 @@
-/** Shows how far a long command is, on standard error: one line that is written over, or in a file a line now and then. */
+/** Shows progress on standard error: one redrawn line on a terminal, or an occasional line in a file. */
 import { byteText } from "../lib/byte-text.ts";
 import type { CliContext } from "./cli-actions.ts";
 
@@ -32,7 +32,7 @@ export class ProgressBar {
     this.#isShown = true;
   }
 
-  /** Before anything else is printed. */
+  /** Call it before printing anything else. */
   clear(): void {
     if (this.#isShown) this.#io.err("\r\x1b[K");
     this.#isShown = false;

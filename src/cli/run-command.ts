@@ -6,7 +6,7 @@ import type { CliActions, CliContext, RunOptions } from "./cli-actions.ts";
 import { ingressPortsOf } from "./judge-settings.ts";
 import { explainMistakes } from "./mistyped-commands.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
-import { findingText, settleSettings } from "./settle-settings.ts";
+import { findingText, resolveSettings } from "./settle-settings.ts";
 import { upkeepOf } from "./upkeep-options.ts";
 
 const telemetryIntervalMs = 30_000;
@@ -36,7 +36,7 @@ export function addRunCommand(program: Command, actions: CliActions, io: CliCont
   addRunOptions(program.command("run"))
     .description("run this board in the foreground")
     .action(async (_: unknown, command: Command) => {
-      const { path, findings } = await settleSettings(command, actions);
+      const { path, findings } = await resolveSettings(command, actions);
       const [first, ...others] = findings.filter(({ severity }) => severity === "fatal");
       if (first !== undefined) {
         const more = others.length === 0 ? "" : ` (and ${others.length} more: see \`bramble config check ${path}\`)`;

@@ -17,7 +17,7 @@ export interface SettingsMistake {
 }
 
 export type ReadSettings<Value> =
-  /** `lines` has the line of each key at the top. */
+  /** `lines` has the line number of each top-level key. */
   | { readonly kind: "read"; readonly value: Value; readonly lines: ReadonlyMap<string, number> }
   | { readonly kind: "mistaken"; readonly mistakes: readonly SettingsMistake[] };
 

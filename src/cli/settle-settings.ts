@@ -1,4 +1,4 @@
-/** Joins flags, environment, file and defaults to the settings of a board, and judges them: for `run` and `config check`. */
+/** Merges and checks the settings from flags, environment, file and defaults, for `run` and `config check`. */
 import type { Command } from "commander";
 import type { CliActions } from "./cli-actions.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
@@ -11,10 +11,10 @@ export interface SettingsFinding extends Pick<Objection, "severity" | "message">
 }
 
 /**
- * `command` has parsed the options of `bramble run`, and has the file's settings afterwards. Throws `UsageError` if the
- * file cannot be read.
+ * `command` must have parsed the options of `bramble run`; the file's settings are added to it. Throws `UsageError` if
+ * the file cannot be read.
  */
-export async function settleSettings(
+export async function resolveSettings(
   command: Command,
   actions: Pick<CliActions, "settingsFacts">,
 ): Promise<{ readonly path: string; readonly findings: readonly SettingsFinding[] }> {
@@ -38,7 +38,7 @@ export function findingText(path: string, { line, message }: Pick<SettingsFindin
   return line === undefined ? message : `${path}:${line}: ${message}`;
 }
 
-/** A default is named by its key for people who use the file, and by its flag for others. */
+/** Messages name a default setting by its key if a file is used, and otherwise by its flag. */
 function settingNames(command: Command, usesFile: boolean): Pick<JudgedSettings, "nameOf" | "sourceOf"> {
   const sourceOf = (key: SettingKey) => {
     const source = command.getOptionValueSource(key) ?? "default";

@@ -1,6 +1,6 @@
 /**
- * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts
- * of applications. The exit code tells only of this board, for scripts that wait for it.
+ * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts of
+ * applications. The exit code reflects only this board, for scripts that wait for it.
  */
 
 import { messageOf, UsageError } from "../lib/errors.ts";
@@ -33,7 +33,7 @@ export async function showStatus(
   await poll(io, { everyMs: askAgainMs, timeoutMs: wait ?? 0 }, async (isLate) => {
     const { isReady, text, overview, voterOnly } = await readStatus(actions, dataDir, wait === undefined);
     const rows = (await actions.ownHealth(dataDir)) ?? [];
-    // The Node of a copy is the original's, which may well be Ready.
+    // A clone reads the original's Node, which may be Ready.
     const isWell = isReady && !rows.some(({ condition }) => condition === "Ready");
     const reason = isReady ? "this board is not Ready" : text;
     if (isWell || isLate()) {

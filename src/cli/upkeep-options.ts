@@ -1,4 +1,4 @@
-/** The options of `bramble run` by which a board keeps memory and disk space free. They are named after a kubelet's. */
+/** The options of `bramble run` that keep memory and disk space free. They are named after a kubelet's. */
 import { type Command, Option } from "commander";
 import { parseQuantity, quantityValue } from "../api/meta/quantity.ts";
 import {
@@ -37,7 +37,7 @@ export function logSizeValue(option: string): (text: string) => number {
   };
 }
 
-/** The same, or `0` for none. */
+/** Parses a log budget; `0` means that no logs are kept. */
 export function logBudgetValue(option: string): (text: string) => number {
   return (text) => (text === "0" ? 0 : logSizeValue(option)(text));
 }

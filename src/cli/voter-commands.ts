@@ -51,7 +51,7 @@ export async function addVoter(
   const { voters } = await ask(fleet.api);
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
-  // An invited board that is switched off may never come, so it does not count.
+  // An invited board that is switched off may never join, so it does not count.
   warnOfVoterCount(voters.length + 1, io);
   let shownStage = "";
   const added = await until(io, async () => {
@@ -173,7 +173,7 @@ async function until<T>(io: CliContext, look: () => Promise<T | undefined>): Pro
   return last.found;
 }
 
-/** While members change there may be no leader for a moment. If there is none at the last try, the fleet says why. */
+/** A membership change may leave no leader for a moment. Only the last try throws the fleet's error about that. */
 async function toleratingNoLeader<T>(look: () => Promise<T | undefined>, isLast: boolean): Promise<T | undefined> {
   try {
     return await look();

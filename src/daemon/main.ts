@@ -17,8 +17,8 @@ const longCommandMs = 2_000;
 const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
 
 /**
- * The time to connect to each but the last address of a name, for all connections that set none. Node's own 250 ms fail on
- * satellite and mobile links. This allows one lost packet there, and leaves time for the next address within a request's 10 s.
+ * The default connect timeout for each address of a name except the last. Node's 250 ms is too short on satellite and
+ * mobile links. This value allows one lost packet there, and leaves time for the next address within a request's 10 s.
  */
 const connectAttemptMs = 2_000;
 setDefaultAutoSelectFamilyAttemptTimeout(connectAttemptMs);
@@ -114,7 +114,7 @@ const context: CliContext = {
 async function main(): Promise<void> {
   const loadSets = async () => (await import("./lists/commands.ts")).commandSets;
   const exitCode = await runCli(process.argv.slice(2), actions, context, loadSets);
-  // A slow pipe, and any terminal of Windows, takes the output later. A reader that has left is no error.
+  // Writes to a slow pipe or a Windows terminal finish later. A closed reader is not an error.
   for (const stream of [process.stdout, process.stderr])
     await new Promise((resolve) => stream.on("error", resolve).write("", resolve));
   // Connections that are kept alive for the next request must not keep a finished command alive.

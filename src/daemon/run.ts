@@ -73,18 +73,18 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
     const { runVoterOnly } = await import("./voter-only/run-voter-only.ts");
     await runVoterOnly(boardOf(options, { ...own, identity: first }), run);
   }
-  while (!run.signal.aborted && !existsSync(directory.copyMarkPath))
+  while (!run.signal.aborted && !existsSync(directory.cloneMarkPath))
     await runUntilChange(boardOf(options, { ...own, identity: await directory.readIdentity() }), run);
   if (!run.signal.aborted) {
-    const { standAside } = await import("./board/stand-aside.ts");
+    const { idleAsClone } = await import("./board/stand-aside.ts");
     await onStarted();
-    await standAside(first, directory, own.environment, run.signal);
+    await idleAsClone(first, directory, own.environment, run.signal);
   }
   heap.stop();
   log.info("stopped");
 }
 
-/** Throws `UsageError` with all that is missing. */
+/** Throws a `UsageError` that lists all missing requirements. */
 async function requireRunnable(identity: BoardIdentity, directory: FleetDirectory, log: Logger): Promise<void> {
   const wants = missingRequirements(await gatherRequirementFacts());
   if (wants.length > 0) throw new UsageError(wants.join("; "));
@@ -129,11 +129,11 @@ interface Run {
   readonly onStarted: () => Promise<void>;
   /** Aborts when the process is asked to stop. */
   readonly signal: AbortSignal;
-  /** When the board's address has changed. */
+  /** The times at which the board's address changed. */
   readonly movesMs: number[];
 }
 
-/** Runs the board, and its voter if it has one, until the signal, a new address, or the news that it is a copy. */
+/** Runs the board and its voter, if any, until the signal, an address change, or the board's refusal as a clone. */
 async function runUntilChange(board: Board, run: Run): Promise<void> {
   const { manager, fail, signal, movesMs } = run;
   const { identity, directory, environment } = board;
@@ -153,7 +153,7 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
     onSeen: () => void networkService.read(running.services).greetPeers(),
   };
   const address = await nextAddress(ownAddresses, systemClock, question, AbortSignal.any([signal, refused.signal]));
-  if (original.value !== undefined) await writeDurably(directory.copyMarkPath, `${original.value}\n`);
+  if (original.value !== undefined) await writeDurably(directory.cloneMarkPath, `${original.value}\n`);
   if (signal.aborted) {
     log.info("stopping", { signal: signal.reason });
     await manager.stopping();

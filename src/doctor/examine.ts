@@ -34,14 +34,14 @@ export function examine(facts: HostFacts): readonly Finding[] {
     checkIdentity,
     checkHealth,
   ];
-  return gravestFirst([...requirements, ...rest.flatMap((check) => check(facts))]);
+  return sortBySeverity([...requirements, ...rest.flatMap((check) => check(facts))]);
 }
 
-/** A voter-only machine needs a disk and a clock, and nothing else of a board. */
+/** A voter-only machine needs only the checks of the disk and the clock. */
 export function examineVoterOnly(facts: HostFacts): readonly Finding[] {
-  return gravestFirst([...checkClock(facts), ...checkStorage(facts)]);
+  return sortBySeverity([...checkClock(facts), ...checkStorage(facts)]);
 }
 
-function gravestFirst(findings: readonly Finding[]): readonly Finding[] {
+function sortBySeverity(findings: readonly Finding[]): readonly Finding[] {
   return findings.toSorted((one, other) => rank[one.severity] - rank[other.severity]);
 }

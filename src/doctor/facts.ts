@@ -29,7 +29,7 @@ export const programNames = [
 ] as const;
 export type ProgramName = (typeof programNames)[number];
 
-/** By the names in `programs.ts`; absent if missing. The version is undefined if the program does not tell it. */
+/** Keyed by the names in `programs.ts`; missing programs are absent. The version is undefined if none is printed. */
 export type InstalledPrograms = Readonly<Record<string, { readonly version: string | undefined }>>;
 
 export interface HostFacts {
@@ -48,7 +48,7 @@ export interface HostFacts {
   readonly firewall: readonly FilterTable[];
   readonly power: PowerFacts;
   readonly fleet: FleetFacts;
-  /** The health table of the bramble that runs here. */
+  /** The health table of the local bramble process. */
   readonly health: readonly HealthRow[];
   /** Absent where the board is no voter, or its fleet meets at a shared broker. */
   readonly membership?: MembershipFacts;
@@ -99,9 +99,9 @@ export interface KernelFacts {
 }
 
 export interface RefusedRules {
-  /** What does not work without them. */
+  /** Describes what fails without these rules. */
   readonly effect: string;
-  /** Whether all pods need them. */
+  /** Whether all pods need these rules. */
   readonly isEssential: boolean;
   /** The error of nft, which explains the refusal if no option does. */
   readonly error: string;
@@ -110,7 +110,7 @@ export interface RefusedRules {
 
 /** An option of the kernel's configuration. */
 export interface KernelLack {
-  /** `CONFIG_NFT_NAT` */
+  /** For example `CONFIG_NFT_NAT`. */
   readonly name: string;
   readonly module: string | undefined;
   /** According to the kernel's files. `unlisted`: there is no list of this kernel's modules. */

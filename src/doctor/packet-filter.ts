@@ -4,7 +4,7 @@ import { includesAddress, parseNetwork } from "../lib/ipv4.ts";
 /** An iptables or nftables table. */
 export interface FilterTable {
   readonly program: "iptables" | "nft";
-  /** For nft with its family: `inet filter`. */
+  /** An nftables name includes the family: `inet filter`. */
   readonly name: string;
   readonly chains: readonly FilterChain[];
 }
@@ -44,7 +44,7 @@ const jumpsMax = 20;
 /** Bramble itself adds the rules for its packets to this chain. */
 const dockerUserChain = "DOCKER-USER";
 
-/** The hooked chains of the table that drop the packet. A rule that may or may not match counts in the packet's favour. */
+/** Returns the table's base chains that drop the packet. An uncertain match is assumed to let the packet pass. */
 export function droppingChains(table: FilterTable, packet: Packet): readonly FilterChain[] {
   return table.chains.filter((chain) => {
     if (chain.hook !== packet.hook) return false;
@@ -70,7 +70,7 @@ function follow(table: FilterTable, chain: FilterChain, packet: Packet, jumps: n
   return "return";
 }
 
-/** Undefined if that cannot be told. */
+/** Undefined if the result cannot be determined. */
 function isMatch({ field, values, isNegated }: FilterMatch, packet: Packet): boolean | undefined {
   const actual = field === undefined ? undefined : packet[field];
   if (actual === undefined) return undefined;

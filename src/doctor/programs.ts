@@ -5,7 +5,7 @@ export interface Program {
   readonly name: string;
   readonly debianPackage: string;
   readonly use: string;
-  /** Absent where any version will do. */
+  /** Absent if any version works. */
   readonly versions?: VersionRange;
 }
 
@@ -13,7 +13,7 @@ export interface Program {
 export interface VersionRange {
   readonly oldest: string;
   readonly newestTried: string;
-  /** The argument for which the program prints its version, and where that is in the text. The engine tells its own. */
+  /** The argument that prints the program's version, and a pattern to extract it. The engine's API reports its own. */
   readonly asked?: readonly [argument: string, pattern: RegExp];
 }
 
@@ -91,12 +91,12 @@ export function debianPackageOf(name: string): string | undefined {
 }
 
 /** A text that does not begin with a version counts as `tried`. */
-export function placeOfVersion(version: string, { oldest, newestTried }: VersionRange): "older" | "tried" | "newer" {
+export function classifyVersion(version: string, { oldest, newestTried }: VersionRange): "older" | "tried" | "newer" {
   if (difference(version, oldest) < 0) return "older";
   return difference(version, newestTried) > 0 ? "newer" : "tried";
 }
 
-/** Of the first part that differs; NaN for a part that is missing or no number. */
+/** The difference in the first part that differs; NaN if that part is missing or not a number. */
 function difference(version: string, limit: string): number {
   const parts = version.split(".");
   const differences = limit.split(".").map((part, index) => Number.parseInt(parts[index] ?? "", 10) - Number(part));

@@ -1,4 +1,4 @@
-/** In the decimal units of providers and registries: `0 B`, `940 kB`, `19.3 MB`, `2.10 GB`. */
+/** Formats bytes in decimal units, as providers and registries do: `0 B`, `940 kB`, `19.3 MB`, `2.10 GB`. */
 export function byteText(bytes: number): string {
   const units = ["B", "kB", "MB", "GB", "TB"];
   const rounded = Number(bytes.toPrecision(3));

@@ -28,8 +28,8 @@ export function delay(clock: Clock, delayMs: number, signal?: AbortSignal): Prom
 }
 
 /**
- * Like `Clock.after`, for a time limit. After this process has stood still, timers run before answers that have arrived
- * meanwhile are read. So the second half of the time begins only when the process runs again.
+ * Like `Clock.after`, for a timeout. After this process was stalled, timers fire before waiting answers are read. So
+ * the second half of the timeout starts only when the process runs again.
  */
 export function deadline(clock: Clock, limitMs: number, action: () => void): () => void {
   let isCancelled = false;
@@ -43,7 +43,7 @@ export function deadline(clock: Clock, limitMs: number, action: () => void): () 
   };
 }
 
-/** Whether `work` resolves within the limit. Rejects if it does. */
+/** Whether `work` resolves within the limit. Rejects if `work` rejects. */
 export function endsWithin(clock: Clock, limitMs: number, work: Promise<unknown>): Promise<boolean> {
   return new Promise((resolve, reject) => {
     const cancel = deadline(clock, limitMs, () => resolve(false));

@@ -1,7 +1,7 @@
 /** Adds the remedy to errors of a disk that is read-only, full or failing. */
 import { hasErrorCode, messageOf } from "./errors.ts";
 
-/** LevelDB's errors have no code of the system, only its `words`. */
+/** LevelDB's errors have no errno code, so they are recognized by `words`. */
 const faults = [
   {
     code: "EROFS",
@@ -27,14 +27,14 @@ const faults = [
   },
 ] as const;
 
-/** Undefined for any other error. */
+/** Undefined unless the error is a disk fault. */
 export function diskRemedy(thrown: unknown): string | undefined {
   const message = messageOf(thrown);
   const isOfLevel = (words: string) => message.includes("IO error: ") && message.endsWith(words);
   return faults.find(({ code, words }) => hasErrorCode(thrown, code) || isOfLevel(words))?.remedy;
 }
 
-/** The message of any error; that of a disk's fault is followed by the remedy, once. */
+/** Returns the error's message. For a disk fault, appends the remedy unless the message has it already. */
 export function withDiskRemedy(thrown: unknown): string {
   const message = messageOf(thrown);
   const remedy = diskRemedy(thrown);

@@ -1,4 +1,4 @@
-/** The container engines that a board can use, by the names under which its system has them. */
+/** The container engines that a board can use, with their names on the system. */
 
 export const engineNames = ["docker", "podman"] as const;
 export type EngineName = (typeof engineNames)[number];

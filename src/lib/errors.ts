@@ -19,15 +19,15 @@ export class Interruption extends UsageError {}
 
 /** The message of any thrown value. */
 export function messageOf(thrown: unknown): string {
-  const error = tellingError(thrown);
+  const error = mostSpecificError(thrown);
   return error instanceof Error ? error.message : String(error);
 }
 
 /**
- * A connection to a name with several addresses fails with one error for each, and no message. Returns the first that says more
- * than that this machine has no IPv6, or no IPv4. Returns any other value as it is.
+ * A connection to a name with several addresses fails with one error for each, and no message. Returns the first error
+ * that is not just about missing IPv6 or IPv4 support. Returns any other value unchanged.
  */
-export function tellingError(thrown: unknown): unknown {
+export function mostSpecificError(thrown: unknown): unknown {
   if (!(thrown instanceof AggregateError) || thrown.message !== "") return thrown;
   const lacksFamily = (error: unknown) =>
     ["ENETUNREACH", "EADDRNOTAVAIL", "EAFNOSUPPORT"].some((code) => hasErrorCode(error, code));

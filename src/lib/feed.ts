@@ -4,7 +4,7 @@ export class Feed<T> {
   readonly #subscribers: ((value: T) => void)[] = [];
   readonly #onError: (error: unknown) => void;
 
-  /** `onError` gets what a subscriber throws. The other subscribers are called nevertheless. */
+  /** `onError` receives a subscriber's exception. The other subscribers are still called. */
   constructor(onError: (error: unknown) => void) {
     this.#onError = onError;
   }

@@ -9,7 +9,7 @@ export function jsonOf(text: string): unknown {
   }
 }
 
-/** A schema of zod, which `lib` does not import. */
+/** The shape of a zod schema; `lib` does not import zod. */
 interface Schema<T> {
   safeParse(value: unknown): { readonly data?: T };
 }

@@ -1,4 +1,4 @@
-/** Text from elsewhere as one line, without the control characters that could end a header or steer a terminal. */
+/** Makes untrusted text one line, without control characters that could end a header or control a terminal. */
 export function oneLine(text: string, lengthMax = Number.POSITIVE_INFINITY): string {
   const line = text
     .slice(0, lengthMax)

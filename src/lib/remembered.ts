@@ -1,16 +1,16 @@
 export interface CacheLimits {
-  /** A full cache is emptied at once. */
+  /** The maximum number of entries. A full cache is cleared completely. */
   readonly keptMax: number;
   /** The results for longer texts are not kept. Without it, a text may have any length. */
   readonly lengthMax?: number;
 }
 
-/** For the paths and amounts that several steps of each request read. */
+/** Limits for caching the paths and quantities that each request parses several times. */
 const shortTexts: CacheLimits = { keptMax: 256, lengthMax: 256 };
 
 /**
- * `read` with its latest results kept, which callers share. Results are found by `text` alone, so it must determine
- * the further arguments. Neither `undefined` nor an exception is kept.
+ * Memoizes `read`; callers share the cached results. The key is `text` alone, so it must determine the other arguments.
+ * Neither `undefined` nor an exception is cached.
  */
 export function remembered<Result, More extends readonly unknown[] = []>(
   read: (text: string, ...more: More) => Result,

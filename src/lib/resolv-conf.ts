@@ -9,7 +9,7 @@ export interface ResolvConf {
   readonly options: readonly string[];
 }
 
-/** Passes over comments, unknown lines, and values that are no address or no domain. */
+/** Skips comments, unknown lines, and invalid addresses and domains. */
 export function parseResolvConf(text: string): ResolvConf {
   const nameservers: string[] = [];
   const options: string[] = [];

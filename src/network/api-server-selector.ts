@@ -62,7 +62,7 @@ export class ApiServerSelector {
       }
       return { againMs: checkEveryMs };
     }
-    // Being offline is no fault. The choice stays: the last voter may be the first to return.
+    // Being offline is not a fault. The selection stays, because the last voter may be the first to return.
     return { againMs: offlineCheckMs };
   }
 }

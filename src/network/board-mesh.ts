@@ -59,7 +59,7 @@ export interface NodeTraffic extends Omit<TunnelTraffic, "publicKey"> {
   readonly podCidr: string;
   /** The board that forwards packets to this one; undefined if they go there directly. */
   readonly via: string | undefined;
-  /** Of the route there. */
+  /** The MTU of the route to this board. */
   readonly mtu: number;
 }
 
@@ -72,7 +72,7 @@ const meshFailed: Fault = {
 
 /** Interval of checks of the tunnel's peers and routes, for changes that the probe does not see. */
 const checkMs = 60_000;
-/** Most of them leave out the bridge and the rules, whose damage other parts notice first. Each listing costs a process. */
+/** Most checks skip the bridge and the rules: other parts notice damage first, and a listing starts a process. */
 const checksPerFullCheck = 5;
 /** Interval of checks while a new peer has made no handshake. */
 const newPeerCheckMs = 5_000;
@@ -98,7 +98,7 @@ export class BoardMesh {
   #refusal: RulesRefused | undefined;
   #probes = 0;
   #lightChecksLeft = 0;
-  /** The board's own, as of the last full check. */
+  /** The board's own addresses, as of the last full check. */
   #addresses: readonly InterfaceAddress[] = [];
   /** The tunnel had fewer peers than it should when its counters were read last. */
   #lacksPeers = false;
@@ -244,7 +244,7 @@ export class BoardMesh {
     this.#probes += 1;
     if (this.#probes % probesPerTunnelProbe !== 0) return undefined;
     if (await probes.isTunnelFrozen()) return "wireguard-go was frozen";
-    // The list may have been read in the middle of a change.
+    // Reads the peers again, because the last read may have overlapped a change.
     if (!this.#lacksPeers) return undefined;
     await this.traffic();
     return this.#lacksPeers ? `another program removed peers from ${tunnelName}` : undefined;
@@ -263,10 +263,10 @@ export class BoardMesh {
     this.#lightChecksLeft = (isFull ? checksPerFullCheck : this.#lightChecksLeft) - 1;
     if (this.#areSessionsLost && this.#peersByKey.size > 0) {
       this.#areSessionsLost = false;
-      // They are added again below.
+      // The peers are added again below.
       await tunnel.set([...this.#peersByKey.keys()].flatMap((key) => ["peer", key, "remove"]));
     }
-    // Rules first: a link that cannot be set up must not keep a flushed table away.
+    // Writes the rules first, so that a flushed table is restored even if a link cannot be set up.
     const [ofRules] = await Promise.allSettled([isFull && this.#writeRules(podCidr)]);
     if (isFull) this.#addresses = await reconcileBridge(links, { ...this.#options, podCidr });
     const isLost = (node: string) => this.#paths.isLost(node, clock.monotonicMs());
@@ -313,7 +313,7 @@ export class BoardMesh {
     });
   }
 
-  /** A failure holds up nothing else: on many boards Docker's filter drops no packets. */
+  /** A failure here blocks nothing else: on many boards Docker's filter drops no packets. */
   async #openFilter(nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
     const relays = nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
     try {

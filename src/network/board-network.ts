@@ -35,7 +35,7 @@ export interface BoardNetwork {
    * retried.
    */
   update(nodes: readonly MeshNode[], voters?: readonly string[]): void;
-  /** Takes the addresses of all boards and voters, at which no Service gets a kept port. To be called before `update`. */
+  /** Sets the addresses of all boards and voters, where Services cannot use reserved ports. Call it before `update`. */
   setBoardAddresses(addresses: ReadonlySet<string>): void;
   /** Sends a packet to every peer, which learns this board's current address from it. Never throws. */
   greetPeers(): Promise<void>;
@@ -51,7 +51,7 @@ export interface BoardNetwork {
   updatePolicies(change: BoardPolicyChange): void;
   /** Checks everything now, because another program may have changed it. */
   check(): void;
-  /** Makes new handshakes with all peers, whose sessions a machine with the same key has taken over. */
+  /** Makes new handshakes with all peers, after a clone with the same key has taken over their sessions. */
   renewSessions(): void;
   /** Lowers the MTU of the route to a board; undefined lifts the limit. Resolves with the route's MTU. */
   limitMtu(node: string, mtu: number | undefined): Promise<number>;
@@ -71,7 +71,7 @@ export async function openBoardNetwork(ports: BoardNetworkPorts, options: BoardN
   const forwarding = forwardingRules(options, options.keptPorts);
   const { onRefusal = () => {} } = options;
   const services = new ServiceRules({ ...ports, ...forwarding, table: ports.serviceTable, onRefusal });
-  /** The pod that was given each address last. Policies know pods by their address alone. */
+  /** The latest pod for each address. Policies identify pods only by address. */
   const podAt = new Map<string, string>();
   const policies = new PolicyRules({
     ...ports,

@@ -10,7 +10,7 @@ export const tableName = "bramble";
 /** Of the bridge, the tunnel and pods: 1500 bytes of Ethernet minus WireGuard's 60 to 80. Routes may have a smaller one. */
 export const mtuBytes = 1420;
 
-/** A step takes a few commands. One that hangs is reported before its own time limit ends it. */
+/** A step runs a few commands. A hanging command is reported before its own timeout ends it. */
 export const stepMsMax = 18_000;
 /** Rules that another program has removed are back within 2 s. */
 export const rulesProbeMs = pulseMs;
@@ -43,7 +43,7 @@ export interface TunnelTraffic {
 
 /** The board's WireGuard interface. */
 export interface Tunnel {
-  /** The public part of the board's own key, which is made if there is none. */
+  /** The board's public key. Creates the key pair if there is none. */
   publicKey(): Promise<string>;
   /**
    * Creates the interface with the board's key, or adopts that of an earlier process, and sets it up. Throws `UsageError` if
@@ -120,19 +120,19 @@ export interface ForwardFilter {
    * chain. If a rule is refused, it adds the others and throws an error with cause and remedy.
    */
   accept(options: { readonly relays: boolean }): Promise<void>;
-  /** Likewise, adds or removes the rule for connections to Services and host ports from outside the fleet. */
+  /** Like `accept`: adds or removes the rule for connections to Services and host ports from outside the fleet. */
   acceptExposed(isWanted: boolean): Promise<void>;
   withdraw(): Promise<void>;
 }
 
-/** Questions to the kernel that start no process, and so can be asked every second. */
+/** Kernel checks that start no process, and so can run every second. */
 export interface NetworkProbes {
   /** False if the table was flushed or deleted. */
   hasRules(canary: Canary): Promise<boolean>;
   /** The number of routes by link. A link that is down has none. */
   routeCounts(): ReadonlyMap<string, number>;
   forwardsPackets(): boolean;
-  /** Only a tunnel that is a program can be. */
+  /** Only wireguard-go can freeze; the kernel's WireGuard cannot. */
   isTunnelFrozen(): Promise<boolean>;
 }
 

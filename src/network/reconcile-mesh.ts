@@ -25,21 +25,21 @@ export interface TunnelRequest {
   readonly peers: readonly MeshPeer[];
   readonly addresses: readonly InterfaceAddress[];
   readonly keepaliveSeconds: number | undefined;
-  /** The peers' endpoints by public key, as their Nodes had them at the last check. It is brought up to date. */
+  /** The peers' endpoints by public key, from their Nodes at the last check. Updated in place. */
   readonly declared: Map<string, string>;
   readonly isLost: (node: string) => boolean;
-  /** By node, where the path was found to carry less than it should. */
+  /** MTU limits by node, for paths that drop large packets. */
   readonly mtuLimits: ReadonlyMap<string, number>;
 }
 
 export interface TunnelState {
-  /** As they were before. */
+  /** The peers before the changes. */
   readonly peers: readonly TunnelPeer[];
-  /** Of the routes, by node. */
+  /** The routes' MTUs, by node. */
   readonly mtus: ReadonlyMap<string, number>;
 }
 
-/** After the bridge, because a route's source must be an address of the board. */
+/** Call it after `reconcileBridge`, because a route's source must be an address of the board. */
 export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<TunnelState> {
   const { podCidr, peers, addresses, declared, mtuLimits } = request;
   let actualPeers = await tunnel.peers();

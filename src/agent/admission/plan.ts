@@ -66,7 +66,7 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
       reason: "AppArmor",
       message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
     };
-  // A pod waits for the board's own resources: its successor would only be refused again.
+  // The pod waits instead of failing when the board lacks resources: a replacement pod would be refused too.
   const shortage = shortages(pod, node, others).find(
     ({ name }) => !isUnknownDevice(name, node) && !isBoardResource(name),
   );

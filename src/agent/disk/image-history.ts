@@ -1,6 +1,6 @@
 /**
- * Records what engines do not: which images the agent has pulled, when an image came to the board, and when it was last used.
- * The record is written only after a pull of a new image, or after the removal of a pulled one.
+ * Records facts that engines do not keep: which images the agent has pulled, when an image came to the board, and when
+ * it was last used. The record is written only after a pull of a new image, or after the removal of a pulled one.
  */
 import { readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -11,7 +11,7 @@ import { hasErrorCode, messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
-/** Times of 0 are unknown. */
+/** A time of 0 means unknown. */
 const entrySchema = z.object({ isPulled: z.boolean(), arrivedAtMs: z.number(), usedAtMs: z.number() });
 const historySchema = z.object({ images: z.record(z.string(), entrySchema) });
 type Entry = z.infer<typeof entrySchema>;
@@ -26,7 +26,7 @@ export interface ImageHistoryOptions {
 export class ImageHistory {
   readonly #options: ImageHistoryOptions;
   readonly #path: string;
-  /** By the id of the image. */
+  /** Keyed by image id. */
   #entries = new Map<string, Entry>();
   #hasListed = false;
   #isUnsaved = false;
@@ -48,7 +48,7 @@ export class ImageHistory {
     }
   }
 
-  /** A pod is about to use the image. `isPulled`: it has just come from a registry. Never rejects. */
+  /** Records that a pod is about to use the image. `isPulled`: the image was just pulled. Never rejects. */
   async noteUse(id: string, isPulled: boolean): Promise<void> {
     const nowMs = this.#options.clock.nowMs();
     const known = this.#entries.get(id) ?? { isPulled: false, arrivedAtMs: isPulled ? nowMs : 0, usedAtMs: 0 };
@@ -62,7 +62,7 @@ export class ImageHistory {
     return this.#entries.get(id)?.isPulled === true;
   }
 
-  /** The engine's images, completed from the record. */
+  /** The engine's images, with the recorded facts added. */
   async images(): Promise<readonly StoredImage[]> {
     // An image that is pulled during the listing may be missing from it.
     const gone = new Map(this.#entries);
@@ -81,7 +81,7 @@ export class ImageHistory {
   }
 
   #complete(image: StoredImage, nowMs: number): StoredImage {
-    // The images of the first listing came before this process, at an unknown time.
+    // Images in the first listing arrived before this process started, at an unknown time.
     const arrivedAtMs = this.#hasListed && image.taggedAtMs === 0 ? nowMs : 0;
     const known = this.#entries.get(image.id) ?? { isPulled: false, arrivedAtMs, usedAtMs: 0 };
     const entry = image.isUsed ? { ...known, usedAtMs: nowMs } : known;

@@ -15,7 +15,7 @@ const checkMs = 60_000;
 /** Images younger than this are kept, because a person who pulls one by hand is about to use it. */
 const ageMsMin = 120_000;
 /**
- * Images are listed when this share of the disk has filled up, so that large ones that came by hand are seen soon. Otherwise
+ * Images are listed each time this share of the disk fills up, to notice large, manually loaded images early. Otherwise
  * they would count as new when space is needed.
  */
 const arrivalShare = 0.01;
@@ -24,7 +24,7 @@ const logMsMin = 3_600_000;
 
 export interface DiskSpaceOptions {
   readonly runtime: Runtime;
-  /** Adds to what the engine records of its images. */
+  /** Lists the images with facts that the engine does not record. */
   readonly history?: Pick<Runtime, "images">;
   readonly clock: Clock;
   readonly log: Logger;
@@ -48,7 +48,7 @@ export interface DiskSpaceOptions {
 
 export function diskSpacePart(options: DiskSpaceOptions): Part {
   const { dataSpace, isPressed, marks, history } = options;
-  // The most that was free since the images were last listed.
+  // The maximum free space since the images were last listed.
   let freeBytesMax = 0;
   return {
     name: "disk",
@@ -84,15 +84,15 @@ const diskFull = {
 } as const;
 
 export interface SpaceRequest {
-  /** What is about to arrive. With it, removing begins as soon as less is free than it would leave. */
+  /** The size of incoming data. The thresholds apply to the space that will be free after it is written. */
   readonly bytes?: number;
   /** Keeps the containers of pods that have ended a short time ago, for their logs. */
   readonly keepsLogs?: boolean;
 }
 
 /**
- * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last spare data,
- * because nothing brings that back. Returns the free space afterwards.
+ * Removes unused images if the disk is filling up, then the containers of ended pods with their images, and last spare
+ * data, which cannot be restored. Returns the free space afterwards.
  */
 export async function makeSpace(
   options: DiskSpaceOptions,
@@ -107,7 +107,7 @@ export async function makeSpace(
   return (await freeSpareSpace(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
 }
 
-/** Only as far as the disk would be under pressure otherwise. `space` already lacks `bytes`. Returns whether it was. */
+/** Removes spare data until the disk has no pressure; returns whether it had. `bytes` is deducted in `space`. */
 async function freeSpareSpace(
   { spareSpace, isPressed, log }: DiskSpaceOptions,
   space: DiskSpace | undefined,
@@ -123,7 +123,7 @@ async function freeSpareSpace(
 }
 
 interface RemovalOptions extends DiskSpaceOptions {
-  /** The disk as it will be when the request's bytes are on it. */
+  /** The disk's space after the requested bytes are written. */
   readonly imageSpace: () => Promise<DiskSpace>;
 }
 
@@ -164,7 +164,7 @@ async function removeUnused(
   }
   const { older, previous } = removable(stored, needed, clock.nowMs());
   for (const image of [...older, ...previous]) {
-    // A previous version goes only while the disk is too full, and not to gain a margin.
+    // A previous version is removed only while the disk is too full, not to gain a margin.
     const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
     if (signal.aborted || !needsSpace(room, wantsMargin, marks)) break;
     await runtime.removeImage(image);
@@ -175,7 +175,7 @@ async function removeUnused(
   return room;
 }
 
-/** Returns whether there were any. */
+/** Returns whether there were any ended containers to remove. */
 async function removeEnded(
   { runtime, clock, log, hasEnded }: DiskSpaceOptions,
   signal: AbortSignal,

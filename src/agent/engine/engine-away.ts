@@ -1,10 +1,10 @@
-/** For the parts that need the engine. */
+/** Helpers for the parts that need the container engine. */
 import { RuntimeUnavailableError } from "../ports/runtime.ts";
 
-/** Removing images, or counting the files of all pods, takes minutes on a card. */
+/** Removing images, or counting the files of all pods, takes minutes on an SD card. */
 export const slowDiskMs = 1_800_000;
 
-/** The engine's own part reports this. */
+/** The engine part reports this error, so other parts need not. */
 export function isEngineAway(error: unknown): boolean {
   return error instanceof RuntimeUnavailableError;
 }

@@ -33,7 +33,7 @@ interface EngineOptions extends PartContext {
 export class EnginePart {
   readonly #options: EngineOptions;
   readonly #loop: PartLoop;
-  /** Ends the stream of events; undefined while there is none. */
+  /** Aborts the event stream; undefined while no stream is open. */
   #following: AbortController | undefined;
   #silentSinceMs: number | undefined;
   #faults: readonly Fault[] = [];

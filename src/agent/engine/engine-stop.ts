@@ -1,6 +1,6 @@
 /**
- * Ends all pods as if they were deleted when the engine is about to stop: alone, it would neither run hooks nor keep the order
- * of containers. The pods start again once the engine is back, or if it does not stop.
+ * Terminates all pods gracefully before the engine stops: the engine itself would neither run hooks nor stop containers
+ * in order. The pods start again once the engine is back, or if it does not stop.
  */
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
@@ -38,12 +38,12 @@ export class EngineStop {
     this.#options = options;
   }
 
-  /** Until the engine is back, no step of a pod is taken. */
+  /** While true, pods run no steps. It becomes false when the engine is back. */
   get isUnderWay(): boolean {
     return this.#ending !== undefined || this.#isAwaited;
   }
 
-  /** Does nothing if containers run on without the engine, or if it does not answer. Resolves when it may stop. */
+  /** Resolves when the engine may stop. Does nothing if containers outlive the engine, or if it does not answer. */
   async endPods(): Promise<void> {
     const { runtime, clock, log } = this.#options;
     let canEndPods = false;

@@ -61,7 +61,7 @@ export class AgentSession {
   readonly #parts = new PartCollector();
   #cancelPartTimer = () => {};
   #cancelTimer = () => {};
-  /** Apart from the timer of answers, because reports go on while a new session is due. */
+  /** A separate timer from the answer timeout, because reports continue while a new session is due. */
   #cancelHello = () => {};
   #pending: Promise<void> = Promise.resolve();
   #ended = false;
@@ -147,7 +147,7 @@ export class AgentSession {
       } catch (thrown) {
         this.#options.log.error("cannot process a message from the voter", { kind, error: messageOf(thrown) });
         this.#beginLater("unreadable message");
-        // A board that cannot store its slice must still be able to say so.
+        // A board that cannot store its slice must still be able to report that failure.
         this.#sendReport();
       }
     });

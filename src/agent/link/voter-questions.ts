@@ -1,4 +1,4 @@
-/** Questions of one kind to the home voter, over the board's link. Each is answered or times out. */
+/** Sends requests of one kind to the home voter over the board's link. Each is answered or times out. */
 import type { z } from "zod";
 import type { Clock } from "../../lib/clock.ts";
 import { jsonAs } from "../../lib/json-of.ts";

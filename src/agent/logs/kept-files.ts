@@ -1,6 +1,6 @@
 /**
- * The logs of removed containers: hard links to the engine's files, so that no line is written twice. Their names say all
- * that is known of them: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
+ * The logs of removed containers: hard links to the engine's files, so that no line is written twice. The path holds
+ * all metadata: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -22,10 +22,10 @@ export interface SizedFile extends KeptFile {
   readonly keptMs: number;
 }
 
-/** Even a short log takes a block, and its pod's directory another one. */
+/** Even a short log occupies one disk block, and its pod's directory another. */
 const overheadBytes = 8 * 1024;
 
-/** Part 0 has the lines before those of part 1. */
+/** Part 0 holds the older lines, part 1 the newer ones. */
 export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, nowMs: number): string {
   const { namespace, owner, pod, container, run, startMs, endMs = nowMs, exitCode = "" } = logged;
   const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
@@ -41,7 +41,7 @@ export async function keepFile(source: string, target: string): Promise<number> 
   return size + overheadBytes;
 }
 
-/** Of one namespace, or of all. The parts of a run are in their order. */
+/** Lists the kept files of one namespace, or of all. The parts of a run are in order. */
 export async function keptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
   if (!/^[a-z0-9-]*$/.test(namespace)) return [];
   const entries =

@@ -7,7 +7,7 @@ import type { RuntimeLogOptions } from "../ports/runtime.ts";
 
 /** Longer than any entry, also with every byte escaped. */
 const entryLengthMax = 128 * 1024;
-/** Of a line in pieces; the rest continues in a line of its own. */
+/** The limit for a line joined from pieces; the rest becomes a new line. */
 const lineLengthMax = 1024 * 1024;
 /** Texts here have one character for each byte: a piece may end within a character, and a log need not be UTF-8. */
 const bytewise = "latin1";
@@ -27,7 +27,7 @@ export function readLogFiles(paths: readonly string[], options: Options): AsyncG
   async function* written(): Chunks {
     for (const path of paths) {
       yield* createReadStream(path);
-      // It may end within an entry.
+      // The file may end in the middle of an entry.
       yield Buffer.from("\n");
     }
   }
@@ -35,27 +35,27 @@ export function readLogFiles(paths: readonly string[], options: Options): AsyncG
 }
 
 /**
- * The lines in `entries`, which begin with what is `written` so far and may go on. Entries that a power cut has damaged are left
- * out.
+ * Yields the lines in `entries`, skipping entries that a power cut has damaged. `written` reads the log as it is now;
+ * `entries` starts with the same data and may follow the log.
  */
 export async function* readLog(written: () => Chunks, options: Options, entries: Chunks): AsyncGenerator<Uint8Array> {
   let skipped = 0;
   if (options.tailLines !== undefined) {
-    // Counting first keeps no line in memory.
+    // Counts the lines first, so that none has to stay in memory.
     for await (const lines of logLines(written(), options)) skipped += lines.length;
     skipped = Math.max(0, skipped - options.tailLines);
   }
   for await (const lines of logLines(entries, options)) {
     const shown = lines.slice(skipped).map(({ time, log }) => {
       const end = log.endsWith("\n") || options.isVerbatim === true ? "" : "\n";
-      return `${options.timestamps ? `${inUtc(time)} ` : ""}${log}${end}`;
+      return `${options.timestamps ? `${toUtcTimestamp(time)} ` : ""}${log}${end}`;
     });
     skipped = Math.max(0, skipped - lines.length);
     if (shown.length > 0) yield Buffer.from(shown.join(""), bytewise);
   }
 }
 
-/** Turns lines with timestamps, as the engine answers with them, into entries. */
+/** Converts the engine's timestamped log lines to JSON log entries. */
 export async function* asJsonLog(chunks: Chunks): AsyncGenerator<string> {
   for await (const lines of linesOf(chunks)) {
     for (const line of lines) {
@@ -65,9 +65,9 @@ export async function* asJsonLog(chunks: Chunks): AsyncGenerator<string> {
   }
 }
 
-/** The lines that each chunk completes. */
+/** Yields the complete lines after each chunk. */
 async function* logLines(chunks: Chunks, { sinceMs }: Options): AsyncGenerator<readonly Line[]> {
-  /** By stream: the beginning of a line that is in pieces. */
+  /** The unfinished line of each stream. */
   const begun = new Map<unknown, Line>();
   const isWanted = ({ time }: Line) => sinceMs === undefined || Date.parse(time) >= sinceMs;
   for await (const texts of linesOf(chunks)) {
@@ -98,8 +98,8 @@ function parseEntry(text: string): (Line & { readonly stream: unknown }) | undef
   }
 }
 
-/** With nine digits, so that times sort as text. Docker leaves out zeros at the end, and Podman writes the board's zone. */
-function inUtc(time: string): string {
+/** Uses nine fraction digits, so that times sort as text. Docker omits trailing zeros, and Podman writes local time. */
+function toUtcTimestamp(time: string): string {
   const [, digits = ""] = /\.(\d+)/.exec(time) ?? [];
   const whole = new Date(time.replace(/\.\d+/, "")).toJSON() ?? time;
   return `${whole.slice(0, 19)}.${digits.padEnd(9, "0")}Z`;

@@ -8,7 +8,7 @@ export const systemLogDirectory = "/var/log";
 
 const nameLengthMax = 255;
 
-/** Writes nothing if the links are there. `root` is `/var/log`. */
+/** Writes nothing if the links exist. `root` is `/var/log`. */
 export async function linkLog(root: string, container: LoggedContainer): Promise<void> {
   if (container.logFile === undefined) return;
   const [ofPod, ofContainer] = linksOf(root, container);
@@ -29,7 +29,7 @@ export async function removeDeadLinks(root: string): Promise<void> {
     const entries = await readdir(join(root, folder), { recursive: true, withFileTypes: true }).catch(() => []);
     for (const { parentPath, name } of entries.filter((entry) => entry.isSymbolicLink())) {
       const path = join(parentPath, name);
-      // Only the file is missing for a moment while the engine rotates a log.
+      // Checks the directory, because the file is briefly missing while the engine rotates a log.
       const needed = folder === "pods" ? dirname(await readlink(path)) : await readlink(path);
       if (await (folder === "pods" ? stat(needed) : lstat(needed)).catch(() => undefined)) continue;
       await rm(path, { force: true });
@@ -38,12 +38,12 @@ export async function removeDeadLinks(root: string): Promise<void> {
   }
 }
 
-/** Also its parents, up to `levels` directories in all. */
+/** Also removes empty parents, up to `levels` directories in total. */
 export async function removeIfEmpty(directory: string, levels: number): Promise<void> {
   try {
     for (let path = directory, left = levels; left > 0; path = dirname(path), left -= 1) await rmdir(path);
   } catch {
-    // It is not empty, or gone already.
+    // The directory is not empty, or is already gone.
   }
 }
 

@@ -1,4 +1,4 @@
-/** A container of a pod, as far as the names of its log's files and links need it. */
+/** The facts about a container from which its log files and links are named. */
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
@@ -8,7 +8,7 @@ export interface LoggedContainer extends BoardRun {
   readonly id: string;
   readonly namespace: string;
   readonly podUid: string;
-  /** The pod itself if it has no workload. */
+  /** The pod's workload, or the pod itself if it has none. */
   readonly owner: PodOwner;
   readonly attempt: string;
   readonly logFile: string | undefined;
@@ -17,13 +17,13 @@ export interface LoggedContainer extends BoardRun {
 /** No name that the API accepts has a slash or an underscore, or begins with a dot. */
 const fileName = /^[a-z0-9][a-z0-9.-]*$/i;
 
-/** Undefined for a sandbox, for a container that has never run, and for one whose labels are no names. */
+/** Undefined for a sandbox, for a container that has never run, and for one whose labels are not valid names. */
 export function loggedContainer(container: RuntimeContainer): LoggedContainer | undefined {
   const { id, labels, state, startedAtMs: startMs, finishedAtMs, exitCode, logFile } = container;
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [
     ...[label.namespace, label.pod, label.uid, label.container, label.attempt],
   ].map((key) => labels[key]);
-  // Only an earlier release has made containers without a file that others can read.
+  // Only containers created by an earlier release have no readable log file.
   const [resource = logFile === undefined ? unknownOwner : "pods", owner = pod] =
     labels[label.workload]?.split("/") ?? [];
   const areNames = [namespace, pod, podUid, name, attempt, resource, owner].every((text) => fileName.test(text));

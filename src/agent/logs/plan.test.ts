@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { beyondBudget } from "./plan.ts";
+import { filesOverBudget } from "./plan.ts";
 
 const file = (name: string, bytes: number, keptMs: number, resource = "deployments") => ({
   namespace: "shop",
@@ -8,7 +8,7 @@ const file = (name: string, bytes: number, keptMs: number, resource = "deploymen
   keptMs,
 });
 const dropped = (files: readonly ReturnType<typeof file>[], bytesMax: number) =>
-  beyondBudget(files, { bytesMax, ageMsMax: 100 }, 100).map(({ owner, keptMs }) => `${owner.name} ${keptMs}`);
+  filesOverBudget(files, { bytesMax, ageMsMax: 100 }, 100).map(({ owner, keptMs }) => `${owner.name} ${keptMs}`);
 
 it("drops logs that are too old, and none within the budget", () => {
   expect(dropped([file("web", 5, 0), file("web", 5, 1)], 10)).toEqual(["web 0"]);

@@ -8,18 +8,15 @@ export interface BudgetedFile {
   readonly keptMs: number;
 }
 
-/**
- * Those that are too old, and then the oldest of whichever workload has the most: one that talks too much loses only its
- * own logs.
- */
-export function beyondBudget<File extends BudgetedFile>(
+/** Returns the expired logs, then the oldest logs of the largest workload, so a noisy workload loses only its own. */
+export function filesOverBudget<File extends BudgetedFile>(
   files: readonly File[],
   { bytesMax, ageMsMax }: UpkeepSettings["keptLogs"],
   nowMs: number,
 ): File[] {
   const isOld = ({ keptMs }: File) => nowMs - keptMs >= ageMsMax;
   const young = files.filter((file) => !isOld(file)).sort((one, other) => other.keptMs - one.keptMs);
-  // A file's rank is what its workload would take with it and all newer ones.
+  // A file's rank is its size plus that of all newer files of its workload.
   const taken = new Map<string, number>();
   const ranked = young.map((file) => {
     const workload = workloadOf(file);

@@ -1,4 +1,4 @@
-/** The part of a board that links containers' logs for collectors, and keeps them within a budget when containers go. */
+/** Links container logs for log collectors, and keeps the logs of removed containers within a budget. */
 import { createWriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -14,31 +14,31 @@ import { makeDirectories } from "../volumes/make-path.ts";
 import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
 import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
-import { beyondBudget } from "./plan.ts";
-import { cutTornEnd } from "./torn-log.ts";
+import { filesOverBudget } from "./plan.ts";
+import { truncatePartialEntry } from "./torn-log.ts";
 
 export interface PodLogsOptions extends PartContext {
   readonly runtime: Runtime;
   readonly budget: UpkeepSettings["keptLogs"];
-  /** `/var/log` */
+  /** `/var/log` on a board. */
   readonly linkDirectory: string;
-  /** On the engine's file system. Throws `RuntimeUnavailableError`. */
+  /** Returns a directory on the engine's file system. Throws `RuntimeUnavailableError`. */
   readonly findKeptDirectory: () => Promise<string>;
 }
 
-/** Looking at all kept files takes a while on a card, so old ones go in batches. */
+/** Scanning all kept files is slow on an SD card, so old files are removed in batches. */
 const sweepMsMin = 60 * 60_000;
 const sweepMsMax = 24 * 60 * 60_000;
-/** Of the budget: room that a sweep leaves, so that not every further log needs one. */
+/** The share of the budget that a sweep frees in advance, so that not every new log needs a sweep. */
 const spareShare = 0.1;
 const copyMsMax = 30_000;
 
 export class PodLogs {
-  /** The engine as the agent uses it: starting and removing a container also sees to its log. */
+  /** The runtime for the agent: it also links or keeps the log when a container starts or is removed. */
   readonly runtime: Runtime;
   readonly #options: PodLogsOptions;
   readonly #loop: PartLoop;
-  /** One change of files at a time: directories are removed when they are empty. */
+  /** Serializes file changes, because empty directories are removed. */
   readonly #turns = new Semaphore(1);
   #keptDirectory: string | undefined;
   #areLinked = false;
@@ -75,7 +75,7 @@ export class PodLogs {
     return this.#keptDirectory;
   }
 
-  /** For a disk so full that pods would be evicted. */
+  /** Removes all kept logs. Called when the disk is so full that pods would be evicted. */
   async dropKept(): Promise<void> {
     if (this.#keptBytes === 0) return;
     const directory = await this.keptDirectory();
@@ -96,7 +96,8 @@ export class PodLogs {
       const all = (await runtime.list(label.uid)).flatMap((container) => loggedContainer(container) ?? []);
       await removeDeadLinks(linkDirectory);
       for (const container of all) await linkLog(linkDirectory, container);
-      for (const { logFile, endMs } of all) if (logFile !== undefined && endMs !== undefined) await cutTornEnd(logFile);
+      for (const { logFile, endMs } of all)
+        if (logFile !== undefined && endMs !== undefined) await truncatePartialEntry(logFile);
       this.#areLinked = true;
     });
     return outcome;
@@ -108,7 +109,7 @@ export class PodLogs {
     const before = this.#keptBytes;
     const files = await withSizes(await keptFiles(root));
     const surplus = new Set(
-      beyondBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
+      filesOverBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
     );
     for (const { path } of surplus)
       await this.#turns.run(() => rm(path, { force: true }).then(() => removeIfEmpty(dirname(path), 4)));
@@ -136,7 +137,7 @@ export class PodLogs {
     }
   }
 
-  /** Rejects only while the engine is away: a log that cannot be kept must not keep its container. */
+  /** Rejects only while the engine is unavailable: a failure to keep the log must not block the container's removal. */
   async #removing(id: string): Promise<void> {
     const { budget, linkDirectory, log } = this.#options;
     const container = await this.#find(id);
@@ -150,7 +151,7 @@ export class PodLogs {
         log.warn("cannot keep the log of a removed container", { pod: container.pod, error: messageOf(thrown) }),
       );
     });
-    // The first kept log also starts the timer of its age.
+    // The first kept log also starts the expiry timer.
     if (this.#keptBytes > budget.bytesMax || (before === 0 && this.#keptBytes > 0)) this.#loop.wake();
   }
 

@@ -1,12 +1,12 @@
-/** A power cut may leave half an entry or zeros at the end of a log. Engines then fail, and lose whole lines before it. */
+/** A power cut may leave a partial entry or zeros at a log's end. Engines then fail, and lose earlier lines. */
 import { type FileHandle, open, truncate } from "node:fs/promises";
 import { ignoreMissing } from "../../lib/errors.ts";
 
 const blockBytes = 16 * 1024;
 const lineFeed = 10;
 
-/** Only for the log of a container that has ended. Writes nothing if it is whole. */
-export async function cutTornEnd(path: string): Promise<void> {
+/** Call it only after the container has ended. Writes nothing if the log is intact. */
+export async function truncatePartialEntry(path: string): Promise<void> {
   const file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;
   try {

@@ -1,6 +1,13 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { addressIn, type Claims, type ClaimVerdict, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
+import {
+  addressIn,
+  type IdentityTokens,
+  judgeIdentityTokens,
+  noTokens,
+  type TokenVerdict,
+  tokenText,
+} from "./identity-claim.ts";
 
 /** The Node, which each write gives a new revision. */
 class SharedNode {
@@ -14,8 +21,8 @@ class SharedNode {
 }
 
 class Boot {
-  claims: Claims = noClaims;
-  readonly findings = new Set<ClaimVerdict["finding"]>();
+  tokens: IdentityTokens = noTokens;
+  readonly findings = new Set<TokenVerdict["finding"]>();
   readonly #id: string;
   #isDue = false;
 
@@ -29,14 +36,14 @@ class Boot {
 
   read({ text, revision }: SharedNode): void {
     if (this.isRefused) return;
-    const { claims, finding } = judgeClaims(this.claims, { text, resourceVersion: `${revision}` }, this.#id);
-    this.#isDue ||= finding !== "none" || claims !== this.claims;
-    this.claims = claims;
+    const { tokens, finding } = judgeIdentityTokens(this.tokens, { text, resourceVersion: `${revision}` }, this.#id);
+    this.#isDue ||= finding !== "none" || tokens !== this.tokens;
+    this.tokens = tokens;
     this.findings.add(finding);
   }
 
   write(node: SharedNode): void {
-    if (this.#isDue && !this.isRefused) node.write(claimText(this.claims));
+    if (this.#isDue && !this.isRefused) node.write(tokenText(this.tokens));
     this.#isDue = false;
   }
 

@@ -1,44 +1,54 @@
-/** Keeps this board's claim on its Node, and acts on what `judgeClaims` finds. */
+/** Keeps this board's identity token on its Node, and acts on the result of `judgeIdentityTokens`. */
 import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
-import { addressIn, claimAnnotation, claimText, judgeClaims, noClaims } from "./identity-claim.ts";
+import { addressIn, identityTokenAnnotation, judgeIdentityTokens, noTokens, tokenText } from "./identity-claim.ts";
 
-/** A copy that was refused does not come back, so nothing shows when it has been dealt with. */
+/** How long the fault is shown. A refused clone never reconnects, so the board cannot detect that it was fixed. */
 const shownMs = 120_000;
-/** By then a copy has stopped, and its last reports are written. */
-const copyEndsMs = 5_000;
+/** After this time a clone has stopped, and its last reports are written. */
+const cloneEndsMs = 5_000;
 
-/** `onRefused` is called if this board is the copy, with the address of the first. It must end the link at once. */
+/** If this board is the clone, `onRefused` gets the original's address, and must close the link at once. */
 export function startIdentityPart(
   context: BoardContext,
   ownAddress: string,
   onRefused: (first: string) => void,
 ): PartLoop {
   const { node, facts, desired, reporter, clock } = context;
-  let claims = noClaims;
-  let copy: { readonly address: string; readonly seenMs: number } | undefined;
+  let tokens = noTokens;
+  let clone: { readonly address: string; readonly seenMs: number } | undefined;
   const reconcile = async () => {
-    const sinceMs = clock.monotonicMs() - (copy?.seenMs ?? Number.NEGATIVE_INFINITY);
-    if (copy === undefined || sinceMs >= shownMs) return undefined;
+    const sinceMs = clock.monotonicMs() - (clone?.seenMs ?? Number.NEGATIVE_INFINITY);
+    if (clone === undefined || sinceMs >= shownMs) return undefined;
     reporter.overwritten.send();
-    return { faults: [copied(node, copy.address)], againMs: (sinceMs < copyEndsMs ? copyEndsMs : shownMs) - sinceMs };
+    return {
+      faults: [clonedCardFault(node, clone.address)],
+      againMs: (sinceMs < cloneEndsMs ? cloneEndsMs : shownMs) - sinceMs,
+    };
   };
-  const loop = new PartLoop({ name: "identity", failure: copied(node, addressIn(undefined)), reconcile }, context);
+  const loop = new PartLoop(
+    { name: "identity", failure: clonedCardFault(node, addressIn(undefined)), reconcile },
+    context,
+  );
 
-  // Not in the loop: the claim must be part of the first report, and a copy must not send another.
+  // Runs outside the loop: the first report must contain the token, and a clone must not send another report.
   const judge = () => {
     if (!desired.isInStep.value) return;
     const { annotations = {}, resourceVersion = "0" } = desired.slice.value.view.node(node)?.metadata ?? {};
-    const verdict = judgeClaims(claims, { text: annotations[claimAnnotation] ?? "", resourceVersion }, facts.bootId);
+    const verdict = judgeIdentityTokens(
+      tokens,
+      { text: annotations[identityTokenAnnotation] ?? "", resourceVersion },
+      facts.bootId,
+    );
     const endpoint = annotations[endpointAnnotation];
-    claims = verdict.claims;
+    tokens = verdict.tokens;
     if (verdict.finding === "refused") return onRefused(addressIn(endpoint));
-    reporter.node.annotate({ [claimAnnotation]: claimText(claims) });
+    reporter.node.annotate({ [identityTokenAnnotation]: tokenText(tokens) });
     if (verdict.finding !== "none") reporter.node.repeat();
     if (verdict.finding !== "copyFound") return;
-    copy = { address: addressIn(endpoint, ownAddress), seenMs: clock.monotonicMs() };
+    clone = { address: addressIn(endpoint, ownAddress), seenMs: clock.monotonicMs() };
     loop.wake();
   };
   desired.slice.subscribe(judge);
@@ -47,7 +57,7 @@ export function startIdentityPart(
   return loop;
 }
 
-function copied(node: string, address: string): Fault {
+function clonedCardFault(node: string, address: string): Fault {
   return {
     reason: "IdentityCopied",
     message: `a second machine at ${address} ran as ${node}, as with a cloned card; it was refused and stops its pods`,

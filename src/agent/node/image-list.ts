@@ -78,7 +78,7 @@ export function nodeImages(stored: readonly StoredImage[]): NodeImages {
     .map(({ names, sizeBytes }) => ({ names: publicNames(names).slice(0, namesMax), sizeBytes }));
 }
 
-/** The agent's own tags as the digests that they stand for, which come first; images that are being loaded have no names. */
+/** Replaces the agent's internal tags with their digests, which come first. Images being loaded have no names. */
 function publicNames(names: readonly string[]): string[] {
   const builds = names.flatMap((name) => {
     const build = readBuildTag(name);

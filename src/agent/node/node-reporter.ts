@@ -58,7 +58,7 @@ export class NodeReporter {
     this.update();
   }
 
-  /** `docker://20.10.24` */
+  /** Sets the engine and its version, such as `docker://20.10.24`. */
   setEngine(engine: string): void {
     this.#engine = engine;
     this.update();
@@ -88,7 +88,7 @@ export class NodeReporter {
     const { rows } = health;
     if (this.#engine === undefined && !rows.some(({ condition }) => condition === "Ready")) return;
     const { metadata, spec, status } = this.#registered ?? {};
-    // A board that was always well needs no annotation that says so.
+    // A board that never had a fault needs no health annotation.
     if (rows.length > 0 || (this.#annotations[healthAnnotation] ?? metadata?.annotations?.[healthAnnotation]))
       this.#annotations = { ...this.#annotations, [healthAnnotation]: healthText(rows) };
     const state = {

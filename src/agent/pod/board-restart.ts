@@ -17,8 +17,8 @@ function isOfEarlierBoot(container: PodContainer, bootId: string): boolean {
 }
 
 /**
- * How many of the restarts up to the successor of `ended` are due to the board. A server may end with 0 when its
- * board shuts down, and the init containers of its pod run again.
+ * Counts the restarts that the board caused, including the one after `ended`. A server may exit with 0 when its board
+ * shuts down, and the init containers of its pod run again.
  */
 export function boardRestartsAfter({ spec }: Pod, ended: PodContainer | undefined, bootId: string): number {
   if (ended === undefined) return 0;
@@ -35,7 +35,7 @@ export function boardRestartConditions(
 ): PodCondition[] {
   const { spec } = pod;
   if (spec.restartPolicy === "Always") {
-    // That of one container, because a rollout counts the crashes of each.
+    // Uses the highest count, not the sum, because a rollout counts crashes per container.
     const counts = observed.containers.map((container) => boardRestartsAfter(pod, container, bootId));
     return [boardRestartsCondition(Math.max(0, ...counts))].filter((condition) => condition !== undefined);
   }

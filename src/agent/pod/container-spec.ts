@@ -123,7 +123,7 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
   const { container, role, sandbox, attempt, backoffLevel, boardRestarts, targetId } = start;
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace } = pod.spec;
   const runtime = ownValue(pod.metadata.annotations, runtimeHandlerAnnotation);
-  // A shim ends with its last container, and would take the next one along. Only a sandbox keeps it between two starts.
+  // A shim exits with its last container and could kill the next one. Only a sandbox keeps it alive between starts.
   const shim = sandbox.labels[label.shim];
   const inSandbox = { sandbox: sandbox.id };
   const ownProcesses = targetId === undefined ? "own" : { sandbox: targetId };

@@ -10,27 +10,27 @@ import { isOutOfSpace, pullFailure } from "./pull-failure.ts";
 import { StepError } from "./step-error.ts";
 
 export interface FoundImage extends EngineImage {
-  /** The name by which containers are made from it. */
+  /** The image name used to create containers. */
   readonly name: string;
-  /** Of its build, where that is known. */
+  /** The digest of the image's build, if known. */
   readonly digest?: string;
 }
 
 export interface LocalImage extends FoundImage {
-  /** It has just come from its registry, or from other boards. */
+  /** True if the image was just pulled from its registry or from other boards. */
   readonly isPulled?: boolean;
   /** The message of the event: `Successfully pulled image "hello:1"`. */
   readonly message: string;
 }
 
-export interface ImageOccasion {
+export interface ImageRequest {
   /** The container has run in this pod before. */
   readonly isRestart: boolean;
   /** Called whenever new bytes have arrived. */
   readonly onBytes?: () => void;
-  /** The pod has not begun, and its images are fetched ahead. */
+  /** Set if the images are pulled in advance, before the pod starts. */
   readonly ahead?: {
-    /** Of a pod that is only announced. */
+    /** The version of a pod that is announced but does not exist yet. */
     readonly nextVersion: string | undefined;
     /** May throw to prevent the pull. */
     beforePull(): void;
@@ -47,13 +47,13 @@ export interface PullOptions {
   readonly makeSpace: () => Promise<void>;
   /** The container has run in this pod before. */
   readonly isRestart?: boolean;
-  /** The build that the fleet wants, if any. `named` is what the engine has under the image's name. */
+  /** Returns the build that the fleet wants, if any. `named` is the engine's image with that name. */
   readonly chooseBuild?: ((named: EngineImage | undefined) => Promise<ImageBuild | undefined>) | undefined;
-  /** The agent's own pull. Without it, and where it gets no further, the engine pulls. */
+  /** The agent's own pull. If it is absent or cannot handle the image, the engine pulls. */
   readonly fetch?: ((build: ImageBuild | undefined) => Promise<FetchedImage>) | undefined;
-  /** The pod is only announced. Called before a pull, which it prevents by throwing. */
+  /** Set for a pod that is only announced. Called before a pull; it may throw to prevent the pull. */
   readonly beforePullAhead?: (() => void) | undefined;
-  /** Why the engine pulls instead. */
+  /** Called with the reason when the engine pulls instead. */
   readonly onFallback?: (why: string) => void;
 }
 
@@ -61,9 +61,9 @@ export interface PullOptions {
  * Returns the image after it is on the board. Throws `StepError` (`ErrImageNeverPull`, `ErrImagePull`,
  * `InvalidImageName`).
  *
- * Differs from Kubernetes in that a local image is used if a pull fails: a board that starts without its network must be able
- * to run its pods. Only a new pod waits for a build that was loaded, because a person has just asked for that one. So
- * does an announced pod for any build, because the old pod runs meanwhile.
+ * Differs from Kubernetes in that a local image is used if a pull fails: a board that starts without its network must
+ * be able to run its pods. Only a new pod waits for a build that was loaded, because a person has just asked for that
+ * one. An announced pod waits for any build, because the old pod runs meanwhile.
  */
 export async function ensureImage(
   container: Pick<Container, "image" | "imagePullPolicy">,
@@ -110,7 +110,7 @@ async function findNamed(reference: string, runtime: Runtime): Promise<FoundImag
   return reference.includes("@") ? findBuild(reference, { origin: "pulled", digest }, runtime) : undefined;
 }
 
-/** The names under which the engine may have a build: from the agent's pull, or from its own. */
+/** The names that a build may have in the engine, after a pull by the agent or by the engine. */
 export function namesOfBuild(reference: string, { origin, digest }: Omit<ImageBuild, "size">): readonly string[] {
   const names = [buildTag(reference, origin, digest), ...(origin === "pulled" ? [withDigest(reference, digest)] : [])];
   return names.filter(isImageName);
@@ -137,7 +137,7 @@ async function bring(
   const { fetch } = options;
   try {
     if (fetch !== undefined && isImageName(reference)) {
-      const { tag, digest, bytesFrom } = await withSpace(() => fetch(build), options);
+      const { tag, digest, bytesFrom } = await pullWithSpaceRetry(() => fetch(build), options);
       return { name: tag, digest, sources: sourcesText(bytesFrom) };
     }
   } catch (thrown) {
@@ -148,11 +148,11 @@ async function bring(
     options.onFallback?.(messageOf(thrown));
   }
   const name = build === undefined ? reference : withDigest(reference, build.digest);
-  await withSpace(() => pullOnce(name, runtime, options), options);
+  await pullWithSpaceRetry(() => pullOnce(name, runtime, options), options);
   return { name, ...(build !== undefined && { digest: build.digest }), sources: "" };
 }
 
-/** `: 12.0 MB from docker.io, 40.1 MB from shed` */
+/** Formats the sources as `: 12.0 MB from docker.io, 40.1 MB from shed`. */
 function sourcesText(bytesFrom: FetchedImage["bytesFrom"]): string {
   const largest = [...bytesFrom].sort(([, one], [, other]) => other - one).slice(0, 3);
   return largest.map(([source, bytes], at) => `${at === 0 ? ":" : ","} ${byteText(bytes)} from ${source}`).join("");
@@ -167,7 +167,7 @@ function invalidName(reference: string, thrown: unknown): StepError | undefined 
   return new StepError("InvalidImageName", message, { cause: thrown });
 }
 
-async function withSpace<T>(pull: () => Promise<T>, { signal, makeSpace }: PullOptions): Promise<T> {
+async function pullWithSpaceRetry<T>(pull: () => Promise<T>, { signal, makeSpace }: PullOptions): Promise<T> {
   try {
     return await pull();
   } catch (thrown) {

@@ -13,7 +13,7 @@ export const label = {
   role: "bramble.io/role",
   container: "bramble.io/container",
   image: "bramble.io/image",
-  /** Absent for an image that a person has put into the engine. */
+  /** Absent for an image that was loaded into the engine by hand. */
   imageDigest: "bramble.io/image-digest",
   attempt: "bramble.io/attempt",
   backoffLevel: "bramble.io/backoff-level",

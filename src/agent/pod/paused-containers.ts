@@ -1,4 +1,4 @@
-/** The containers that are paused for a moment. Probes, commands and stops wait for them, because they would fail. */
+/** Tracks briefly paused containers. Probes, commands and stops would fail on them, so they wait. */
 
 export class PausedContainers {
   readonly #resumptions = new Map<string, Promise<void>>();
@@ -16,12 +16,12 @@ export class PausedContainers {
     };
   }
 
-  /** Undefined if the container is not paused. */
+  /** Resolves when the container is resumed. Undefined if it is not paused. */
   resumption(id: string): Promise<void> | undefined {
     return this.#resumptions.get(id);
   }
 
-  /** Asks once the container runs, and again after a failure that a pause may have caused. */
+  /** Calls `ask` once the container runs, and again after a failure that a pause may have caused. */
   async whileRunning<T extends { readonly ok: boolean }>(id: string, ask: () => Promise<T>): Promise<T> {
     for (;;) {
       while (this.#resumptions.has(id)) await this.#resumptions.get(id);

@@ -42,7 +42,7 @@ export interface PodMemory {
   readonly resizes: ReadonlyMap<string, "inPlace" | "restart">;
   /** When a failed step may be repeated, by container name; the empty name stands for the pod. */
   readonly retryAtMs: ReadonlyMap<string, number>;
-  /** Whether the pod waits for another: one of its name that still ends, or one that an extension names. */
+  /** Whether the pod waits for another pod: a terminating one with the same name, or one that an extension names. */
   readonly nameTaken: boolean;
   /** Another board may run a pod of this name by now: one that runs here goes on, but none is started. */
   readonly mayBeReplaced: boolean;
@@ -186,12 +186,12 @@ function isForgotten(container: PodContainer, observed: ObservedPod): boolean {
   return newest !== undefined && container.attempt < newest.attempt - 1;
 }
 
-/** A person may start an ended container again, while the next one of its name runs already. */
+/** A user may restart an ended container by hand while its replacement is already running. */
 function isReplaced(container: PodContainer, observed: ObservedPod): boolean {
   return container !== latest(observed, container.role, container.name);
 }
 
-/** A sandbox that has ended before was restarted by a person. It has new namespaces, which its containers may not share. */
+/** A sandbox that ended and runs again was restarted by hand. Its containers may not share its new namespaces. */
 function liveSandbox(observed: ObservedPod): PodContainer | undefined {
   return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }

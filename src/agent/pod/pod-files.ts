@@ -49,7 +49,7 @@ export function hasOwnHosts({ spec }: Pod): boolean {
  * `boardHosts`. The first line is that of a kubelet, by which scripts recognize the file.
  */
 export function hostsFile(pod: Pod, address: string | undefined, boardHosts: string): string {
-  const aliases = withinOneLine(aliasEntries(pod));
+  const aliases = singleLineEntries(aliasEntries(pod));
   if (pod.spec.hostNetwork === true)
     return `# Kubernetes-managed hosts file (host network).\n${boardHosts}\n${aliases.join("\n")}\n`;
   const lines = [
@@ -78,7 +78,7 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
   const { dnsPolicy, dnsConfig, hostNetwork } = pod.spec;
   const asksCluster = dnsPolicy === "ClusterFirstWithHostNet" || (dnsPolicy === "ClusterFirst" && hostNetwork !== true);
   const board = parseResolvConf(resolution.boardResolvConf);
-  // The interface of a link-local address is the board's, and a pod with a network of its own does not have it.
+  // A link-local address needs the board's interface, which a pod with its own network does not have.
   const reachable = board.nameservers.filter((server) => hostNetwork === true || !server.includes("%"));
   let resolver: ResolvConf = { ...board, nameservers: reachable };
   if (dnsPolicy === "None") resolver = { nameservers: [], searches: [], options: [] };
@@ -94,9 +94,9 @@ export function resolvConf(pod: Pod, resolution: NameResolution): string {
       options: ["ndots:5"],
     };
   }
-  const options = withinOneLine(optionEntries(pod));
-  const nameservers = [...new Set([...resolver.nameservers, ...withinOneLine(dnsConfig?.nameservers)])];
-  const searches = [...new Set([...resolver.searches, ...withinOneLine(dnsConfig?.searches)])];
+  const options = singleLineEntries(optionEntries(pod));
+  const nameservers = [...new Set([...resolver.nameservers, ...singleLineEntries(dnsConfig?.nameservers)])];
+  const searches = [...new Set([...resolver.searches, ...singleLineEntries(dnsConfig?.searches)])];
   const lines = nameservers.slice(0, resolvConfNameserversMax).map((server) => `nameserver ${server}`);
   if (searches.length > 0) lines.push(`search ${searches.join(" ")}`);
   const allOptions = withoutOverridden([...resolver.options, ...options]);
@@ -112,8 +112,8 @@ function optionEntries({ spec }: Pod): string[] {
   return (spec.dnsConfig?.options ?? []).map(({ name = "", value }) => (value ? `${name}:${value}` : name));
 }
 
-/** Static pods, and pods that an earlier release stored, may have any text in these fields. */
-function withinOneLine(entries: readonly string[] = []): string[] {
+/** Drops entries that would break a line: static pods and pods from earlier releases may have any text here. */
+function singleLineEntries(entries: readonly string[] = []): string[] {
   return entries.filter((entry) => !breaksLine(entry)).flatMap((entry) => entry.trim() || []);
 }
 

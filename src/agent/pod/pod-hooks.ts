@@ -10,13 +10,13 @@ import type { EngineImage, RuntimeMount } from "../ports/runtime.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import type { ContainerAdditions } from "./container-spec.ts";
 import type { Problem } from "./container-status.ts";
-import type { ImageOccasion, PullOptions } from "./image.ts";
+import type { ImageRequest, PullOptions } from "./image.ts";
 import type { ContainerRole, ObservedPod } from "./observed-pod.ts";
 import type { ContainerVerdicts } from "./plan.ts";
 
 /** `Context` is the `AgentContext`, which itself contains the hooks. */
 export interface PodHooks<Context> {
-  /** The pod is planned again when one of these texts changes. */
+  /** The pod is planned again when one of the returned strings changes. */
   fingerprint?(pod: Pod, slice: SliceView): readonly string[];
   /** The build of an image that the slice assigns to the pod. */
   buildOf?(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined;
@@ -33,16 +33,16 @@ export interface PodHooks<Context> {
 
   /** Called before each computation of the pod's status. */
   podObserved?(pod: Pod, observed: ObservedPod): Promise<void>;
-  /** Why all containers of the pod wait. It replaces their own problems in the status. */
+  /** The reason why all containers of the pod wait. It replaces their own problems in the status. */
   waitReason?(uid: string): Problem | undefined;
   readonly condition?: AddedCondition;
   /** Called just before the new status is reported. */
   statusChanged?(pod: Pod, status: PodStatus, before: PodStatus): void;
 }
 
-export interface PodPull extends ImageOccasion {
+export interface PodPull extends ImageRequest {
   readonly pod: Pod;
-  /** Empty unless the image is a container's. */
+  /** Empty unless the image belongs to a container. */
   readonly containerName: string;
   readonly use: ImageUse;
   readonly credentials: Credentials;
@@ -72,7 +72,7 @@ export interface AddedCondition {
   of(pod: Pod): PodCondition | undefined;
 }
 
-/** Asks the hooks in their order, and returns the first answer. */
+/** Calls the hooks in order, and returns the first result. */
 export function firstAnswer<Hooks, Answer>(
   all: readonly Hooks[],
   ask: (hooks: Hooks) => Answer | undefined,

@@ -7,7 +7,7 @@ import { type ImageUse, imageUsesOf } from "../../api/rules/images/pod-images.ts
 import type { AgentContext } from "../agent-context.ts";
 import type { ImageSource } from "../volumes/image-volume.ts";
 import { imageHolderSpec } from "./container-spec.ts";
-import { ensureImage, type ImageOccasion, type LocalImage, namesOfBuild } from "./image.ts";
+import { ensureImage, type ImageRequest, type LocalImage, namesOfBuild } from "./image.ts";
 import { firstAnswer } from "./pod-hooks.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
@@ -15,7 +15,7 @@ import { pullCredentials } from "./pull-credentials.ts";
 export async function ensurePodImage(
   pod: Pod,
   container: Pick<Container, "name" | "image" | "imagePullPolicy">,
-  occasion: ImageOccasion,
+  occasion: ImageRequest,
   context: AgentContext,
   signal: AbortSignal,
 ): Promise<LocalImage> {

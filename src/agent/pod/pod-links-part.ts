@@ -1,10 +1,10 @@
-/** Puts pods back on the board's bridge, after their links or the bridge were set down or deleted. */
+/** Reattaches pods to the board's bridge after their links or the bridge were set down or deleted. */
 import { pulseMs } from "../../lib/clock.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
 import type { PodNetwork } from "../ports/network.ts";
 import type { PodWorker } from "./pod-worker.ts";
 
-/** A pod that cannot be connected again has an event of its own. */
+/** A pod that cannot be reattached gets its own event. */
 export function podLinksPart(workers: ReadonlyMap<string, PodWorker>, network: PodNetwork): Part {
   const disconnected = () =>
     [...workers.values()].filter(({ uid, isAttached }) => isAttached && !network.isAttached(uid));
@@ -24,7 +24,7 @@ export function podLinksPart(workers: ReadonlyMap<string, PodWorker>, network: P
     probe: {
       everyMs: 3 * pulseMs,
       run() {
-        // Twice in a row: a link also goes with a sandbox that has ended, shortly before the engine reports that.
+        // Must fail twice in a row: a link also vanishes when its sandbox ends, shortly before the engine reports that.
         const isBroken = disconnected().length > 0;
         const isSure = isBroken && wasBroken;
         wasBroken = isBroken && !isSure;

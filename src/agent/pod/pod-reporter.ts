@@ -65,7 +65,7 @@ export class PodReporter {
     };
     const previous = withForeignConditions(before, pod.status, added);
     const statusOf = (generation: number | undefined) => podStatus(pod, { ...facts, generation }, previous);
-    // A deletion or a new image counts as a generation. To save a write, that is reported with the change that follows.
+    // A deletion or a new image raises the generation. To save a write, it is reported with the next status change.
     if ((isTerminating(pod) || isStopping) && sameJson(statusOf(before.observedGeneration), before)) return before;
     const status = statusOf(pod.metadata.generation);
     if (sameJson(status, before)) return before;

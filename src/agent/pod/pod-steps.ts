@@ -116,7 +116,7 @@ export async function startContainer(
   const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
   const variables = environment(pod, container, context.slice(), podPlace(pod, context), context.services());
-  // Not with the sandbox, which an earlier release may have started without this file.
+  // Written here, not with the sandbox, because an earlier release may have started the sandbox without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
   const start = { pod, container, role: step.role, image, context, signal };

@@ -95,7 +95,7 @@ export class PodWorker {
     return this.#context.slice().pods.get(this.uid);
   }
 
-  /** The pod, also after it has left the slice. */
+  /** The last known pod, even after it has left the slice. */
   get knownPod(): Pod | undefined {
     return this.pod ?? this.#lastPod;
   }
@@ -108,7 +108,7 @@ export class PodWorker {
     return (this.#lastPod ?? this.pod)?.metadata.name ?? this.#observedName.name;
   }
 
-  /** `daemonsets/sensor` */
+  /** The pod's workload, such as `daemonsets/sensor`. */
   get workload(): string | undefined {
     const pod = this.knownPod;
     return pod === undefined ? this.#observedName.workload : workloadOf(pod);
@@ -119,7 +119,7 @@ export class PodWorker {
     return this.#lastPod === undefined && this.pod === undefined;
   }
 
-  /** Whether the pod waited for the end of another at the last plan. */
+  /** Whether the last plan made the pod wait for another pod to end. */
   get isWaitingForName(): boolean {
     return this.#isWaitingForName;
   }
@@ -143,7 +143,7 @@ export class PodWorker {
     return this.#steps.done.attachedSandbox !== undefined && this.#running === undefined && !this.isEnding;
   }
 
-  /** Connects the pod again, with the sandbox that the engine shows now. */
+  /** Reattaches the pod to the bridge, using its current sandbox. */
   attachAgain(): void {
     this.#steps.forgetAttachment();
     this.compare();
@@ -295,7 +295,7 @@ export class PodWorker {
     return new Map(verdicts.flatMap((each) => [...(each ?? [])]));
   }
 
-  /** Why containers wait, by their names. */
+  /** The reason why each container waits, by container name. */
   #problems(pod: Pod): ReadonlyMap<string, Problem> {
     const ofAll = firstAnswer(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
     if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));

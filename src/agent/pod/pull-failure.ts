@@ -5,13 +5,13 @@ import { FetchError } from "../ports/images.ts";
 
 const noBuild = /no matching manifest|no match for platform|does not match the specified platform/i;
 const missing = /manifest unknown|manifest for .* not found|name unknown|failed to resolve .*: not found/i;
-/** After a refusal, engines ask an "insecure" registry once more without TLS, and pass on only what came of that. */
+/** After a refusal, engines retry an "insecure" registry without TLS, and report only the second error. */
 const refused =
   /unauthorized|authentication required|no basic auth credentials|denied|403 Forbidden|HTTP request to an HTTPS server/i;
 
 /**
- * A pull fails behind a status of 200, with nothing but a sentence. That is always passed on, and only chooses the advice.
- * The first that matches applies.
+ * A failed pull has HTTP status 200 and only an error text. The text is always shown; the first matching pattern adds
+ * advice.
  */
 const explanations: readonly (readonly [answer: RegExp, explain: (host: string, arch: string) => string])[] = [
   [noBuild, (_, arch) => `the image has no build for this board's architecture, ${arch}`],
@@ -34,7 +34,7 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   ],
 ];
 
-/** `answer` is what the engine or the agent's own pull has said; `arch` is the board's. */
+/** `answer` is the error from the engine or from the agent's own pull; `arch` is the board's architecture. */
 export function pullFailure(image: string, answer: unknown, arch: string, isLoaded = false): string {
   const text = messageOf(answer);
   const { registry } = splitImageName(image);

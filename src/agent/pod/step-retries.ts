@@ -52,7 +52,7 @@ export class StepRetries {
     return withinSeconds;
   }
 
-  /** The step that is being repeated makes progress. Returns whether it had a problem until now. */
+  /** Records that the retried step makes progress. Returns whether it had a problem until now. */
   resumed(name: string): boolean {
     return this.#problems.delete(name);
   }

@@ -1,4 +1,4 @@
-/** Takes the steps of one pod, and remembers their results and failures for its next plan. */
+/** Runs the steps of one pod, and remembers their results and failures for its next plan. */
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import { assert } from "../../lib/assert.ts";
@@ -23,14 +23,14 @@ import { eventReason, stepProblem } from "./step-failure.ts";
 import { StepRetries } from "./step-retries.ts";
 import { stopContainers } from "./stop-containers.ts";
 
-export interface StepOccasion {
+export interface StepContext {
   /** Undefined if the pod is no longer in the slice. */
   readonly pod: Pod | undefined;
   /** The pod as it last was in the slice. */
   readonly lastPod: Pod | undefined;
   readonly observed: ObservedPod;
   readonly signal: AbortSignal;
-  /** A download that had failed receives bytes again. */
+  /** Called when a failed download receives bytes again. */
   readonly onResumed: () => void;
 }
 
@@ -52,7 +52,7 @@ export class StepRunner {
     this.#containers = containers;
   }
 
-  /** The results of steps that the engine does not show. */
+  /** The step results that cannot be read from the engine. */
   get done(): Pick<PodMemory, "filesReady" | "filesGone" | "attachedSandbox"> {
     return { filesReady: this.#filesReady, filesGone: this.#filesGone, attachedSandbox: this.#attachedSandbox };
   }
@@ -67,7 +67,7 @@ export class StepRunner {
   }
 
   /** Rejects if the step fails or is interrupted. For a failure, call `failed`. */
-  async take(step: PodStep, occasion: StepOccasion): Promise<void> {
+  async take(step: PodStep, occasion: StepContext): Promise<void> {
     await this.#carryOut(step, occasion);
     this.retries.succeeded(containerNameOf(step));
   }
@@ -92,7 +92,7 @@ export class StepRunner {
     );
   }
 
-  async #carryOut(step: PodStep, { pod, lastPod, observed, signal, onResumed }: StepOccasion): Promise<void> {
+  async #carryOut(step: PodStep, { pod, lastPod, observed, signal, onResumed }: StepContext): Promise<void> {
     const context = this.#context;
     switch (step.type) {
       case "stop":

@@ -10,13 +10,13 @@ export interface RegistryCredential {
 export type Credentials = (reference: string) => readonly RegistryCredential[];
 
 export type FetchFailure =
-  /** The other side does not answer, or has stopped in between. */
+  /** The server does not answer, or stopped during the transfer. */
   | "unreachable"
   /** The registry has no such tag or digest. */
   | "missing"
-  /** The engine's own pull may get further. */
+  /** A pull by the engine may still succeed. */
   | "unsupported"
-  /** It would not. */
+  /** A pull by the engine would fail too. */
   | "final";
 
 export class FetchError extends Error {
@@ -29,18 +29,18 @@ export class FetchError extends Error {
   }
 }
 
-/** The engine has read an archive, and cannot make an image of it although its disk has room. */
+/** The engine cannot import an image archive, although its disk has enough space. */
 export class ImageRefusedError extends Error {
   override readonly name = "ImageRefusedError";
 }
 
 export interface FetchedImage {
-  /** The `buildTag` under which the engine has it. */
+  /** The image's `buildTag` in the engine. */
   readonly tag: string;
   readonly digest: string;
-  /** By the name of each source. */
+  /** The bytes received, by source name. */
   readonly bytesFrom: ReadonlyMap<string, number>;
 }
 
-/** A source that sends less within its time limit has stalled. */
+/** A source that sends fewer bytes than this within its timeout has stalled. */
 export const trickleBytes = 1_024;

@@ -20,8 +20,8 @@ export interface RuntimeContainer {
   readonly error: string;
   readonly imageId: string;
   /**
-   * Its log, in a format of `logs/log-file.ts`; earlier lines may be in `<logFile>.1`. Absent before its start, and for a
-   * container that an earlier release made.
+   * The path of the log, in a format of `logs/log-file.ts`; older lines may be in `<logFile>.1`. Absent before the
+   * container starts, and if an earlier release created it.
    */
   readonly logFile?: string;
   readonly createdAtMs: number;
@@ -107,7 +107,7 @@ export interface RuntimeContainerSpec {
   };
   /** From `limitTogether`. */
   readonly group?: string;
-  /** Containers with the same value share the engine's process that watches over them, where the engine can do that. */
+  /** Containers with the same value share one shim process, if the engine supports that. */
   readonly shim?: string;
   /** The name of an OCI runtime that the engine knows; by default the engine's own. */
   readonly runtime?: string;
@@ -133,7 +133,7 @@ export interface RuntimeLogOptions {
   readonly tailLines: number | undefined;
   readonly sinceMs: number | undefined;
   readonly timestamps: boolean;
-  /** A last line that the program did not end gets no line feed. */
+  /** Adds no line feed to an unterminated last line. */
   readonly isVerbatim?: boolean;
 }
 
@@ -165,11 +165,11 @@ export interface RuntimeSessionOptions {
  */
 export interface Runtime {
   readonly engine: EngineName;
-  /** `docker`, `20.10.24`; `problem` says what to do if that is too old. Called first at each connection. */
+  /** Returns e.g. `docker`, `20.10.24`; `problem` has the fix if that is too old. Called first on each connection. */
   version(): Promise<{ readonly name: string; readonly version: string; readonly problem?: string | undefined }>;
   /** The cheapest request. It stays unanswered while the engine is frozen, until `signal` aborts. */
   ping(signal: AbortSignal): Promise<void>;
-  /** Tries to get an engine going that has left pings unanswered for `silentMs`. Never throws. */
+  /** Tries to recover an engine that has not answered pings for `silentMs`. Never throws. */
   revive(silentMs: number): void;
   /** False where the kernel has no memory cgroup: containers then run without their memory limits. */
   limitsMemory(): Promise<boolean>;
@@ -256,9 +256,9 @@ export interface EngineImage {
   readonly id: string;
   /** Empty for root. */
   readonly user: string;
-  /** The paths of its `VOLUME`s, if it has any. */
+  /** The image's `VOLUME` paths, if any. */
   readonly volumes?: readonly string[];
-  /** The engine has pulled it itself. */
+  /** True if the engine itself pulled the image. */
   readonly isFromRegistry?: boolean;
 }
 

@@ -10,7 +10,7 @@ export interface FleetStore {
   writeFleet(): Promise<void>;
 }
 
-/** What the board itself keeps beside its slice: the last good pods of DaemonSets. It may contain Secrets. */
+/** Stores the board's own data beside its slice: the last good pods of DaemonSets. It may contain Secrets. */
 export interface KeptStore {
   loadKept(): Promise<readonly SliceObject[]>;
   /** Like `SliceStore.change`. */

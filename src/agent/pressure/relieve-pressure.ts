@@ -73,7 +73,7 @@ export function pressurePart(options: PressureOptions): Part {
       const isPresent = (one: Pressure) => clock.monotonicMs() - (lastMs.get(one) ?? -calmMs) < calmMs;
       const faults = pressures.filter(isPresent).map(pressureFault);
       if (faults.length === 0) onCalm();
-      // Now, so that no new pods come during the eviction, which may count the files of all pods.
+      // Set before the eviction, which may be slow because it counts all pods' files, so that no new pods arrive.
       health.set(name, faults);
       await evictFor(short, options, vain);
       return { faults, againMs: untilNext(clock, checkMs) };

@@ -28,9 +28,9 @@ export interface SliceView {
   persistentVolume(name: string): PersistentVolume | undefined;
   /** Whether the fleet has other boards. */
   readonly hasPeers: boolean;
-  /** An object of a kind that the agent does not know. Each kind must always be read with the same schema. */
+  /** Finds an object of a kind that is not built into the agent. Always read a kind with the same schema. */
   find<Parsed>(schema: z.ZodType<Parsed>, kind: string, namespace: string, name: string): Parsed | undefined;
-  /** All objects of such a kind. */
+  /** Like `find`, for all objects of the kind. */
   list<Parsed>(schema: z.ZodType<Parsed>, kind: string): readonly Parsed[];
 }
 

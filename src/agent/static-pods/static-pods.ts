@@ -67,7 +67,7 @@ export class StaticPods {
     if (sources.length === 0 && this.#kept.manifests.length > 0) await this.#keep();
   }
 
-  /** One for each source, which it reads again and again. To be run after `load`. */
+  /** One part for each source, which polls that source. Run them after `load`. */
   get parts(): readonly Part[] {
     const { clock, sources, onChange } = this.#options;
     return sources.map((source) => {

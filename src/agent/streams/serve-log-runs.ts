@@ -1,4 +1,4 @@
-/** Serves the logs of all runs that a board has: of containers in its engine, and of removed ones. */
+/** Serves the logs of all container runs on a board, including those of removed containers. */
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
@@ -47,7 +47,7 @@ export async function serveRun(
   stream.end({ type: "closed" });
 }
 
-/** The engine lists a container until its removal has ended, but has no log of it from the moment that the removal begins. */
+/** The engine still lists a container during its removal, but no longer serves its log. */
 async function* readRun(
   context: StreamContext,
   { namespace, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
@@ -82,7 +82,7 @@ async function presentRuns({ runtime }: StreamContext, selector: string, namespa
   return runs.filter((run) => run.namespace === namespace);
 }
 
-/** To be asked after the engine: a log is kept before its container is removed, so no run is in neither list. */
+/** Call it after listing the engine: a log is kept before its container is removed, so no run is missed. */
 async function keptRuns({ keptLogs }: StreamContext, namespace: string) {
   const runs = keptLogs === undefined ? [] : await keptFiles(await keptLogs(), namespace);
   return runs.filter((run) => run.namespace === namespace);

@@ -1,4 +1,4 @@
-/** The kinds of streams that others add to those of pods. */
+/** The stream types that other parts add to the pods' streams. */
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 
@@ -14,7 +14,7 @@ export type StreamServer<Request = StreamRequest> = (
   signal: AbortSignal,
 ) => Promise<void>;
 
-/** By the type of the request. The board refuses a type without a server. */
+/** The servers by request type. The board refuses a type without a server. */
 export type StreamServers = { readonly [Type in StreamRequest["type"]]?: StreamServer<RequestOf<Type>> };
 
 /** Accepts the stream, and sends one text on channel 1. */

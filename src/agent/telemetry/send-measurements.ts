@@ -22,7 +22,7 @@ export interface MeasurementSenderOptions extends Environment {
 
 /** The mesh is measured the first time and then once in this many times: it needs a command, and changes slowly. */
 const meshEvery = 4;
-/** Likewise. Its bytes are paid for, too. */
+/** The same interval for the uplink's counters: sending them also costs metered bytes. */
 const uplinkEvery = 20;
 
 export class MeasurementSender {

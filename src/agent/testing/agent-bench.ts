@@ -11,9 +11,9 @@ export type AgentBench = Awaited<ReturnType<typeof agentBench>>;
 export async function agentBench(options: Partial<SimulatedRuntimeOptions> = {}) {
   const clock = new VirtualClock();
   const commands = {
-    /** The result of probes by command. */
+    /** The result of exec probes. */
     isWell: true,
-    /** The end of the command `slow`. */
+    /** Resolve it to end the command `slow`. */
     slow: Promise.withResolvers<{ exitCode: number; output: string }>(),
   };
   const engine = new SimulatedRuntime({

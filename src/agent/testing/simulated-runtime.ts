@@ -132,7 +132,7 @@ export class SimulatedRuntime implements Runtime {
     if (this.isFrozen) await new Promise(() => {});
   }
 
-  /** For how long it had been silent at each attempt to revive it. */
+  /** The `silentMs` of each call of `revive`. */
   readonly revivals: number[] = [];
 
   revive(silentMs: number): void {

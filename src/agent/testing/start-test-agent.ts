@@ -1,4 +1,4 @@
-/** A board's context and its agent, with defaults for all that a test does not care about. */
+/** Starts a board context and an agent for a test, with default options. */
 
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { defaultUpkeep } from "../../api/rules/node-pressure/upkeep-settings.ts";

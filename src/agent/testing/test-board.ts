@@ -46,9 +46,9 @@ export class TestSliceStore implements SliceStore {
   readonly #kept: FleetChange[] = [];
   readonly #own = new Map<string, SliceObject>();
   writes = 0;
-  /** Those of `writes` that went to `changeKept`. */
+  /** How many of `writes` were calls of `changeKept`. */
   keptWrites = 0;
-  /** Called before each of these; may throw. */
+  /** Called before each `changeKept`; may throw. */
   beforeKeeping = () => {};
 
   async loadKept(): Promise<readonly SliceObject[]> {
@@ -180,7 +180,7 @@ export class TestBoard {
   readonly policies: BoardPolicyChange[] = [];
   readonly dataDir: string;
   facts = testFacts;
-  /** For agents that start from now on. */
+  /** Options for agents that are started later. */
   options: Partial<TestAgentOptions> = {};
   readonly #runtime: Runtime;
   readonly #clock: Clock;

@@ -8,17 +8,17 @@ import type { Runtime, RuntimeContainer } from "../ports/runtime.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 
 export interface ClaimDriver {
-  /** Called once, before all others. */
+  /** Called once, before all other methods. */
   attach(pods: BoardPods): void;
   /** Throws `StepError` (`FailedMount`) while the claim has no volume that the pod may use. */
   volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume;
   /** Whether a claim of the pod may have gone to another board while this one was off. The pod then waits for a voter. */
   mayHaveMoved(pod: Pod): boolean;
-  /** The engine answers, and has these containers. */
+  /** Called with the engine's containers when the engine connects. */
   engineReady(containers: readonly RuntimeContainer[]): void;
   /**
-   * `pods`: those of the slice that have not left the board. `areAllKnown` is false while the board also has a pod whose
-   * volumes are unknown. Also called when a voter confirms the slice, and every few minutes.
+   * `pods`: the pods of the slice that have not left the board. `areAllKnown` is false while the board also has a pod
+   * whose volumes are unknown. Also called when a voter confirms the slice, and every few minutes.
    */
   podsChanged(pods: readonly Pod[], areAllKnown: boolean): void;
   /** Nothing of the pod is left on the board. */
@@ -29,11 +29,11 @@ export interface ClaimDriver {
   settled(): Promise<void>;
 }
 
-/** What the driver gets of the agent. */
+/** The agent's interface for the driver. */
 export interface BoardPods {
   readonly runtime: Runtime;
   readonly paused: PausedContainers;
-  /** With the static pods. */
+  /** The slice, including static pods. */
   readonly slice: () => SliceView;
   /** All pods that may have containers, also those that have left the slice. */
   readonly knownPods: () => readonly Pod[];
@@ -42,17 +42,17 @@ export interface BoardPods {
 /** The volume of one pod's claim. Its functions throw `StepError` (`FailedMount`). */
 export interface ClaimVolume {
   readonly spec: PersistentVolume["spec"];
-  /** Whether containers get it as a device. */
+  /** Whether containers get the volume as a block device. */
   readonly isDevice: boolean;
-  /** Its directory, if the driver creates that; undefined for a volume that a person has prepared. */
+  /** The volume's directory, if the driver creates it; undefined for a manually prepared volume. */
   readonly ownDirectory: string | undefined;
-  /** Returns its path on the board. `place` is a path for the pod alone, where it can be mounted. Idempotent. */
+  /** Returns the volume's path on the board. `place` is a per-pod path where it may be mounted. Idempotent. */
   prepare(place: string, signal?: AbortSignal): Promise<string>;
   /** The path of the device of a volume with `volumeMode: Block`. */
   findDevice(): Promise<string>;
 }
 
-/** Undefined if the pod's volume is no claim, or the board has no driver. Throws like `ClaimDriver.volumeOf`. */
+/** Undefined if the pod's volume is not a claim, or the board has no driver. Throws like `ClaimDriver.volumeOf`. */
 export function claimVolumeOf(
   pod: Pod,
   volume: Volume,

@@ -1,4 +1,4 @@
-/** Looks for files. A disk that cannot be read is an error, and never a reason to think that data is gone. */
+/** Checks for files. A read error is thrown, so that it is never mistaken for missing data. */
 import { readdir, stat } from "node:fs/promises";
 import { ignoreMissingPath } from "../../lib/errors.ts";
 
@@ -6,7 +6,7 @@ export async function isThere(path: string): Promise<boolean> {
   return (await stat(path).catch(ignoreMissingPath)) !== undefined;
 }
 
-/** None for a directory that does not exist. Rejects for one that cannot be read. */
+/** Empty if the directory does not exist. Rejects if it cannot be read. */
 export async function namesIn(directory: string): Promise<string[]> {
   return (await readdir(directory).catch(ignoreMissingPath)) ?? [];
 }

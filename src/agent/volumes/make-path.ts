@@ -7,21 +7,21 @@ import { basename, dirname, join } from "node:path";
 import { hasErrorCode } from "../../lib/errors.ts";
 
 /**
- * As a recursive `mkdir`, with the umask: resolves with the topmost directory that it created. Node's own reports ENOENT
- * when the disk is read-only or full.
+ * Like a recursive `mkdir`, with the umask; resolves with the topmost directory that it created. Node's version wrongly
+ * reports ENOENT when the disk is read-only or full.
  */
 export async function makeDirectories(path: string, mode = 0o777): Promise<string | undefined> {
   try {
-    return await makeUnlessThere(path, mode);
+    return await makeIfMissing(path, mode);
   } catch (thrown) {
     if (!hasErrorCode(thrown, "ENOENT") || dirname(path) === path) throw thrown;
     const first = await makeDirectories(dirname(path), mode);
-    const last = await makeUnlessThere(path, mode);
+    const last = await makeIfMissing(path, mode);
     return first ?? last;
   }
 }
 
-async function makeUnlessThere(path: string, mode: number): Promise<string | undefined> {
+async function makeIfMissing(path: string, mode: number): Promise<string | undefined> {
   try {
     await mkdir(path, { mode });
     return path;
@@ -52,7 +52,7 @@ export async function makeFile(path: string, mode: number): Promise<void> {
   }
 }
 
-/** The path beside `directory`, on the same file system, whose name is the directory's with `prefix`. */
+/** The sibling path of `directory` whose name has `prefix` added. It is on the same file system. */
 export function besides(directory: string, prefix: string): string {
   return join(dirname(directory), `${prefix}${basename(directory)}`);
 }

@@ -20,7 +20,7 @@ import { failedMount, volumeFiles } from "./volume-files.ts";
 export interface VolumeContext {
   readonly claims?: Pick<ClaimDriver, "volumeOf"> | undefined;
   readonly mounts: Mounts;
-  /** Ends a copy or a download that is in progress. */
+  /** Aborts a running file copy or download. */
   readonly signal?: AbortSignal | undefined;
   readonly tokens: Pick<PodTokens, "current">;
   /** Without it, `gitRepo` volumes are refused. */

@@ -7,22 +7,22 @@ import { type StorageClass, storageClassResource } from "../../api/kinds/storage
 import { localProvisioner } from "../../api/volume-names.ts";
 import { clientProgram, greetingPort, serverProgram, transferPort, volumeProgram } from "./pod-programs.ts";
 
-/** On the namespace and the storage class of a run, which have the same name. */
+/** The label on a run's namespace and storage class, which have the same name. */
 export const doctorLabel = "bramble.io/doctor";
 export const runPrefix = "bramble-doctor-";
 /** The sandbox's image, the only one that every board has. The pods take their programs from the board. */
 export const podImage = "bramble/pause:1";
-/** An attempt gets two tries of this length. One is longer than the name server waits for a dead resolver among several. */
+/** The timeout of each of an attempt's two tries. It exceeds the name server's wait for one dead resolver. */
 export const trySeconds = 4;
 const resultsPath = "/dev/termination-log";
 const podLabel = "bramble.io/doctor-pod";
 const nobody = 65_534;
 
-/** A board in a run. */
+/** A board that takes part in a run. */
 export interface Place {
   readonly namespace: string;
   readonly board: string;
-  /** Names the board's objects, because a board's own name may be too long for that. */
+  /** Used in the names of the board's objects, because the board's name may be too long. */
   readonly index: number;
   readonly architecture: string;
   /** After this time a pod ends by itself, in case the command was killed. */
@@ -30,12 +30,12 @@ export interface Place {
 }
 
 export function runNamespace(name: string): Namespace {
-  // Lower levels forbid hostPath volumes.
+  // Stricter Pod Security levels forbid hostPath volumes.
   const labels = { [doctorLabel]: "true", "pod-security.kubernetes.io/enforce": "privileged" };
   return namespaceResource.schema.parse({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
 }
 
-/** With a class of the fleet, a claim might take a volume that a person has made, or leave its own behind. */
+/** With an existing class, the claim might bind a user's volume, or leave its own volume behind. */
 export function runStorageClass({ metadata: { name, uid } }: Namespace): StorageClass {
   const ownerReferences = [{ apiVersion: "v1", kind: "Namespace", name, uid }];
   return storageClassResource.schema.parse({
@@ -56,12 +56,12 @@ export function serverPod(place: Place): Pod {
   return perlPod(place, objectName("server", place), serverProgram, [place.board, greetingPort, transferPort]);
 }
 
-/** `attempts` as `clientProgram` takes them. */
+/** `attempts` are in the argument format of `clientProgram`. */
 export function clientPod(place: Place, attempts: readonly string[]): Pod {
   return perlPod(place, objectName("client", place), clientProgram, [resultsPath, trySeconds, ...attempts]);
 }
 
-/** A pod of its own, so that a broken disk does not hide the results of the network. */
+/** A separate pod, so that a broken disk does not hide the network results. */
 export function volumePod(place: Place): Pod {
   const name = objectName("volume", place);
   return perlPod(place, name, volumeProgram, ["/data"], name);
@@ -77,7 +77,7 @@ export function volumeClaim(place: Place): PersistentVolumeClaim {
   });
 }
 
-/** Its only pod is the board's server, so that the way of each connection is known. */
+/** The Service selects only the board's server pod, so the path of each connection is known. */
 export function serverService(place: Place): Service {
   const name = objectName("server", place);
   return serviceResource.schema.parse({
@@ -99,7 +99,7 @@ function perlPod(place: Place, name: string, program: string, args: readonly (st
     command: ["/usr/bin/perl", "-e", program, "--", ...args].map((word) => `${word}`.replaceAll("$", () => "$$")),
     terminationMessagePath: resultsPath,
     terminationMessagePolicy: "FallbackToLogsOnError",
-    // Without a request, it also fits on a board whose memory is all promised. A client has up to 35 processes of 1 MB.
+    // A zero request lets the pod fit on a fully reserved board. A client has up to 35 processes of 1 MB.
     resources: { requests: { memory: "0" }, limits: { memory: "64Mi" } },
     securityContext: { readOnlyRootFilesystem: true, allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
     volumeMounts: [
@@ -108,7 +108,7 @@ function perlPod(place: Place, name: string, program: string, args: readonly (st
     ],
   };
   const spec = {
-    // No scheduler is asked, so a cordon does not keep the pod away.
+    // Bypasses the scheduler, so the pod also runs on a cordoned board.
     nodeName: place.board,
     tolerations: [{ operator: "Exists" }],
     restartPolicy: "Never",

@@ -1,4 +1,4 @@
-/** The requests of one run of the doctor. They outlast a change of leader, and show other runs that this one is alive. */
+/** The API requests of one doctor run. They are retried across leader changes, and keep the run's heartbeat fresh. */
 import { ApiError } from "../../api/api-error.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
@@ -9,7 +9,7 @@ import { UsageError } from "../../lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import { retry } from "../poll.ts";
 
-/** On the namespace of a run: a value that changes while the run is alive. No clocks are compared. */
+/** An annotation on a run's namespace whose value changes while the run is alive. No clocks are compared. */
 export const heartbeatAnnotation = "bramble.io/doctor-heartbeat";
 const heartbeatMs = 2_000;
 const retryMs = 500;
@@ -20,12 +20,12 @@ export interface RunContext {
   readonly io: CliContext;
 }
 
-/** Whether the API has decided against the request, so that it is useless to repeat it. */
+/** Whether the API has rejected the request, so that a retry is useless. */
 export function isRefusal(thrown: unknown): thrown is ApiError {
   return thrown instanceof ApiError && thrown.code < 500 && thrown.reason !== "TooManyRequests";
 }
 
-/** Repeats a request while no voter takes it, until `signal` aborts. */
+/** Retries a request while no voter is available, until `signal` aborts. */
 export async function retried<T>(io: CliContext, request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   const isTemporary = (thrown: unknown) =>
     !isRefusal(thrown) && !(signal?.aborted === true && thrown === signal.reason);
@@ -66,7 +66,7 @@ export class DoctorRun {
   }
 
   /** Call it between requests, once the namespace exists. Throws `UsageError` if somebody has deleted the namespace. */
-  async showAlive(): Promise<void> {
+  async sendHeartbeat(): Promise<void> {
     const { client, io } = this.#context;
     if (io.nowMs() - this.#beatMs < heartbeatMs) return;
     this.#beatMs = io.nowMs();

@@ -1,4 +1,4 @@
-/** `bramble doctor --fleet`: tries the fleet with pods of its own, judges the results, and removes the pods. */
+/** `bramble doctor --fleet`: checks the fleet with test pods, evaluates the results, and removes the pods. */
 import { nodeResource } from "../../api/kinds/node.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { shortList } from "../../doctor/fleet/failure.ts";
@@ -40,7 +40,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
   });
 }
 
-/** Never throws, so that neither the results nor the first error are lost. Returns what is left. */
+/** Never throws, so that neither the results nor the first error are lost. Returns the leftover objects. */
 async function cleanUp(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
   const { io } = context;

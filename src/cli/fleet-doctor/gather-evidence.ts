@@ -1,4 +1,4 @@
-/** Runs the doctor's pods on the boards: first servers and volumes, then clients that try the servers. */
+/** Runs the doctor's pods on the boards: first servers and volumes, then clients that connect to the servers. */
 import { eventResource } from "../../api/kinds/event.ts";
 import { namespaceResource } from "../../api/kinds/namespace.ts";
 import { isNodeReady, type Node, nodeResource } from "../../api/kinds/node.ts";
@@ -31,7 +31,7 @@ import { greetingPort, readResults, transferPort } from "./pod-programs.ts";
 import { architectureOf, boardOfNode, exitMessage, oneLine, problemOf, runningAddress } from "./read-objects.ts";
 
 const requestsAtOnce = 8;
-/** Beyond the two waits: the time to create and delete the pods of a large fleet. */
+/** Added to the two waits: the time to create and delete the pods of a large fleet. */
 const spareLifeSeconds = 900;
 
 type Pods = ReadonlyMap<string, Pod>;
@@ -43,7 +43,7 @@ interface Trial {
   readonly refusals: Map<string, string>;
 }
 
-/** By board. */
+/** Each map is keyed by board name. */
 interface Targets {
   readonly boards: ReadonlyMap<string, FleetBoard>;
   readonly servers: ReadonlyMap<string, string | undefined>;
@@ -76,7 +76,7 @@ export async function gatherEvidence(
   const attempts = Map.groupBy(planAttempts(boards, backends), ({ from }) => from);
   const targets = { boards: new Map(boards.map((board) => [board.name, board])), servers, services };
   await createEach(trial, "client", serving, async (place) => {
-    const words = (attempts.get(place.board) ?? []).map((attempt) => attemptWords(attempt, targets, namespace));
+    const words = (attempts.get(place.board) ?? []).map((attempt) => attemptArgument(attempt, targets, namespace));
     await run.create(podResource, clientPod(place, words));
   });
   const ended = await waitForPods(trial, serving, timeoutMs + 2 * trySeconds * 1_000, (place, pods) =>
@@ -100,7 +100,7 @@ async function startServers(trial: Trial, places: readonly Place[], timeoutMs: n
   });
 }
 
-/** A pod that the API refuses harms only the results of its own board. */
+/** A pod that the API refuses affects only the results of its own board. */
 function createEach(
   { run, refusals }: Trial,
   role: Parameters<typeof objectName>[0],
@@ -108,11 +108,11 @@ function createEach(
   create: (place: Place) => Promise<unknown>,
 ): Promise<void> {
   return inParallel(places, requestsAtOnce, async (place) => {
-    await run.showAlive();
+    await run.sendHeartbeat();
     const name = objectName(role, place);
     await create(place).catch((thrown: unknown) => {
       if (!isRefusal(thrown)) throw thrown;
-      // Without the name, the same refusal on all boards is one failure.
+      // Removes the pod's name, so that the same refusal on all boards counts as one failure.
       refusals.set(name, oneLine(thrown.message.replaceAll(` "${name}"`, "")));
     });
   });
@@ -136,7 +136,7 @@ function hasEnded(pod: Pod | undefined): boolean {
   return pod === undefined || isPodFinished(pod);
 }
 
-/** Returns the run's pods by name, when all places are done or the time is over. */
+/** Returns the run's pods by name, when all boards are done or the timeout expires. */
 async function waitForPods(
   { run, io }: Trial,
   places: readonly Place[],
@@ -144,17 +144,17 @@ async function waitForPods(
   isDone: (place: Place, pods: Pods) => boolean,
 ): Promise<Pods> {
   let pods: Pods = new Map();
-  // A long list is work for a small voter.
+  // Polls less often with many pods, because a long list loads a small voter.
   const everyMs = () => Math.min(200 + 5 * pods.size, 2_000);
   return poll(io, { everyMs, timeoutMs }, async (isLate) => {
-    await run.showAlive();
+    await run.sendHeartbeat();
     pods = new Map((await run.list(podResource, run.namespace)).map((pod) => [pod.metadata.name, pod]));
     return (places.every((place) => isDone(place, pods)) || isLate()) && pods;
   });
 }
 
-/** An attempt as `clientProgram` takes it. */
-function attemptWords(attempt: Attempt, { boards, servers, services }: Targets, namespace: string): string {
+/** Formats an attempt as an argument of `clientProgram`. */
+function attemptArgument(attempt: Attempt, { boards, servers, services }: Targets, namespace: string): string {
   const service = "backend" in attempt ? services.get(attempt.backend) : undefined;
   switch (attempt.check) {
     case "pods":
@@ -168,7 +168,7 @@ function attemptWords(attempt: Attempt, { boards, servers, services }: Targets, 
     case "name":
       return `resolve ${service?.metadata.name}.${namespace}.svc.${clusterDomain} ${service?.spec.clusterIP}`;
     case "outsideName":
-      // No cache has this name. The board's name server passes home.arpa on, unlike `invalid`, and resolvers answer it
+      // No cache has this name. The board's name server forwards home.arpa, unlike `invalid`, and resolvers answer it
       // without asking the internet (RFC 8375).
       return `resolve ${namespace}.home.arpa`;
   }
@@ -208,7 +208,7 @@ function withError(attempt: Attempt, error: string | undefined): Outcome {
   return error === undefined ? attempt : { ...attempt, error: oneLine(error) };
 }
 
-/** A board may have gone offline or reported a fault meanwhile. One that has come back got no pods, so it stays as it was. */
+/** Reads the boards again, to find new faults. A board that came back got no pods, so it keeps its old state. */
 async function boardsAtEnd(run: DoctorRun, nodes: readonly Node[]): Promise<readonly FleetBoard[]> {
   const now = new Map((await run.list(nodeResource)).map((node) => [node.metadata.name, node]));
   return nodes.flatMap((node) => (isNodeReady(node) ? (now.get(node.metadata.name) ?? []) : node)).map(boardOfNode);

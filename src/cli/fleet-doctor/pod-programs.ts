@@ -3,9 +3,9 @@
  * own processor, and it needs about 1 MB. They may use only the modules of that package.
  */
 
-/** Answers with the board's name. */
+/** The server answers on this port with the board's name. */
 export const greetingPort = 7001;
-/** Reads `transferBytes`, and sends as many back. */
+/** The server reads `transferBytes` on this port, and sends as many back. */
 export const transferPort = 7002;
 const transferBytes = 65_536;
 
@@ -93,7 +93,7 @@ for my $index (0 .. $#attempts) {
 }
 1 while wait > 0;`;
 
-/** Argument: a directory. Writes a file there, waits until the disk has it, and reads it again. */
+/** Argument: a directory. Writes a file there, flushes it to disk, and reads it back. */
 export const volumeProgram = String.raw`
 use strict; use IO::Handle;
 $SIG{TERM} = sub { exit 1 };

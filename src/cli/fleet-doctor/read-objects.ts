@@ -48,12 +48,12 @@ export function runningAddress(pod: Pod | undefined): string | undefined {
   return pod?.status.containerStatuses?.[0]?.state?.running === undefined ? undefined : pod.status.podIP;
 }
 
-/** What the pod's program wrote before it ended. */
+/** The termination message of the pod's program. */
 export function exitMessage(pod: Pod | undefined): string {
   return pod?.status.containerStatuses?.[0]?.state?.terminated?.message ?? "";
 }
 
-/** Why a pod gave no result. `events` are those of its namespace; its claim has its name. */
+/** Explains why a pod gave no result. `events` are from its namespace; its claim has the pod's name. */
 export function problemOf(pod: Pod | undefined, events: readonly Event[]): PodProblem {
   if (pod === undefined) return { kind: "failed", message: "the pod was deleted before it gave a result" };
   const { terminated, waiting } = pod.status.containerStatuses?.[0]?.state ?? {};
@@ -65,7 +65,7 @@ export function problemOf(pod: Pod | undefined, events: readonly Event[]): PodPr
   }
   const warning = events
     .filter(({ type, involvedObject }) => type === "Warning" && involvedObject.name === pod.metadata.name)
-    // Every pod with a limit gets this one on a board without the memory cgroup, and runs all the same.
+    // Harmless: on a board without the memory cgroup, every pod with a limit gets this event and still runs.
     .filter(({ reason }) => reason !== "MemoryLimitNotEnforced")
     .toSorted((a, b) => (a.lastTimestamp ?? "").localeCompare(b.lastTimestamp ?? ""))
     .at(-1);
@@ -73,7 +73,7 @@ export function problemOf(pod: Pod | undefined, events: readonly Event[]): PodPr
   return { kind: "late", message: oneLine(message) };
 }
 
-/** Text from a board stays text on a terminal. */
+/** Keeps text from a board from controlling the terminal. */
 export function oneLine(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, " ").trim();
 }

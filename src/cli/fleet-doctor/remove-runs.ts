@@ -12,7 +12,7 @@ import { heartbeatAnnotation, type RunContext, retried } from "./doctor-run.ts";
 
 /** A run whose heartbeat has not changed for this long was killed. */
 const silenceMs = 10_000;
-/** When nothing has gone for this long, the rest waits for a board that is offline or hangs. */
+/** If nothing was removed for this long, the remaining objects wait for a board that is offline or hangs. */
 const stallMs = 10_000;
 const pollMs = 250;
 
@@ -28,7 +28,7 @@ export async function listRuns({ client, io }: RunContext): Promise<SeenRuns> {
   return { atMs: io.nowMs(), namespaces: items.filter(({ metadata }) => metadata.name.startsWith(runPrefix)) };
 }
 
-/** The names of the runs in `before` that have shown no sign of life since. It waits only while that is uncertain. */
+/** Returns the runs in `before` whose heartbeat has stopped. Waits only until that is certain. */
 export async function killedRuns(
   context: RunContext,
   before: SeenRuns,
@@ -45,7 +45,7 @@ export async function killedRuns(
   });
 }
 
-/** Deletes the runs with these names and waits until they are gone. Returns what is left: the fleet goes on removing it. */
+/** Deletes the named runs and waits until they are gone. Returns the leftovers, which the fleet keeps removing. */
 export async function removeRuns(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
   const { client, io } = context;
   for (const name of names) {
@@ -54,7 +54,7 @@ export async function removeRuns(context: RunContext, names: readonly string[]):
       () => client.delete(storageClassResource, { name }),
     ]) {
       await retried(io, remove).catch((thrown: unknown) => {
-        // A namespace that is being deleted already answers with a conflict.
+        // Deleting a namespace that is already terminating gives a conflict.
         if (!isNotFound(thrown) && !isConflict(thrown)) throw thrown;
       });
     }
@@ -68,25 +68,25 @@ export async function removeRuns(context: RunContext, names: readonly string[]):
   return (await waitWhileShrinking(context, names)).others;
 }
 
-interface Remains {
+interface Leftovers {
   readonly pods: readonly Pod[];
-  /** Namespaces and volumes, as a person would name them. */
+  /** The names of namespaces and volumes, for display. */
   readonly others: readonly string[];
 }
 
-async function waitWhileShrinking(context: RunContext, names: readonly string[]): Promise<Remains> {
+async function waitWhileShrinking(context: RunContext, names: readonly string[]): Promise<Leftovers> {
   const { io } = context;
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: 0 };
   let count = 0;
   return poll(io, { everyMs: () => Math.min(pollMs + 5 * count, 2_000) }, async () => {
-    const remains = await retried(io, () => remainsOf(context, names));
+    const remains = await retried(io, () => listLeftovers(context, names));
     count = remains.pods.length + remains.others.length;
     if (count < fewest.count) fewest = { count, atMs: io.nowMs() };
     return (count === 0 || io.nowMs() - fewest.atMs >= stallMs) && remains;
   });
 }
 
-async function remainsOf({ client }: RunContext, names: readonly string[]): Promise<Remains> {
+async function listLeftovers({ client }: RunContext, names: readonly string[]): Promise<Leftovers> {
   const pods: Pod[] = [];
   const others: string[] = [];
   for (const name of names) {

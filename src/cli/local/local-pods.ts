@@ -4,11 +4,11 @@ export interface LocalPod {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
-  /** `Running`, `CrashLoopBackOff`, `Completed` */
+  /** For example `Running`, `CrashLoopBackOff` or `Completed`. */
   readonly status: string;
-  /** Containers that run. Only the running bramble has the results of probes, so readiness is unknown. */
+  /** The number of running containers. Only the running bramble has the results of probes, so readiness is unknown. */
   readonly running: number;
-  /** Containers that should run. */
+  /** The number of containers that should run. */
   readonly desired: number;
   readonly restarts: number;
   /** RFC 3339. */
@@ -27,7 +27,7 @@ export interface LocalLogOptions {
   readonly previous: boolean;
   readonly timestamps: boolean;
   readonly tail?: number;
-  /** The age of the oldest line. */
+  /** The maximum age of the lines to show. */
   readonly sinceMs?: number;
   readonly limitBytes?: number;
 }
@@ -35,7 +35,7 @@ export interface LocalLogOptions {
 export interface RestartOptions {
   /** By default all application containers. */
   readonly container?: string;
-  /** Accepts that work is lost, or that the pod stays stopped for minutes. */
+  /** Restarts even if work is lost, or if the pod stays stopped for minutes. */
   readonly force: boolean;
 }
 
@@ -45,7 +45,7 @@ export interface LocalCommand {
   readonly tty: boolean;
 }
 
-/** Each method throws an error for people, also if the container engine does not answer within seconds. */
+/** Each method throws a user-facing error, also if the container engine does not answer within seconds. */
 export interface LocalPods {
   /** The board's name. */
   readonly node: string;
@@ -54,7 +54,7 @@ export interface LocalPods {
   log(pod: LocalPod, container: string, options: LocalLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Connects the command to the terminal of this process. Resolves with its exit code; kills it if `signal` aborts. */
   exec(pod: LocalPod, container: string, command: LocalCommand, signal: AbortSignal): Promise<number>;
-  /** Resolves when the containers run again. Stops nothing unless they will. */
+  /** Resolves when the containers run again. Stops nothing unless the agent will restart it. */
   restart(pod: LocalPod, options: RestartOptions, progress: (line: string) => void): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** What the commands do with the pods of this board: list them, show their logs, run a command, restart. */
+/** The operations on this board's pods: list, show logs, run a command, restart. */
 import { age } from "../../api/printing.ts";
 import { matchesRequirements } from "../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
@@ -43,7 +43,7 @@ export class LocalSession {
     this.#io = io;
   }
 
-  /** Says on standard error that other boards are left out. */
+  /** Prints a note on standard error that other boards are left out. */
   static async open(actions: CliActions, { dataDir, namespace }: LocalPlace, io: CliContext): Promise<LocalSession> {
     const board = await actions.localPods(dataDir, (line) => io.err(`warning: ${line}\n`));
     const pods = await board.list();
@@ -51,7 +51,7 @@ export class LocalSession {
     return new LocalSession(board, pods, namespace, io);
   }
 
-  /** All pods unless `words` names some. */
+  /** Lists the pods named in `words`, or all pods. */
   list(words: readonly string[], { output, selector, showLabels }: LocalListFlags): void {
     const pods = words.length > 0 ? words.map((word) => this.#named(word)) : this.#selected(selector);
     if (output === "json") this.#io.out(`${JSON.stringify({ board: this.#board.node, pods }, undefined, 2)}\n`);

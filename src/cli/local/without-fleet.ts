@@ -1,4 +1,4 @@
-/** What commands do on a board that cannot ask its fleet: use the board's own pods, or name the commands that do. */
+/** Fallbacks for a board that cannot reach its fleet: use the local pods, or suggest `bramble local`. */
 import type { Command } from "commander";
 import { ApiError } from "../../api/api-error.ts";
 import { FleetUnreachableError, messageOf, UsageError } from "../../lib/errors.ts";
@@ -7,7 +7,7 @@ import type { PlaceFlags } from "../objects/object-options.ts";
 import { LocalSession } from "./local-session.ts";
 
 /**
- * The refusals of a voter that has no majority or has not started yet. Their status codes are not enough: a board or an
+ * The refusals of a voter that has no majority or has not started yet. The status code is ambiguous: a board or an
  * aggregated API that does not answer has the same ones.
  */
 const votersMissing = /no leader|majority|no answer from the fleet|voter is still starting/;
@@ -34,11 +34,7 @@ export function fallBackToBoard(actions: CliActions, io: CliContext): FallBack {
 }
 
 /** Runs the command in `args`. If it fails on a board because the fleet is unreachable, its error names `bramble local`. */
-export async function runNamingLocalCommands(
-  program: Command,
-  args: readonly string[],
-  actions: CliActions,
-): Promise<void> {
+export async function runWithLocalHint(program: Command, args: readonly string[], actions: CliActions): Promise<void> {
   let flags: PlaceFlags | undefined;
   program.hook("preAction", (_, command) => {
     if (command.options.some(({ long }) => long === "--kubeconfig")) flags = command.opts<PlaceFlags>();

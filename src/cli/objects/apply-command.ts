@@ -25,7 +25,7 @@ export interface Applied {
   readonly after: PlainObject;
 }
 
-/** In the order of the manifests. The first refusal ends it, says which object it is about, and nothing is pruned. */
+/** Applies the manifests in order. Stops at the first refusal, names its object, and then prunes nothing. */
 export async function applyObjects(
   session: ObjectSession,
   manifests: readonly PlainObject[],
@@ -62,7 +62,7 @@ export async function applyObjects(
   }
 }
 
-/** Those that the selector matches. Throws `UsageError` before anything is changed. */
+/** Returns the manifests that the selector matches. Throws `UsageError` before anything is changed. */
 export function chosenManifests(manifests: readonly PlainObject[], flags: PruneFlags): readonly PlainObject[] {
   const { prune, all, selector = "" } = flags;
   if (prune && all === (selector.trim() !== ""))
@@ -119,13 +119,13 @@ function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string |
 
 function outcome({ before, after }: Applied, isDryRun: boolean): string {
   if (before === undefined) return "created";
-  // A dry run keeps the resource version, so there it only shows whether somebody else has written meanwhile.
+  // A dry run keeps the resource version, so there a new version only means that another client has written.
   const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;
   if (isDryRun && !isSameVersion) return sameJson(desired(before), desired(after)) ? "unchanged" : "configured";
   return isSameVersion && (!isDryRun || sameJson(before, after)) ? "unchanged" : "configured";
 }
 
-/** Without what a controller changes when it reports the object's status. */
+/** Returns the object without the fields that a status update changes. */
 function desired({ status: _status, metadata, ...rest }: PlainObject) {
   const { resourceVersion: _version, managedFields: _managers, ...kept } = metadata;
   return { ...rest, metadata: kept };

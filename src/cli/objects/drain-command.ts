@@ -22,9 +22,9 @@ export interface Drain {
   /** The pods to evict. */
   readonly pods: readonly PlainObject[];
   readonly deadlineMs: number;
-  /** Evicts some of them now, and waits until they are gone. */
+  /** Evicts the given pods now, and waits until they are gone. */
   evict(pods: readonly Pod[]): Promise<unknown>;
-  /** Leaves some of them on the board. The drain evicts the others, and then fails with `reason`. */
+  /** Leaves the given pods on the board. The drain evicts the others, and then fails with `reason`. */
   spare(pods: readonly Pod[], reason: string): void;
 }
 

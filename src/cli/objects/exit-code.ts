@@ -1,4 +1,4 @@
-/** Ends the program with a code of its own, after one line unless that is empty. */
+/** Ends the program with a specific exit code, after printing the message unless it is empty. */
 export class ExitCode extends Error {
   override readonly name = "ExitCode";
   readonly code: number;

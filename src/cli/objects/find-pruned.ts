@@ -24,8 +24,8 @@ interface Candidate {
 const listsAtOnce = 8;
 
 /**
- * Looks in the namespaces of `applied`, and with a selector also at objects that are in none. Kinds that the user may not
- * list are passed over, with a warning.
+ * Searches the namespaces of `applied`, and with a selector also cluster-scoped objects. Skips kinds that the user may
+ * not list, with a warning.
  */
 export async function findPruned(
   session: ObjectSession,
@@ -70,7 +70,7 @@ export async function findPruned(
   return remove;
 }
 
-/** What a ManifestSource keeps is that source's to prune. */
+/** Excludes the objects of a ManifestSource, which prunes them itself. */
 function wasApplied({ metadata }: PlainObject, fieldManager: string): boolean {
   const { managedFields = [], annotations } = metadata;
   return (

@@ -58,10 +58,10 @@ export async function getObjects(session: ObjectSession, words: readonly string[
 }
 
 /**
- * The pods that `words` name, empty for all, if one board can answer in place of the fleet. Undefined for other kinds,
- * and for the forms that scripts read, which would take one board for the whole fleet.
+ * Returns the pod names in `words` (empty for all) if this board can answer instead of the fleet. Undefined for other
+ * kinds, and for machine-readable output: a script would mistake one board for the whole fleet.
  */
-export function podsForBoard(words: readonly string[], flags: GetFlags): readonly string[] | undefined {
+export function localPodNames(words: readonly string[], flags: GetFlags): readonly string[] | undefined {
   const isForPeople = (flags.output ?? "wide") === "wide" && flags.headers && !flags.ignoreNotFound;
   if (!isForPeople || flags.watch || flags.fieldSelector !== undefined) return undefined;
   const [kind = "", ...names] = words;

@@ -24,7 +24,7 @@ export interface Batch {
 }
 
 export interface InputFormat {
-  /** The files that it reads, as help texts name them. */
+  /** Describes the accepted files, for help texts. */
   readonly files: string;
   addOptions(command: Command): Command;
   batches(session: ObjectSession, flags: BatchFlags): Promise<readonly Batch[]>;

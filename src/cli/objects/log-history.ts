@@ -1,4 +1,4 @@
-/** `bramble logs` for pods that are gone, and with `--history`: the logs of many runs on many boards, in the order of time. */
+/** `bramble logs` for deleted pods, and with `--history`: the logs of many runs on many boards, sorted by time. */
 import { isNotFound } from "../../client/refusal.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import { type LogRun, logRunsPath, logRunsSchema, type RunFilter, runsMax } from "../../protocol/log-runs.ts";
@@ -19,11 +19,11 @@ interface Line {
   readonly run: LogRun;
 }
 
-/** A voter has 128 streams for all of its clients. More runs at one time are printed one after the other. */
+/** A voter has 128 streams for all of its clients. Further overlapping runs are printed one after the other. */
 const openMax = 32;
 const chunkLength = 32 * 1024;
 
-/** The runs that the boards have of a pod or workload, the oldest first. Says on standard error which ones may be missing. */
+/** Lists the stored runs of a pod or workload, oldest first. Warns on standard error about runs that may be missing. */
 export async function findRuns(session: ObjectSession, word: string, flags: HistoryFlags): Promise<readonly LogRun[]> {
   const { io, namespace = "" } = session;
   const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
@@ -38,7 +38,7 @@ export async function findRuns(session: ObjectSession, word: string, flags: Hist
   if (isCut) io.err(`warning: these are the last ${runsMax} runs: choose earlier ones with --until\n`);
   const wanted = runs.filter(({ container }) => flags.container === undefined || container === flags.container);
   if (flags.history) return wanted;
-  // As for a pod that exists: its last container, or the one before.
+  // Selects as for an existing pod: the last run of the container, or the previous one.
   const last = wanted.at(-1);
   const ofLastPod = Map.groupBy(
     wanted.filter(({ pod }) => pod === last?.pod),
@@ -55,7 +55,7 @@ export function requireHistoryFlags(word: string | undefined, { follow, previous
   return word;
 }
 
-/** `--tail` counts for each run. */
+/** `--tail` applies to each run. */
 export async function printRuns(session: ObjectSession, runs: readonly LogRun[], flags: HistoryFlags): Promise<void> {
   const { untilMs } = period(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
@@ -140,7 +140,7 @@ async function* linesOf(session: ObjectSession, run: LogRun, flags: HistoryFlags
       for (const line of lines) yield lineOf(line);
     }
   } catch (thrown) {
-    // It has exceeded the budget since it was listed.
+    // The log was removed to meet the budget after it was listed.
     if (!isNotFound(thrown)) throw thrown;
     io.err(`warning: ${messageOf(thrown)}\n`);
   }

@@ -83,7 +83,7 @@ async function podsMeant(
   const target = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
   const object = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   if (target.kind.plural === "pods") return [object];
-  // Its pods are those of its Jobs, of which the boards' history has the last one.
+  // A CronJob's pods belong to its Jobs; the boards' log history has the last one.
   if (target.kind.plural === "cronjobs") return [];
   const { matchLabels } = selectorSchema.parse(object).spec.selector;
   return list(

@@ -9,7 +9,7 @@ import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 const standardInput = 0;
 
-/** In the order given. Throws `UsageError` that names the file. */
+/** Reads the files in the given order. Throws a `UsageError` that names the file. */
 export function readManifests(paths: readonly string[], recursive = false): PlainObject[] {
   requirePaths(paths);
   const files = paths.flatMap((path) => filesOf(path, recursive));

@@ -7,7 +7,7 @@ import { canonicalJson } from "../../lib/canonical-json.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { PlainObject } from "./plain-object.ts";
 
-/** The first repeats the whole manifest, with a Secret's values. */
+/** These annotations are hidden. The first repeats the whole manifest, including a Secret's values. */
 const hiddenAnnotations = ["kubectl.kubernetes.io/last-applied-configuration", sourceAnnotation, templateAnnotation];
 
 /** Empty if nothing differs. `before` is undefined for a new object, and `after` for one that is pruned. */
@@ -25,7 +25,7 @@ export function objectDiff(shown: string, before: PlainObject | undefined, after
   });
 }
 
-/** Without what the fleet writes by itself, and with sorted keys. */
+/** Renders the object with sorted keys, and without the fields that the server sets. */
 function textOf(object: PlainObject | undefined, other: PlainObject | undefined, side: string): string {
   if (object === undefined) return "";
   const { status: _status, metadata, ...rest } = object;
@@ -41,7 +41,7 @@ function textOf(object: PlainObject | undefined, other: PlainObject | undefined,
   return yamlText(JSON.parse(canonicalJson(shown)));
 }
 
-/** As kubectl masks them: a value that changes differs in its mask, too. */
+/** Masks values as kubectl does: a changed value gets a different mask on each side. */
 function masked(values: unknown, others: unknown, side: string): unknown {
   if (!isPlainObject(values)) return values === undefined ? undefined : "***";
   const maskOf = (key: string) => {

@@ -36,7 +36,7 @@ export const selectorOption = () =>
 export const dryRunOption = () =>
   new Option("--dry-run [server]", "only show what would change").default(false).argParser(dryRunValue);
 
-/** The option takes the next word, which may be meant as the name of an object. */
+/** The option consumes the next argument, which the user may have meant as an object's name. */
 function dryRunValue(text: string): string {
   if (["server", "client", "none", "true", "false"].includes(text)) return text;
   throw new InvalidArgumentError("write --dry-run=server, or put --dry-run last");

@@ -90,7 +90,7 @@ async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, op
       (error: unknown) => findLastRuns(session, pod, flags, error),
     );
   } catch (error) {
-    // A board does not have the workloads of its pods.
+    // A board stores only pods, not their workloads.
     if (pod !== undefined && podNameOf(pod) === undefined) throw error;
     const board = await fallBack(error, flags);
     print = () => board.logs(pod, flags);
@@ -98,7 +98,7 @@ async function showLogs(pod: string | undefined, flags: Flags & HistoryFlags, op
   await print();
 }
 
-/** In place of pods that are gone. Throws `error` again if the boards have no log either. */
+/** Finds the last runs of deleted pods. Throws `error` again if the boards have no log either. */
 async function findLastRuns(session: ObjectSession, word: string | undefined, flags: HistoryFlags, error: unknown) {
   if (word === undefined || !(isNotFound(error) || error instanceof NoPodsError)) throw error;
   const runs = await findRuns(session, word, flags).catch(() => []);

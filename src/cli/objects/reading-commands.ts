@@ -5,7 +5,7 @@ import { textTable } from "../output.ts";
 import { administratorOptions } from "../shared-options.ts";
 import { describeObjects } from "./describe-command.ts";
 import { showEvents } from "./events-command.ts";
-import { type GetFlags, getObjects, podsForBoard } from "./get-command.ts";
+import { type GetFlags, getObjects, localPodNames } from "./get-command.ts";
 import { type Flags, namespacedCommand, type Open, outputOption, selectorOption } from "./object-options.ts";
 import { topNodes, topPods } from "./top-command.ts";
 
@@ -23,7 +23,7 @@ export function addReadingCommands(program: Command, open: Open, fallBack: FallB
       try {
         await getObjects(await open(flags), words, flags);
       } catch (error) {
-        const pods = podsForBoard(words, flags);
+        const pods = localPodNames(words, flags);
         if (pods === undefined) throw error;
         (await fallBack(error, flags)).list(pods, flags);
       }

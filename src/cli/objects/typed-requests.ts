@@ -44,7 +44,7 @@ export async function patch(
   await session.ask({ method: "PATCH", path, contentType: "application/merge-patch+json", body });
 }
 
-/** Repeats an idempotent request while no voter takes it. */
+/** Retries an idempotent request while no voter is available. */
 export async function insist<T>(session: ObjectSession, request: () => Promise<T>): Promise<T> {
   const isTemporary = (thrown: unknown) => !(thrown instanceof ApiError && thrown.code < 500);
   return retry(session.io, { everyMs: askEveryMs, timeoutMs: voterMsMax }, isTemporary, request);

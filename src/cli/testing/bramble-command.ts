@@ -59,7 +59,7 @@ const noActions: CliActions = {
   restoreSnapshot: unexpected,
 };
 
-const stillContext: CliContext = {
+const idleContext: CliContext = {
   version: "1.2.3",
   debug: false,
   random: seededRandom(3),
@@ -74,7 +74,7 @@ const stillContext: CliContext = {
 
 /** The command itself, to look at its words; what they do cannot be done. */
 export function programOfBramble(): Command {
-  return buildProgram(noActions, stillContext, commandSets);
+  return buildProgram(noActions, idleContext, commandSets);
 }
 
 /** `words` are the arguments, or a line of them without quotes. */
@@ -88,7 +88,7 @@ export async function brambleCommand(
     typeof words === "string" ? words.split(" ").filter((word) => word !== "") : words,
     { ...noActions, ...actions },
     {
-      ...stillContext,
+      ...idleContext,
       debug,
       hasService: () => hasService,
       random: seededRandom(3),

@@ -10,5 +10,5 @@ export const votersFeed = defineLatest<readonly string[]>("voters", []);
 /** Further addresses at which a voter may be. */
 export const votersOnLanFeed = defineLatest<readonly string[]>("voters on the LAN", []);
 
-/** If this board is a copy of another one: the address of that one. */
+/** The original board's address, if this board is a clone. */
 export const originalFeed = defineLatest<string | undefined>("original board", undefined);

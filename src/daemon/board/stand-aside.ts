@@ -1,6 +1,6 @@
 /**
- * A board that is the copy of another one, as after its card was cloned. It runs no pods, has no network and does not connect
- * to the fleet, also after a reboot, until a person has decided what it is to be.
+ * Keeps a clone of another board idle, as after an SD card was cloned. The clone runs no pods, has no network and does
+ * not connect to the fleet, even after a reboot, until an administrator intervenes.
  */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
@@ -19,26 +19,26 @@ import { stopPods } from "./stop-pods.ts";
 
 const checkMs = 2_000;
 
-/** Resolves when the signal aborts, or when the mark is gone. */
-export async function standAside(
+/** Resolves when the signal aborts, or when the clone's marker file is removed. */
+export async function idleAsClone(
   { node, ports }: BoardIdentity,
-  { path: dataDir, copyMarkPath }: FleetDirectory,
+  { path: dataDir, cloneMarkPath }: FleetDirectory,
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
   signal: AbortSignal,
 ): Promise<void> {
   const context = { node, clock, log, health: new HealthTable(clock) };
-  const fault = refusal(node, (await readFile(copyMarkPath, "utf8")).trim(), copyMarkPath);
+  const fault = refusal(node, (await readFile(cloneMarkPath, "utf8")).trim(), cloneMarkPath);
   log.error("this board is a copy of another one, and runs no pods", { message: fault.message, remedy: fault.remedy });
   context.health.set("identity", [fault]);
   const reconcile = async () => {
-    // The network first: its tunnel takes the original's packets.
+    // Removes the network first, because the clone's tunnel takes the original's packets.
     await removeServers(dataDir, ports.wireguard);
     await stopPods(await openRuntime(engineSocketPath(process.env)));
     return undefined;
   };
   const failure: Fault = { ...fault, reason: "CopyStillRuns", message: "the pods of this copy cannot be stopped" };
   const parts = together(startHealthRecord(context), startLoop({ name: "pods", failure, reconcile }, context));
-  while (!signal.aborted && existsSync(copyMarkPath)) await delay(clock, checkMs, signal).catch(() => {});
+  while (!signal.aborted && existsSync(cloneMarkPath)) await delay(clock, checkMs, signal).catch(() => {});
   await parts.stop();
   context.health.stop();
 }

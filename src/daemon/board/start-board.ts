@@ -1,4 +1,4 @@
-/** Starts every board's share of the process, with or without a voter to speak to. */
+/** Starts the parts that run on every board, whether or not a voter is reachable. */
 
 import { join } from "node:path";
 import { openBoardContext } from "../../agent/board-context.ts";
@@ -20,7 +20,7 @@ export interface RunningBoard extends AsyncDisposable {
   readonly services: BoardServices;
 }
 
-/** Resolves once the slice on the disk is loaded and its pods are looked after. */
+/** Resolves once the stored slice is loaded and the agent manages its pods. */
 export async function startBoard(board: Board, membership: VoterMembership): Promise<RunningBoard> {
   const stack = new AsyncDisposableStack();
   try {

@@ -73,8 +73,8 @@ export async function nextAddress(
 }
 
 /**
- * Whether a router or a provider routes the board's public address to its private one: then the board never had the former
- * address itself. A voter with a broker of its own must have it.
+ * Whether a router or provider forwards the board's public address to its private one, so that the board never had the
+ * public address itself. A voter with its own broker must have that address.
  */
 function isForwarded({ address, voterId, sharedBroker }: AddressQuestion["identity"], present: string): boolean {
   if (voterId !== undefined && sharedBroker === undefined) return false;

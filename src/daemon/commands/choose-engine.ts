@@ -57,7 +57,7 @@ export async function chooseEngine(
 
   const old = engines[chosenEngine(root)];
   const runtime = await context.open(old.socket);
-  // Undefined if it does not answer. It has no pods then if it is not installed, or if the board has never linked a pod's log.
+  // Undefined if the engine does not answer. It then has no pods if it is not installed, or no pod log was ever linked.
   const hasPods = await runtime.list(label.uid).then(
     (containers) => containers.length > 0,
     async (cause: unknown) => {

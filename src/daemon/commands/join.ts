@@ -19,7 +19,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
   const { server, token, voter, dataDir, ports, labels } = options;
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmpty();
-  // The fleet would keep the name for a board that has lost its key.
+  // Checked first: otherwise the fleet would reserve the name for a board that could not store its key.
   await directory.requireWritable();
   const { node, address } = describeBoard(options, machine);
 

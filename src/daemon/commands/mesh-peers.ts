@@ -37,7 +37,7 @@ async function readDump(run: RunCommand): Promise<string> {
     if (/not permitted|Permission denied/.test(error.stderr)) {
       throw new UsageError("only root may read the WireGuard interface: run this with sudo", { cause: error });
     }
-    // The second is the answer of a kernel without WireGuard, while wireguard-go does not run.
+    // A kernel without WireGuard answers "not supported" while wireguard-go is not running.
     if (!/No such (device|file)|not supported/.test(error.stderr)) {
       const why = error.status === timeoutStatus ? "it did not answer in time" : error.stderr.trim();
       throw new UsageError(`wg cannot read ${tunnelName} (${why}): run \`bramble doctor\``, { cause: error });

@@ -26,7 +26,7 @@ const nodeSchema = z.object({
     .default({ conditions: [] }),
 });
 
-/** The health table of the bramble that runs here; undefined if none does, or if the board has no fleet. */
+/** The health table of the local bramble process; undefined if none runs, or if the board has no fleet. */
 export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow[] | undefined> {
   const identity = await new FleetDirectory(dataDir).readIdentity().catch(() => undefined);
   return identity && readHealthRecord(directoryRoot("/"), identity.node);
@@ -61,7 +61,7 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
     } catch (error) {
       // Every voter would say the same: the board was removed.
       if (isFinal(error)) throw new UsageError(messageOf(error), { cause: error });
-      // An answer says more than a voter that is away, and may name the voters that are missing.
+      // Prefers an API error to a connection error, because it may name the missing voters.
       if (!(refusal instanceof ApiError)) refusal = error;
     } finally {
       transport.close();
@@ -74,7 +74,7 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
   throw new UsageError(`${problem}; \`bramble local pods\` lists the pods of this board`, { cause: refusal });
 }
 
-/** A voter-only machine has no Node. It is Ready when its own API answers with the leader's word that it is a member. */
+/** A voter-only machine has no Node. It is Ready when the leader confirms its membership through the local API. */
 async function readOwnVoter(identity: BoardIdentity, pki: BoardPki, withOverview: boolean): Promise<OwnNode> {
   const { fleet, node, voterId, ports } = identity;
   const server = `127.0.0.1:${ports.api}`;

@@ -32,11 +32,11 @@ export async function removeData(
   if (!keepsData) await emptyDirectory(dataDir);
 }
 
-/** Removes the directory too, where it can. */
+/** Also removes the directory itself, if possible. */
 export async function emptyDirectory(dataDir: string): Promise<void> {
   for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true, force: true });
   await rm(dataDir, { recursive: true }).catch((thrown: NodeJS.ErrnoException) => {
-    // A file system of its own, or one that this user was given: it stays, and is empty.
+    // The directory is a mount point, or this user may not remove it: it stays, empty.
     if (!["EBUSY", "EACCES", "EROFS"].includes(thrown.code ?? "")) throw thrown;
   });
 }

@@ -29,17 +29,17 @@ export async function resetBoard({ dataDir, keepsData = false, keepsPods = false
   const directory = new FleetDirectory(dataDir);
   const { ports, voterOnly } = await directory.readIdentity();
   await requireStopped(directory);
-  // Such a voter uses neither the machine's engine nor its network.
+  // A voter-only machine has no containers and no pod network to remove.
   if (voterOnly) return keepsData ? undefined : emptyDirectory(dataDir);
   if (!keepsPods) await removePods(engineSocketPath(process.env), keepsData);
   await removeServers(dataDir, ports.wireguard);
   await removeData({ dataDir, keepsData, keepsPods }, boardMounts);
-  // Without its fleet, the service runs the package's version again.
+  // After leaving the fleet, the service runs the packaged version again.
   if (dataDir === defaultDataDir && !keepsData && !keepsPods)
     for (const path of serviceDirectories) await rm(path, { recursive: true, force: true });
 }
 
-/** Removes the servers and the network that pods use also while bramble is stopped. */
+/** Removes the servers and the network that keep serving pods while bramble is stopped. */
 export async function removeServers(dataDir: string, listenPort: number): Promise<void> {
   for (const remove of serverRemovals) await remove();
   await removeNetwork({ dataDir, listenPort, clock: systemClock, log: silentLogger });

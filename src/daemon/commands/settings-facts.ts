@@ -1,4 +1,4 @@
-/** Reads the facts of this machine by which `bramble run` and `bramble config check` judge the settings. */
+/** Reads the facts about this machine that `bramble run` and `bramble config check` check the settings against. */
 import { existsSync } from "node:fs";
 import { access, constants, stat, statfs } from "node:fs/promises";
 import { totalmem } from "node:os";
@@ -34,7 +34,7 @@ async function readBoard(dataDir: string): Promise<SettingsFacts> {
   }
 }
 
-/** A missing file or directory would be created, so its parent decides. The board runs as root, unlike some checks. */
+/** For a missing path, checks its parent. The board runs as root, but this check may not. */
 async function whyNotWritable(path: string, expected: "file" | "directory"): Promise<string | undefined> {
   try {
     if ((await stat(path)).isDirectory() && expected === "file") return "it is a directory";

@@ -59,7 +59,7 @@ async function saveKeys(transport: ApiTransport, path: string): Promise<void> {
   if (keys !== undefined) await replaceKeys(path, keys);
 }
 
-/** Other keys at `path` move to `<path>.<number>`: their snapshot may have been taken to another place, as is advised. */
+/** Moves different keys at `path` to `<path>.<number>`: their snapshot may still exist elsewhere. */
 export async function replaceKeys(path: string, keys: string): Promise<void> {
   if (existsSync(path) && (await readFile(path, "utf8")) !== keys) {
     let number = 1;

@@ -29,7 +29,7 @@ const placed = {
 /** Services of other packages that do not start on a board of bramble, as it runs these programs itself. */
 const keptOff = ["unbound", "unbound-resolvconf", "haproxy"];
 
-/** A data directory that was ever used has one of these. */
+/** Every data directory that was ever used contains one of these names. */
 const ownNames = ["identity.json", "pki", "raft", "state", "slice", "pods", "alone", "native", "clock.json"];
 
 /** `progress` hears of each step before it is taken. Throws `UsageError` where the board's pods cannot be removed. */
@@ -57,7 +57,7 @@ export async function uninstallBramble(
       progress("removing the board's static pods and networks");
       await resetBoard({ dataDir: alone });
     }
-    // Pods that `leave --keep-pods` has left still have their owner's directories mounted there.
+    // Pods left by `leave --keep-pods` may still have the user's directories mounted there.
     if (purge && existsSync(dataDir)) await removeData({ dataDir, keepsData: false }, boardMounts);
   }
   await removePodmanService({ root, run });

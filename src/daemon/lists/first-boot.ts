@@ -1,4 +1,4 @@
-/** What a board loads from its boot partition after it has joined at its first boot. */
+/** The loaders that import images from the boot partition after a board's first join. */
 import { loadOwnBootImages } from "../../capabilities/images/linux/boot-images.ts";
 import type { FirstBootBoard } from "../first-boot/first-boot.ts";
 

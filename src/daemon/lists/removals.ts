@@ -1,4 +1,4 @@
-/** What capabilities leave on a board, for `reset`, `leave` and `uninstall` to remove. */
+/** The capabilities' servers and directories that `reset`, `leave` and `uninstall` remove. */
 
 import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
 import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
@@ -7,7 +7,7 @@ import { removeNames } from "../../capabilities/names/linux/start-names.ts";
 import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 
-/** Each ends something that serves pods also while bramble is stopped. They run before the pods' network is removed. */
+/** Each function stops a server that outlives bramble. They run before the pod network is removed. */
 export const serverRemovals: readonly (() => Promise<void>)[] = [
   () => removeIngressProxy(ingressDirectory),
   () => removeNames(),

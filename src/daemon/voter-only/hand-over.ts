@@ -1,6 +1,6 @@
 /**
- * A voter-only machine wins elections like any voter: it may be the only one with the newest entries. But the leader's work
- * belongs on a board, which has the programs for it, so it hands leadership on as soon as a board has its log.
+ * A voter-only machine can win elections, because it may be the only voter with the newest entries. But only a board
+ * has the programs for the leader's work, so the machine transfers leadership as soon as a board has caught up.
  */
 import { nodeResource } from "../../api/kinds/node.ts";
 import { objectKey } from "../../apiserver/storage/object-key.ts";
@@ -10,7 +10,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Member, MemberProgress, ReplicatedStore, VoterOperations } from "../../replication/ports.ts";
 
 const retryMs = 1_000;
-/** Until so many attempts have failed, the leader's work does not begin here. */
+/** The leader's work starts on this machine only after this many failed transfers. */
 const attemptsBeforeWork = 3;
 
 type Store = ReplicatedStore & VoterOperations;
@@ -39,18 +39,18 @@ export async function handOver(
 }
 
 async function tryHandOver(store: Store, signal: AbortSignal): Promise<void> {
-  // A majority has answered in this term afterwards.
+  // After the barrier, a majority has answered in this term.
   await store.readBarrier(signal);
   const boards: Member[] = [];
   for (const member of store.members) {
     if ((await store.reader.get(objectKey(nodeResource, { name: member.node }))) !== undefined) boards.push(member);
   }
-  const successor = store.progress && successorAmong(boards, store.progress);
+  const successor = store.progress && chooseSuccessor(boards, store.progress);
   if (successor !== undefined) await store.transferLeadership(successor.id, signal);
 }
 
 /** The voter with the longest log among those that answer. */
-export function successorAmong(boards: readonly Member[], progress: MemberProgress): Member | undefined {
+export function chooseSuccessor(boards: readonly Member[], progress: MemberProgress): Member | undefined {
   const held = ({ id }: Member) => progress.matchIndex.get(id) ?? 0;
   return boards
     .filter(({ id, role }) => role === "voter" && progress.recentlyHeard.has(id))

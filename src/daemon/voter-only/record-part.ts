@@ -1,4 +1,4 @@
-/** Keeps the record by which the fleet knows a voter-only machine: its version and its health table. */
+/** Maintains the fleet's record of a voter-only machine: its version and its health table. */
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { voterOnlyOf, voterOnlyPlace, voterOnlyRecord } from "../../api/rules/voter-only.ts";
 import type { HealthTable } from "../../lib/parts/health-table.ts";
@@ -7,7 +7,7 @@ import { sameJson } from "../../lib/same-json.ts";
 import { bramble } from "../../platform/host/release.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
-/** Somebody may have deleted it. Reading it writes nothing. */
+/** The record is checked because a user may delete it. The check itself writes nothing. */
 const checkEveryMs = 60_000;
 const withoutLeaderMs = 500;
 

@@ -23,10 +23,10 @@ export interface VoterOnlyRun {
 export async function runVoterOnly(board: Board, { fail, onStarted, signal }: VoterOnlyRun): Promise<void> {
   const { identity, environment } = board;
   const { log } = environment;
-  if (identity.voterId === undefined) throw notAVoterAnyMore(identity);
+  if (identity.voterId === undefined) throw noLongerVoterError(identity);
   log.info("starting without pods", { version: bramble.version, fleet: identity.fleet, voter: identity.voterId });
   const membership = await VoterMembership.open(board, fail);
-  membership.onRemoved = () => fail(notAVoterAnyMore(identity));
+  membership.onRemoved = () => fail(noLongerVoterError(identity));
   const parts = startParts(board, membership);
   await onStarted();
   if (!signal.aborted) await once(signal, "abort");
@@ -35,7 +35,7 @@ export async function runVoterOnly(board: Board, { fail, onStarted, signal }: Vo
   await membership.stop();
 }
 
-function notAVoterAnyMore({ node, fleet }: BoardIdentity): UsageError {
+function noLongerVoterError({ node, fleet }: BoardIdentity): UsageError {
   return new UsageError(
     `${node} was removed from the voters of the fleet ${fleet}: delete its data with \`bramble reset --yes\`, then it may join again`,
   );

@@ -19,8 +19,9 @@ import { askVoters } from "../board/ask-voters.ts";
 import { newVoterId } from "../commands/new-board.ts";
 
 /**
- * Asks for a new membership, writes down what the fleet answers, and returns the board under its new voter id. `brokers` are
- * the voters', `10.99.0.2:8883`. Throws the last one's refusal, `ApiError` with 403 where the board is to have no membership.
+ * Requests a new membership, stores the answer, and returns the board with its new voter id. `brokers` are the voters'
+ * addresses, such as `10.99.0.2:8883`. Throws the last voter's refusal: `ApiError` 403 if the board may not be a
+ * member.
  */
 export async function askForMembership(board: Board, brokers: readonly string[], signal: AbortSignal) {
   const { identity, credentials, directory } = board;

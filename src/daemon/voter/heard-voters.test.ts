@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { Member, VoterId } from "../../replication/ports.ts";
 import { reportValidMs } from "../../telemetry/availability/plan.ts";
-import { hearVoters } from "./heard-voters.ts";
+import { trackVoterSilence } from "./heard-voters.ts";
 
 const member = (id: string): Member => ({ id: id as VoterId, node: id, address: `${id}:8883`, role: "voter" });
 
@@ -18,7 +18,7 @@ it("a voter that has just joined is not silent before its first report is due, a
       return () => {};
     },
   };
-  const silentSince = hearVoters(fleet, { onMessage: () => {} }, clock);
+  const silentSince = trackVoterSilence(fleet, { onMessage: () => {} }, clock);
   clock.advance(10 * reportValidMs);
   const joinedMs = clock.nowMs();
   fleet.members.push(member("nas"));

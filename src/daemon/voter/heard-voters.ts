@@ -1,4 +1,4 @@
-/** Tells whether another voter is in the fleet, where it has no Node that would. */
+/** Tracks whether other voters are alive, for voters that have no Node to show it. */
 import type { Clock } from "../../lib/clock.ts";
 import type { ReplicatedStore, VoterTransport } from "../../replication/ports.ts";
 import { reportValidMs } from "../../telemetry/availability/plan.ts";
@@ -7,10 +7,10 @@ import { reportValidMs } from "../../telemetry/availability/plan.ts";
 export type SilentSince = (voterId: string) => number | undefined;
 
 /**
- * Every voter reports to all others on the channel `telemetry`, whoever leads. Until its first report, the start of this voter
- * counts as one, or its own admission if that was later.
+ * Every voter reports to all others on the channel `telemetry`, regardless of who leads. Before a voter's first report,
+ * silence counts from this voter's start, or from the other's admission if that was later.
  */
-export function hearVoters(
+export function trackVoterSilence(
   fleet: Pick<ReplicatedStore, "self" | "members" | "onMembers">,
   transport: Pick<VoterTransport, "onMessage">,
   clock: Clock,

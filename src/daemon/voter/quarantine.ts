@@ -10,7 +10,7 @@ const parts = ["state", "raft"] as const;
 
 /**
  * Moves log and state of the voter to `quarantine/<time>/` and returns that path. The first and the latest such
- * directory are kept. Returns undefined where there was no log to keep, and rejects if that cannot be told.
+ * directory are kept. Returns undefined where there was no log to keep, and rejects if that cannot be determined.
  */
 export async function quarantine(dataDir: string, nowMs: number): Promise<string | undefined> {
   if (!(await holdsLog(join(dataDir, "raft")))) {
@@ -21,7 +21,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
   await makeDirectories(all, 0o700);
   const earlier = (await readdir(all)).sort();
   let name = new Date(nowMs).toISOString().replaceAll(":", "-");
-  // A board without a clock starts at the same time again and again.
+  // A board without a real-time clock may start with the same time at every boot.
   while (earlier.includes(name)) name += "+";
   const place = join(all, name);
   await makeDirectories(place, 0o700);
@@ -30,7 +30,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
     await rename(join(dataDir, part), join(place, part)).catch(ignoreMissing);
   }
   for (const directory of [place, all, dataDir]) await syncDirectory(directory);
-  // The first may be all that is left of a fleet, and the later ones only the remains of attempts to restore it.
+  // The first directory may hold a fleet's only data, while later ones come from failed restores.
   for (const between of earlier.slice(1)) await rm(join(all, between), { recursive: true, force: true });
   return place;
 }

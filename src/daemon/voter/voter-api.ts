@@ -28,7 +28,7 @@ import { apiPlugins } from "../lists/api-plugins.ts";
 import { builtInKinds } from "../lists/kinds.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
-import { hearVoters, type SilentSince } from "./heard-voters.ts";
+import { type SilentSince, trackVoterSilence } from "./heard-voters.ts";
 import { voterStreamCarrier } from "./voter-carriers.ts";
 import { tellInvited } from "./voter-invitations.ts";
 import type { VoterLinks } from "./voter-links.ts";
@@ -77,7 +77,7 @@ export function createVoterApi(
   const boardStreams = new VoterStreams({ boards: links.boards, voters, clock, random, metrics });
   const extensionTransport = new HttpsExtensionTransport(identity.voterOnly && { agent: new BoardAgent(boardStreams) });
   opened.defer(() => extensionTransport.close());
-  const silentSince = hearVoters(store, transport, clock);
+  const silentSince = trackVoterSilence(store, transport, clock);
   const server = createApiServer({
     kinds: builtInKinds,
     plugins: apiPlugins,
@@ -162,7 +162,7 @@ export async function serveVoterApi(
   });
 }
 
-/** Or the record that a voter-only machine has in its place. */
+/** For a voter-only machine, deletes its record instead. */
 async function deleteNode(client: ApiClient, name: string): Promise<void> {
   try {
     const record = await client.find(configMapResource, voterOnlyPlace(name));

@@ -57,7 +57,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
   const broker = await ControlBroker.start({
     fleet,
     voter: id,
-    // In a container, the machine's address is not its own.
+    // In a container, the machine's address is not a local address.
     address: identity.voterOnly ? "0.0.0.0" : address,
     port: ports.mqtt,
     credentials: credentials.current,
@@ -85,7 +85,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     broker: `${address}:${broker.port}`,
     serveBoards() {
       broker.serveBoards();
-      // A voter-only machine keeps its address, so nobody has to search for it.
+      // A voter-only machine keeps its address, so boards need not search for it.
       if (!identity.voterOnly) answering = answerOnLan(board, stopping.signal);
     },
     setFound: (brokers) => transport.setFound(brokers),

@@ -81,7 +81,7 @@ export function registerTelemetryMetrics(
   metrics.gauge("bramble_boards_connected", "Boards connected to this voter.", () => boards.connected.size);
 }
 
-/** One scrape reads all of these, and judges the fleet once. */
+/** One scrape reads all these metrics from a single evaluation of the fleet. */
 export function registerVerdictMetrics(metrics: MetricRegistry, telemetry: Pick<Telemetry, "overview">): void {
   let overview: Overview | undefined;
   const current = () => {
@@ -118,7 +118,7 @@ export function publishTelemetry(
     return { leadership: { ...node, term: leadership.term }, voters: members };
   };
   const voters = voterTelemetryCarrier(self, transport, store);
-  // Its reports tell the others that it takes part, which it does not while it can send but not receive.
+  // Reports only while a leader is known: a voter that can send but not receive must not appear to be alive.
   const whileLed = (payload: Uint8Array) => {
     if (facts().leadership.node !== undefined) voters.sendToOthers(payload);
   };

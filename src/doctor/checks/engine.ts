@@ -1,11 +1,9 @@
-/**
- * Whether the engine is suitable. Whether there is one at all is a requirement, checked in `requirements.ts`.
- */
+/** Checks whether the engine is suitable. `requirements.ts` checks that one exists. */
 import { type EngineName, engines } from "../../lib/engines.ts";
 import type { EngineFacts, HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
-import { engineVersions, placeOfVersion } from "../programs.ts";
-import { untried } from "./programs.ts";
+import { classifyVersion, engineVersions } from "../programs.ts";
+import { untestedVersionNote } from "./programs.ts";
 
 const configuration = "/etc/docker/daemon.json";
 const rootless = "its containers have a separate network, to which bramble cannot connect pods";
@@ -27,9 +25,10 @@ function checkVersion({ version }: EngineFacts, name: EngineName): readonly Find
   if (/^24\.0\.[0-2]\b/.test(version)) return [forgetfulEngine(version)];
   const { title, debianPackage } = engines[name];
   const range = engineVersions[name];
-  const place = placeOfVersion(version, range);
+  const place = classifyVersion(version, range);
   if (place === "tried") return [];
-  if (place === "newer") return [{ check: "engine-version", ...untried(title, version, range.newestTried) }];
+  if (place === "newer")
+    return [{ check: "engine-version", ...untestedVersionNote(title, version, range.newestTried) }];
   return [
     {
       check: "engine-version",

@@ -1,4 +1,4 @@
-/** Whether a firewall on the board drops packets that Bramble needs, and the commands that let them pass. */
+/** Checks whether a firewall drops packets that Bramble needs, and suggests commands that allow them. */
 import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import type { HostFacts, Wanted } from "../facts.ts";
@@ -10,7 +10,7 @@ const tunnel = "bramble-wg";
 
 type Opening =
   | { readonly kind: "port"; readonly protocol: "tcp" | "udp"; readonly port: number; readonly isOutgoing?: boolean }
-  /** Packets from the link to the board, packets from it that are forwarded, and packets that are forwarded to it. */
+  /** `input`: from the link to the board. `from`: forwarded from the link. `to`: forwarded to the link. */
   | { readonly kind: "input" | "from" | "to"; readonly link: string };
 
 interface Need {
@@ -18,7 +18,7 @@ interface Need {
   readonly packet: Packet;
   readonly use: string;
   readonly severity: Severity;
-  /** Without it, pods resolve no names or cannot be reached by others. */
+  /** True if pods need these packets to resolve names or to be reachable. */
   readonly isVital?: boolean;
 }
 
@@ -26,12 +26,12 @@ interface Blocked extends Need {
   readonly chain: FilterChain;
 }
 
-/** What decides which packets a board needs. */
+/** The facts that determine which packets a board needs. */
 export interface FirewallBoard extends Pick<Wanted, "ports" | "podCidr"> {
-  /** Undefined if it has no fleet yet. */
+  /** Undefined if the board has no fleet yet. */
   readonly isVoter: boolean | undefined;
   readonly lanLinks: readonly string[];
-  /** Of Ingresses. */
+  /** The ports of Ingresses. */
   readonly webPorts: readonly number[];
 }
 
@@ -43,7 +43,7 @@ export function checkFirewall(facts: HostFacts): readonly Finding[] {
   const board = { ...facts.wanted, isVoter: facts.fleet.identity?.isVoter, lanLinks: lanLinks(facts), webPorts };
   return blockingTables(facts.firewall, [...linkNeeds(board), ...portNeeds(board)]).map(
     ({ table, name, fix, blocked, uses }) => {
-      // A port that the board can do without may be closed on purpose.
+      // An optional port may be closed on purpose.
       const needed = blocked.filter(({ severity }) => severity !== "note");
       const commands = needed.length === 0 ? undefined : adviceFor(table, needed).commands;
       return {
@@ -58,7 +58,7 @@ export function checkFirewall(facts: HostFacts): readonly Finding[] {
   );
 }
 
-/** For the health table of a running board: only what it needs now. `needsPorts`: other boards must connect to it. */
+/** The faults for the health table, for the board's current needs only. `needsPorts`: other boards connect to it. */
 export function firewallFaults(
   firewall: readonly FilterTable[],
   board: FirewallBoard,
@@ -66,7 +66,7 @@ export function firewallFaults(
 ): readonly Fault[] {
   const ofLinks = linkNeeds(board).filter(({ opening }) => hasPeers || !("link" in opening && opening.link === tunnel));
   const ofPorts = portNeeds(board).filter(({ severity }) => needsPorts && severity !== "note");
-  // The next table shows once this one is open.
+  // Reports only the first table; the next one appears once that is fixed.
   return blockingTables(firewall, [...ofLinks, ...ofPorts])
     .slice(0, 1)
     .map(({ name, fix, blocked, uses }) => ({
@@ -86,7 +86,7 @@ function blockingTables(firewall: readonly FilterTable[], needs: readonly Need[]
   });
 }
 
-/** The gravest first, as in `portNeeds`. */
+/** The most severe first, as in `portNeeds`. */
 function linkNeeds({ podCidr, lanLinks: lan }: FirewallBoard): readonly Need[] {
   const pods = parsePrefix(podCidr);
   const pod = pods === undefined ? {} : { source: [addressAt(pods, 2)] };
@@ -147,7 +147,7 @@ function portNeeds({ ports, isVoter, lanLinks: lan, webPorts }: FirewallBoard): 
   ];
 }
 
-/** The links with a default route, or on a site without a router all that are not made for containers. */
+/** The links with a default route or, if the site has no router, all links except container links. */
 function lanLinks({ network: { routes } }: HostFacts): readonly string[] {
   const defaults = routes.filter(({ prefix }) => prefix === "0.0.0.0/0");
   const links = (defaults.length > 0 ? defaults : routes).map(({ link }) => link);
@@ -157,12 +157,12 @@ function lanLinks({ network: { routes } }: HostFacts): readonly string[] {
 interface Advice {
   readonly name: string;
   readonly fix: string;
-  /** For firewalls that keep a change by themselves. */
+  /** Set for firewalls that persist a change themselves. */
   readonly commands?: readonly (readonly [string, ...string[]])[];
 }
 
-/** No word of these commands has a space. */
-function runnable(name: string, fix: string): Advice {
+/** Splitting at spaces is safe: no argument of these commands contains one. */
+function commandAdvice(name: string, fix: string): Advice {
   const commands = fix.split(" && ").map((line) => {
     const [program = "", ...args] = line.split(" ");
     return [program, ...args] as const;
@@ -173,9 +173,9 @@ function runnable(name: string, fix: string): Advice {
 function adviceFor(table: FilterTable, blocked: readonly Blocked[]): Advice {
   const commands = (command: (each: Blocked) => string) => distinct(blocked.map(command)).join(" && ");
   const hasChain = (start: string) => table.chains.some(({ name }) => name.startsWith(start));
-  if (hasChain("ufw-")) return runnable("ufw", commands(ufwCommand));
+  if (hasChain("ufw-")) return commandAdvice("ufw", commands(ufwCommand));
   if (table.name === "inet firewalld" || hasChain("INPUT_ZONES")) {
-    return runnable("firewalld", `${commands(firewalldCommand)} && firewall-cmd --reload`);
+    return commandAdvice("firewalld", `${commands(firewalldCommand)} && firewall-cmd --reload`);
   }
   if (table.program === "iptables") {
     const fix = `${commands(iptablesCommand)} # to keep these rules after a reboot: netfilter-persistent save`;

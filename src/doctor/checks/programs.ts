@@ -1,9 +1,9 @@
 /** Whether the programs that Bramble runs are installed, and of versions that are known to work. */
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
-import { type Program, placeOfVersion, programs } from "../programs.ts";
+import { classifyVersion, type Program, programs } from "../programs.ts";
 
-/** Every board needs these, but starts without them. Other checks report the rest, or the first object that needs one. */
+/** Every board needs these, but starts without them. Others are reported by other checks, or on first use. */
 const neededByAll = ["conntrack", "iptables", "sysctl", "mount"];
 
 export function checkPrograms({ installed }: HostFacts): readonly Finding[] {
@@ -27,7 +27,7 @@ function missing({ name, debianPackage, use }: Program): Finding {
 function checkVersion({ name, debianPackage, use, versions }: Program, version: string): readonly Finding[] {
   if (versions === undefined) return [];
   const check = "program-version";
-  switch (placeOfVersion(version, versions)) {
+  switch (classifyVersion(version, versions)) {
     case "tried":
       return [];
     case "older":
@@ -41,12 +41,12 @@ function checkVersion({ name, debianPackage, use, versions }: Program, version: 
         },
       ];
     case "newer":
-      return [{ check, ...untried(name, version, versions.newestTried) }];
+      return [{ check, ...untestedVersionNote(name, version, versions.newestTried) }];
   }
 }
 
-/** The note about a program that is newer than any that was tried. */
-export function untried(name: string, version: string, newestTried: string): Omit<Finding, "check"> {
+/** The note for a program that is newer than any tested version. */
+export function untestedVersionNote(name: string, version: string, newestTried: string): Omit<Finding, "check"> {
   return {
     severity: "note",
     what: `${name} ${version} is newer than any that this bramble was tried with`,

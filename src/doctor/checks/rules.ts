@@ -6,7 +6,7 @@ export function checkRules({ kernel: { refusedRules }, system: { kernelRelease }
   return refusedRules.map((refused) => {
     const cause = causeOf(refused);
     const rest = { why: refused.effect, ...remedyFor(refused.lacking, kernelRelease) };
-    // The installer stops at this one.
+    // An error makes the installer stop.
     return refused.isEssential
       ? { check: "nftables", severity: "error", what: `this kernel cannot run pods' networks: it ${cause}`, ...rest }
       : { check: "kernel-feature", severity: "warning", what: `this kernel ${cause}`, ...rest };

@@ -8,13 +8,13 @@ export interface Path {
 }
 
 export interface Blame {
-  /** Boards that have no working path, and are the cause of that. */
+  /** Boards that have no working path, and are themselves the cause. */
   readonly cutOff: readonly FleetBoard[];
   /** Failed paths that no single board explains. */
   readonly rest: readonly Path[];
 }
 
-/** `paths` connect different boards. `isSuspect` decides where no path works at all, as in any broken fleet of two. */
+/** `paths` connect different boards. `isSuspect` picks the boards to blame if no path works, as in a fleet of two. */
 export function blamePaths(
   boards: readonly FleetBoard[],
   paths: readonly Path[],

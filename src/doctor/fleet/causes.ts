@@ -55,7 +55,7 @@ export function notReadyCause({ stateMessage }: FleetBoard): Explanation {
   return { cause: stateMessage || "its Node gives no reason", remedy: runDoctor };
 }
 
-/** Of boards whose pods reach each other, but not those of other boards. */
+/** The cause for boards whose pods reach each other, but not the pods of other boards. */
 export function tunnelCause(boards: readonly FleetBoard[]): Explanation {
   const ports = [...new Set(boards.map(({ wireguardPort }) => wireguardPort))].join(", ");
   return {

@@ -1,4 +1,4 @@
-/** What `bramble doctor --fleet` tries, and what it observes. Boards are given by name. */
+/** The attempts and the observations of `bramble doctor --fleet`. Boards are identified by name. */
 
 export interface FleetBoard {
   readonly name: string;
@@ -6,15 +6,15 @@ export interface FleetBoard {
   readonly state: "ready" | "not ready" | "offline";
   /** The message of its condition `Ready`. */
   readonly stateMessage: string;
-  /** `cordoned`, `tainted`, `degraded`, `network unavailable`: the board is tried all the same. */
+  /** `cordoned`, `tainted`, `degraded`, `network unavailable`: the board is still tested. */
   readonly marks: readonly string[];
   /** The board's own reports, with cause and remedy: the messages of `NetworkUnavailable` and `Degraded`. */
   readonly networkReport?: string;
   readonly degradedReport?: string;
-  /** IPv4, on its LAN. */
+  /** The board's IPv4 address on its LAN. */
   readonly address?: string;
   readonly wireguardPort: string;
-  /** Whether it lacks a direct path to some boards. Then a similar address does not mean the same LAN. */
+  /** Whether the board lacks a direct path to some boards. A similar address then does not imply the same LAN. */
   readonly isRelayed: boolean;
 }
 
@@ -39,11 +39,11 @@ export interface PodProblem {
 }
 
 export interface Evidence {
-  /** As they were at the end. */
+  /** The boards' state at the end of the run. */
   readonly boards: readonly FleetBoard[];
   readonly outcomes: readonly Outcome[];
   /** Boards whose server or client pod gave no result. */
   readonly podProblems: ReadonlyMap<string, PodProblem>;
-  /** Boards on which a volume was tried. */
+  /** The result for each board on which a volume was tested. */
   readonly volumes: ReadonlyMap<string, PodProblem | "ok">;
 }

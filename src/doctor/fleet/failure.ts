@@ -1,4 +1,4 @@
-/** A failure in a fleet, with its cause: what its boards report themselves, or else what its pattern suggests. */
+/** A failure in a fleet. Its cause comes from the boards' own reports, or else from the pattern of failures. */
 import type { Explanation } from "./causes.ts";
 import type { FleetBoard } from "./evidence.ts";
 
@@ -8,7 +8,7 @@ export type FleetCheck = (typeof fleetChecks)[number];
 
 export interface Failure extends Explanation {
   readonly boards: readonly string[];
-  /** The cells of these boards that it explains; none if the boards could not be tried. */
+  /** The checks of these boards that this failure explains; empty if the boards could not be tested. */
   readonly checks: readonly FleetCheck[];
   readonly what: string;
 }
@@ -33,7 +33,7 @@ export function failureOf(
   return { ...subject, cause: shortList(reports, "; "), remedy };
 }
 
-/** Joins failures that differ only in their boards, so that one fault of a whole fleet is told once. */
+/** Joins failures that differ only in their boards, so that one fault of a whole fleet is reported once. */
 export function joinFailures(failures: readonly Failure[]): readonly Failure[] {
   const joined = new Map<string, Failure>();
   for (const failure of failures) {
@@ -43,13 +43,13 @@ export function joinFailures(failures: readonly Failure[]): readonly Failure[] {
   return [...joined.values()];
 }
 
-/** `b1, b2 and 290 more` */
+/** Formats a list as `b1, b2 and 290 more`. */
 export function shortList(items: readonly string[], separator = ", "): string {
   const more = items.length - namesShownMax;
   return `${items.slice(0, namesShownMax).join(separator)}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
-/** ` (timeout, Connection refused)` */
+/** Formats the errors as ` (timeout, Connection refused)`. */
 export function errorsText(outcomes: readonly { readonly error?: string }[]): string {
   return ` (${shortList([...new Set(outcomes.flatMap(({ error }) => error ?? []))])})`;
 }

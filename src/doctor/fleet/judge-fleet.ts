@@ -1,4 +1,4 @@
-/** Turns what the doctor's pods observed into a matrix and a list of failures. One fault is one failure. */
+/** Turns the observations of the doctor's pods into a matrix and a list of failures, one for each fault. */
 import { blamePaths, endsOf, type Path } from "./blame-paths.ts";
 import { causes, type Explanation, notReadyCause, podCause, tunnelCause } from "./causes.ts";
 import type { Evidence, FleetBoard, Outcome } from "./evidence.ts";
@@ -28,13 +28,13 @@ export interface PairRow {
 export interface FleetReport {
   readonly boards: readonly BoardRow[];
   readonly pairs: readonly PairRow[];
-  /** Ordered pairs of different boards, among those whose pods gave results. */
+  /** Counts ordered pairs of different boards whose pods gave results. */
   readonly sample: { readonly pairsTried: number; readonly pairsPossible: number };
   readonly failures: readonly Failure[];
 }
 
 export function judgeFleet(evidence: Evidence): FleetReport {
-  const outcomes = meaningful(evidence);
+  const outcomes = relevantOutcomes(evidence);
   const byBoard = Map.groupBy(outcomes, subjectOf);
   const of = (board: FleetBoard) => byBoard.get(board.name) ?? [];
   const withoutBridge = evidence.boards.filter((board) => failed(of(board), "pods").some(isWithinBoard));
@@ -56,8 +56,8 @@ export function judgeFleet(evidence: Evidence): FleetReport {
   };
 }
 
-/** Leaves out attempts that had to fail: those with a board that dropped out, or over a path that fails by itself. */
-function meaningful({ boards, outcomes, podProblems }: Evidence): readonly Outcome[] {
+/** Omits attempts that could not succeed: their board dropped out, or their underlying path fails. */
+function relevantOutcomes({ boards, outcomes, podProblems }: Evidence): readonly Outcome[] {
   const usable = new Set(
     boards.filter(({ name, state }) => state === "ready" && !podProblems.has(name)).map(({ name }) => name),
   );
@@ -97,7 +97,7 @@ function pathsOf(outcomes: readonly Outcome[], check: "pods" | "large"): readonl
   return outcomes.flatMap((outcome) => (outcome.check === check && "to" in outcome ? [outcome] : []));
 }
 
-/** Failures apart from the network: the board is away, or its pods or its volume gave no result. */
+/** Failures unrelated to the network: the board is offline, or its pods or its volume gave no result. */
 function boardFailures(board: FleetBoard, { podProblems, volumes }: Evidence): readonly Failure[] {
   const untried = { boards: [board.name], checks: [] };
   if (board.state === "offline") return [{ ...untried, what: "offline, so it was not checked", ...causes.offline }];
@@ -202,7 +202,7 @@ function nameFailures(board: FleetBoard, own: readonly Outcome[]): readonly Fail
   return outside.length === 0 ? [] : [failureOf([board], ["outsideName"], what, causes.resolver)];
 }
 
-/** A cell has failed only on the boards that a failure names, and not on all that tried to reach them. */
+/** A cell fails only on the boards that a failure names, not on every board that tried to reach them. */
 function boardRow(
   { name, state, marks }: FleetBoard,
   own: readonly Outcome[],

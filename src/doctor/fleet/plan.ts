@@ -1,10 +1,10 @@
-/** Chooses what each board tries. The work of one board is bounded, whatever the size of the fleet. */
+/** Chooses the attempts of each board. The work per board is bounded, whatever the size of the fleet. */
 import type { Attempt, FleetBoard } from "./evidence.ts";
 
 /** Up to this many boards, every board tries every other. */
 export const allPairsBoardsMax = 12;
 const sampledPeers = 6;
-/** Several, so that a broken board leaves the others a Service to try. */
+/** Several backends, so that one broken board still leaves a Service to test. */
 const backendsMax = 3;
 
 /** The boards whose server pods get a Service. Boards that report no trouble come first. */
@@ -36,7 +36,7 @@ export function planAttempts(boards: readonly FleetBoard[], backends: readonly s
   });
 }
 
-/** Offset 0 is the board itself. A sample has the next board, and others from all over the list, which may be other sites. */
+/** Offset 0 is the board itself. A sample has the next board, and boards spread over the list to cover other sites. */
 function peerOffsets(boards: number): readonly number[] {
   if (boards <= allPairsBoardsMax) return Array.from({ length: boards }, (_, offset) => offset);
   return [
@@ -45,7 +45,7 @@ function peerOffsets(boards: number): readonly number[] {
   ];
 }
 
-/** The board whose NodePorts this one tries from outside. Nodes do not show their netmask, so a LAN is taken to be a /24. */
+/** The board whose NodePorts this board tests from outside. Nodes show no netmask, so a LAN is assumed to be a /24. */
 function nextOnLan(boards: readonly FleetBoard[], board: FleetBoard): string | undefined {
   const lanOf = ({ address, isRelayed }: FleetBoard) => (isRelayed ? undefined : address?.replace(/\d+$/, ""));
   const lan = lanOf(board);

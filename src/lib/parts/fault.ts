@@ -1,4 +1,4 @@
-/** What is wrong with a part of a board, as people are told of it. */
+/** Describes a fault of a board's part, as it is shown to users. */
 
 /** The conditions of a Node that follow from faults. `Ready` becomes False, the others become True. */
 export const faultConditions = [
@@ -12,16 +12,16 @@ export const faultConditions = [
 export type FaultCondition = (typeof faultConditions)[number];
 
 export interface Fault {
-  /** `TunnelBlocked`. The reason of the condition and of the event; the same in every release. */
+  /** The reason of the condition and of the event, such as `TunnelBlocked`. It stays the same across releases. */
   readonly reason: string;
-  /** What does not work, and why. Without measured values: each new text is written to the voters' disks. */
+  /** Describes the fault and its cause. Omit measured values: each new text is written to the voters' disks. */
   readonly message: string;
   /** What to do, as a command wherever there is one. */
   readonly remedy: string;
   readonly condition: FaultCondition;
   /** The board loses data, or is about to. */
   readonly isCritical?: boolean | undefined;
-  /** The part has made sure that this lasts, so the row appears and disappears without a delay. */
+  /** The part has already confirmed the fault, so the row appears and disappears without a delay. */
   readonly isSteady?: boolean | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface HealthRow extends Omit<Fault, "isSteady"> {
   readonly since: string;
 }
 
-/** Thrown by a part that knows more than its usual `failure` says. */
+/** Thrown by a part to report a more specific fault than its default `failure`. */
 export class FaultError extends Error {
   override readonly name = "FaultError";
   readonly fault: Fault;

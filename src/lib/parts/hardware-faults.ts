@@ -7,7 +7,7 @@ export interface HardwareReading {
   /** The file system with Bramble's data. */
   readonly disk?: { readonly usedBytes: number; readonly totalBytes: number } | undefined;
   readonly isReadOnly?: boolean | undefined;
-  /** Of the life that the disk's maker expects; may exceed 100. */
+  /** The used percentage of the disk's rated lifetime; may exceed 100. */
   readonly diskLifeUsedPercent?: number | undefined;
 }
 
@@ -18,10 +18,10 @@ const cooledCelsius = 75;
 const fullShare = 0.9;
 const nearlyNoneLeftShare = 0.97;
 const freedShare = 0.87;
-/** An eMMC counts in tenths, and warns in the ninth. */
+/** An eMMC reports wear in steps of 10%, and warns from 80% on. */
 export const wornPercent = 81;
 
-/** `lasts`: whether the fault with this reason was found before. Between two thresholds it stays as it was. */
+/** `lasts` returns whether a fault was already present. Between its two thresholds, a fault keeps its state. */
 export function hardwareFaults(reading: HardwareReading, lasts: (reason: string) => boolean): readonly Fault[] {
   const { underVoltage, temperatureCelsius = 0, disk, isReadOnly, diskLifeUsedPercent = 0 } = reading;
   const used = disk === undefined || disk.totalBytes === 0 ? 0 : disk.usedBytes / disk.totalBytes;

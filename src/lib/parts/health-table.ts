@@ -1,6 +1,6 @@
 /**
- * The faults of a board's parts. Everything that tells of the board's health reads this table. A fault becomes a row when it
- * has lasted, and a fault that keeps returning keeps its row longer each time, so that readers see few transitions.
+ * The faults of a board's parts, and the source of all its health reports. A fault becomes a row after it has lasted a
+ * while. A recurring fault keeps its row longer each time, so that the row does not flap.
  */
 import { doublingMs } from "../backoff.ts";
 import type { Clock } from "../clock.ts";
@@ -9,29 +9,29 @@ import type { Fault, HealthRow } from "./fault.ts";
 
 /** Longer than a restart of the engine, and than most repairs. */
 const showAfterMs = 10_000;
-/** A fault is over when it has been absent for so long. The time doubles with each return within `rememberMs`. */
+/** A fault is over when it has been absent for this long. The time doubles with each return within `rememberMs`. */
 const absent = { delayMsMin: 3_000, delayMsMax: 300_000 };
 const rememberMs = 3_600_000;
-/** A row takes another text at most so often. */
+/** The minimum time between two changes of a row's text. */
 const rewordEveryMs = 60_000;
-/** Rows of an earlier process wait so long for the first report of their part. */
+/** How long rows from an earlier process stay without a report from their part. */
 const restoredMs = 60_000;
-/** So many repairs of one kind, each soon after the one before, show that something keeps breaking the part. */
+/** This many repairs of one kind in quick succession show that something keeps breaking the part. */
 const repairsMax = 5;
 const repairsApartMs = 120_000;
-/** Of a message; another program's output may be much longer. */
+/** The limit for a message; another program's output may be much longer. */
 const charactersMax = 700;
 
 export type HealthChange =
   | { readonly type: "shown" | "reworded" | "cleared"; readonly row: HealthRow }
-  /** `count`: of this damage in a row. */
+  /** `count` is the number of consecutive repairs of this damage. */
   | { readonly type: "repaired"; readonly part: string; readonly damage: string; readonly count: number };
 
-/** The table as parts write it. */
+/** The interface through which parts write to the table. */
 export interface HealthWriter {
   /** Replaces all faults of the part. */
   set(part: string, faults: readonly Fault[]): void;
-  /** The part has repaired something. `damage` says what was wrong, without measured values. */
+  /** Records a repair. `damage` describes the problem, without measured values. */
   repaired(part: string, damage: string): void;
 }
 
@@ -40,19 +40,19 @@ interface Entry {
   fault: Fault;
   /** Undefined while the fault is over. */
   firstMs: number | undefined;
-  /** When it counts as over; undefined while it is present. */
+  /** The time at which the fault counts as over; undefined while it is present. */
   overMs: number | undefined;
   row: HealthRow | undefined;
   shownMs: number;
-  /** How often it has been shown recently. */
+  /** How often the fault was shown recently. */
   times: number;
 }
 
 export class HealthTable implements HealthWriter {
   readonly #clock: Clock;
-  /** By part and reason. */
+  /** Keyed by part and reason. */
   readonly #entries = new Map<string, Entry>();
-  /** By part. */
+  /** Keyed by part. */
   readonly #repairs = new Map<string, { readonly total: number; readonly count: number; readonly atMs: number }>();
   readonly #listeners: ((change: HealthChange) => void)[] = [];
   #cancelTimer = () => {};
@@ -78,7 +78,7 @@ export class HealthTable implements HealthWriter {
     this.#listeners.push(listener);
   }
 
-  /** Takes the rows of an earlier process, so that a restart does not clear a fault that lasts. */
+  /** Restores the rows of an earlier process, so that a restart does not clear a lasting fault. */
   restore(rows: readonly HealthRow[]): void {
     const nowMs = this.#clock.monotonicMs();
     for (const row of rows) {

@@ -10,19 +10,19 @@ import { type Fault, FaultError } from "./fault.ts";
 import type { HealthWriter } from "./health-table.ts";
 
 export interface Part {
-  /** `services`: the part's name in the health table. */
+  /** The part's name in the health table, such as `services`. */
   readonly name: string;
   /** The fault while `reconcile` throws. The error's text follows the message. */
   readonly failure: Fault;
   /**
-   * Brings the real thing up to date; never called twice at a time. `damage` is what the probe has found: a call with it
-   * must rely on nothing that it did before. `signal` aborts when the part stops.
+   * Brings the actual state up to date; never called concurrently. `damage` is the probe's finding: if it is set,
+   * assume that all earlier work is lost. `signal` aborts when the part stops.
    */
   reconcile(damage: string | undefined, signal: AbortSignal): Promise<Outcome | undefined>;
   readonly probe?: Probe;
   /** The longest time between two attempts after a failure. */
   readonly retryMsMax?: number;
-  /** After so long a call of `reconcile` is a fault. */
+  /** A call of `reconcile` that takes longer than this is a fault. */
   readonly reconcileMsMax?: number;
   /** Whether another part reports this error, as the engine's part does for all that need the engine. */
   isReportedElsewhere?(error: unknown): boolean;
@@ -31,14 +31,14 @@ export interface Part {
 export interface Probe {
   /** A multiple of `pulseMs`, so that all probes share one wake-up of the process. */
   readonly everyMs: number;
-  /** Asked after each call of `reconcile`. False while the part is not in use: then it costs no timer. */
+  /** Called after each `reconcile`. Return false while the part is unused, so that the probe needs no timer. */
   isNeeded?(): boolean;
-  /** Asks the real thing, locally and cheaply. Returns what is broken, or undefined if all is as `reconcile` left it. */
+  /** Checks the actual state, locally and cheaply. Returns the damage since `reconcile`, or undefined if none. */
   run(): string | undefined | Promise<string | undefined>;
 }
 
 export interface Outcome {
-  /** What stays wrong although the part has done what it can. */
+  /** The faults that remain after the part has done all it can. */
   readonly faults?: readonly Fault[];
   /** When to reconcile again if nothing wakes the part. */
   readonly againMs?: number | undefined;
@@ -122,11 +122,11 @@ export class PartLoop {
     const damage = this.#damage;
     const outcome = await this.#part.reconcile(damage, this.#stopping.signal);
     if (damage === undefined) return outcome;
-    // Otherwise a repair that does not help would be repeated at the probe's pace, and be reported as a success.
+    // Probes again: otherwise a failed repair would be repeated at every probe, and reported as a success.
     const left = await this.#part.probe?.run();
     if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
     this.#damage = undefined;
-    // After failures it is unknown who has repaired it.
+    // After failed attempts, something else may have made the repair.
     if (this.#failures === 0) this.#context.health.repaired(this.#part.name, damage);
     return outcome;
   }
@@ -149,14 +149,14 @@ export class PartLoop {
       return;
     }
     const cause = messageOf(error);
-    // Texts may differ with each attempt, and each line of the log is a write.
+    // Logs less and less often: the text may differ with each attempt, and each log line is a disk write.
     const isDue = this.#loggedCause !== cause && (this.#failures & (this.#failures - 1)) === 0;
     if (isDue) this.#context.log.warn("a part of the board has failed, will retry", { part: name, cause });
     if (isDue) this.#loggedCause = cause;
     this.#report(error instanceof FaultError ? error.fault : { ...failure, message: `${failure.message}: ${cause}` });
   }
 
-  /** The faults of the last success stay until the next one. */
+  /** The faults from the last successful `reconcile` stay until the next success. */
   #report(...further: readonly Fault[]): void {
     this.#context.health.set(this.#part.name, [...this.#faults, ...further]);
   }

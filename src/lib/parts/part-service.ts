@@ -1,19 +1,19 @@
 /**
- * What the parts of a board provide to each other. A room or a capability's contract declares a service once, and each part
- * names the services that it needs and gives (`platform/board/board-part.ts`).
+ * The services that the parts of a board provide to each other. A room or a capability's contract declares a service
+ * once, and each part names the services that it needs and gives (`platform/board/board-part.ts`).
  */
 import { assert } from "../assert.ts";
 import { Feed, Latest } from "../feed.ts";
 
-/** A service as a part reads it. */
+/** The consumer's side of a service. */
 export interface Need<T> {
   readonly id: symbol;
-  /** When the giving part starts. `ifAnyEarlier`: earlier, or never. */
+  /** When the providing part starts. `ifAnyEarlier`: earlier, if it exists at all. */
   readonly giver: "earlier" | "ifAnyEarlier" | "anyTime";
   read(services: BoardServices): T;
 }
 
-/** A service as a part gives it. */
+/** The provider's side of a service. */
 export interface Offer<T> {
   readonly id: symbol;
   readonly give: (services: BoardServices, value: T) => void;
@@ -65,7 +65,7 @@ export function defineServiceList<T>(name: string): Need<readonly T[]> & Offer<T
   };
 }
 
-/** A service whose capability may have been deleted. */
+/** Marks a service as optional, because its capability may have been removed from the source. */
 export function optional<T>({ id }: PartService<T>): Need<T | undefined> {
   return { id, giver: "ifAnyEarlier", read: (services) => services.valuesOf<T>(id)[0] };
 }

@@ -2,15 +2,15 @@
 import { trialTableName } from "./ports.ts";
 
 export interface KernelOption {
-  /** `CONFIG_NFT_NAT` */
+  /** For example `CONFIG_NFT_NAT`. */
   readonly name: string;
-  /** Undefined for an option that is no module of its own. */
+  /** Undefined if the option has no module of its own. */
   readonly module: string | undefined;
-  /** The option without which this one cannot be tried. */
+  /** The option that must work before this one can be tested. */
   readonly parent: string | undefined;
   /** Matches rulesets that need the option. */
   readonly usedBy: RegExp;
-  /** The smallest ruleset that needs it. */
+  /** The smallest ruleset that needs the option. */
   readonly probe: string;
 }
 
@@ -27,7 +27,7 @@ function expression(name: string, module: string, usedBy: RegExp, ...rules: read
   return { name, module, parent: "CONFIG_NF_TABLES_IPV4", usedBy, probe: ruled(...rules) };
 }
 
-/** Each stands behind its parent. */
+/** Each option is listed after its parent. */
 export const kernelOptions: readonly KernelOption[] = [
   { name: "CONFIG_NF_TABLES", module: "nf_tables", parent: undefined, usedBy: /table/, probe: "list tables\n" },
   {

@@ -1,13 +1,13 @@
-/** How the network finds out which rules the kernel accepts, and how it reports those that are refused. */
+/** The interfaces for testing which rules the kernel accepts, and for reporting refused rules. */
 import { type Fault, FaultError } from "../../lib/parts/fault.ts";
 
 /**
- * Gives a ruleset to the kernel without keeping it. Resolves with undefined if it is accepted, and otherwise with the
- * error, which names nft and its version.
+ * Tests a ruleset in the kernel without committing it. Resolves with undefined if it is accepted, and otherwise with
+ * the error, which names nft and its version.
  */
 export type CheckRules = (ruleset: string) => Promise<string | undefined>;
 
-/** The name of tables that are only tried, so that a trial never touches one that is in use. */
+/** The table name for trials, so that a trial never touches a table in use. */
 export const trialTableName = "bramble-trial";
 
 /** An object that does not work as declared on this board. */
@@ -27,7 +27,7 @@ export class RulesRefused extends FaultError {
   }
 }
 
-/** For rules that only some objects need. Each message has the effect, the cause and the remedy. */
+/** The faults for refused rules that only some objects need. Each message has the effect, the cause and the remedy. */
 export function refusalFaults(messages: readonly string[]): readonly Fault[] {
   return messages.length === 0 ? [] : [{ ...refused, message: messages.join("; "), condition: "Degraded" }];
 }

@@ -1,4 +1,4 @@
-/** Tries all of Bramble's tables, as they are rendered for sample objects, for the doctor. */
+/** Tests all of Bramble's tables with sample objects, for the doctor. */
 import { renderChange } from "../element-table/render-change.ts";
 import { policyTrial } from "../policies/policy-trial.ts";
 import { policyBridgeTableShape, policyEffects } from "../policies/table-shape.ts";
@@ -9,7 +9,7 @@ import { type CheckRules, trialTableName } from "./ports.ts";
 import { type Refusal, tryRules } from "./try-rules.ts";
 
 export interface SurveyedRefusal extends Refusal {
-  /** What does not work. */
+  /** Describes what fails without these rules. */
   readonly effect: string;
   /** Whether all pods need these rules. */
   readonly isEssential: boolean;
@@ -39,7 +39,7 @@ export async function surveyRules(check: CheckRules): Promise<readonly SurveyedR
   if (errors.every((error) => error === undefined)) return [];
   const essential = await tryRules(check, `${meshTrial}${serviceTrial(new Set())}`);
   if (essential !== undefined) {
-    // One new kernel should be enough: so the options of the features are named, too.
+    // Also lists the options for optional features, so that one kernel change fixes everything.
     const lacking = (await tryRules(check, whole.join("")))?.lacking ?? essential.lacking;
     return [{ ...essential, lacking, effect: "pods get no network, or reach no Service", isEssential: true }];
   }

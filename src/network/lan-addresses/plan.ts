@@ -42,7 +42,7 @@ export function planLanAddresses(
   services: Iterable<BoardService>,
   { self, mayAnswer, links, boards }: LanView,
 ): readonly LanAddress[] {
-  // Of Services that share an address, every board goes by the same one.
+  // If Services share an address, every board picks the same Service for it.
   const sharing = Map.groupBy(
     Iterator.from(services).filter(({ lan }) => lan !== undefined),
     ({ lan }) => lan?.address,

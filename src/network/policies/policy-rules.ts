@@ -74,7 +74,7 @@ export class PolicyRules {
   readonly #podElements = new Map<string, Elements>();
   #isCheckDue = false;
   #hasFailed = false;
-  /** The table needs another form. */
+  /** True if the table must be rewritten in another form. */
   #isOutdated = false;
   /** Why forbidden connections cannot be ended; undefined if they can. */
   #cutFailure: string | undefined;
@@ -88,7 +88,7 @@ export class PolicyRules {
   constructor(options: PolicyRulesOptions) {
     this.#options = options;
     const hasTable = () => options.probes.hasRules("policies");
-    this.#cutter = new FlowCutter(options.flows, options.clock, (failure) => this.#flowsWereCut(failure));
+    this.#cutter = new FlowCutter(options.flows, options.clock, (failure) => this.#onCutResult(failure));
     this.#unprotected = new UnprotectedPods({ ...options, hasTable });
     const removed = "another program removed the rules of NetworkPolicies";
     this.#loop = new PartLoop(
@@ -156,7 +156,7 @@ export class PolicyRules {
   check(): void {
     if (this.#pods.length === 0) return;
     this.#isCheckDue = true;
-    // The program may have been installed meanwhile.
+    // conntrack may have been installed meanwhile.
     if (this.#cutFailure !== undefined) this.#cutForbidden();
     this.#loop.wake();
   }
@@ -245,8 +245,8 @@ export class PolicyRules {
     } else if (!(await unlessMismatch(this.#change()))) await this.#replace();
   }
 
-  /** While connections cannot be ended, the rules judge every packet instead. */
-  #flowsWereCut(failure: string | undefined): void {
+  /** While connections cannot be cut, the rules check every packet instead. */
+  #onCutResult(failure: string | undefined): void {
     const isSame = (failure === undefined) === (this.#cutFailure === undefined);
     this.#cutFailure = failure;
     if (isSame) return;

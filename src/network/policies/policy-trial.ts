@@ -5,7 +5,7 @@ import { PolicyChains } from "./policy-chains.ts";
 import { podElements, setsOf } from "./policy-elements.ts";
 import { policyTableShape } from "./table-shape.ts";
 
-/** Its policy has every kind of peer and port. */
+/** The sample's policy has every kind of peer and port. */
 const samplePod: IsolatedPod = {
   address: "10.42.1.2",
   ingress: [
@@ -28,7 +28,7 @@ const samplePod: IsolatedPod = {
   egress: [],
 };
 
-/** The table of NetworkPolicies for a sample pod, as a ruleset to be tried. */
+/** Renders the NetworkPolicy table for a sample pod, as a trial ruleset. */
 export function policyTrial(options: { readonly resets: boolean }): string {
   const podChains = new PolicyChains();
   const adds = podElements(samplePod, podChains);

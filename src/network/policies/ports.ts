@@ -1,4 +1,4 @@
-/** The interfaces through which connections end that a NetworkPolicy forbids; implemented in `platform`. */
+/** The interfaces for cutting connections that a NetworkPolicy forbids; implemented in `platform`. */
 import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 
 /** A connection that the kernel tracks. */

@@ -8,7 +8,7 @@ import { podLinkPrefix } from "../render/pod-link.ts";
 export const policyTableName = "ip bramble-policies";
 export const policyBridgeTableName = "bridge bramble-policies";
 
-/** What happens to pods that policies select, on a board whose kernel refuses a part of the rules. */
+/** The effects on pods with policies when the kernel refuses a part of the rules. */
 export const policyEffects = {
   closed: "NetworkPolicies cannot be enforced, so pods that they isolate get no new connections",
   bypassed: "pods on this board can bypass NetworkPolicies with frames on the bridge",
@@ -33,7 +33,7 @@ const isMidstream = "ct state new tcp flags & (fin | syn | rst | ack) != syn";
 export interface PolicyTableForm {
   /** False for a kernel that cannot reset connections. */
   readonly resets: boolean;
-  /** Judges every packet of a client, and not only the first: for a board that cannot end connections. */
+  /** Checks every packet of a client, not only the first. Used on a board that cannot cut connections. */
   readonly rechecks?: boolean;
 }
 
@@ -67,7 +67,7 @@ export const policyTableShape = ({ resets, rechecks = false }: PolicyTableForm):
   ],
 });
 
-/** Takes the place of a table that the kernel refuses: it drops all new connections in the directions that are isolated. */
+/** The fallback for a table that the kernel refuses: it drops all new connections in the isolated directions. */
 export function closedTableShape(pods: readonly IsolatedPod[]): TableShape {
   const drops = pods.flatMap(({ address, ingress, egress }) => [
     ...(egress === undefined ? [] : [`ip saddr ${address} drop`]),

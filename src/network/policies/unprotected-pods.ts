@@ -13,7 +13,7 @@ export interface UnprotectedPodsOptions {
 
 export class UnprotectedPods {
   readonly #options: UnprotectedPodsOptions;
-  /** With the policies that were written last. */
+  /** The pods and policies that were written last. */
   #protected: readonly IsolatedPod[] = [];
   /** `unknown`: an earlier process may have cut pods off. */
   #cutOff: "unknown" | "some" | "none" = "unknown";
@@ -22,7 +22,7 @@ export class UnprotectedPods {
     this.#options = options;
   }
 
-  /** The kernel has the policies of these pods, and needs no others. */
+  /** Records that the policies of all isolated pods are now in the kernel. */
   async written(pods: readonly IsolatedPod[]): Promise<void> {
     this.#protected = pods;
     if (this.#cutOff === "none") return;
@@ -33,7 +33,7 @@ export class UnprotectedPods {
     this.#cutOff = "none";
   }
 
-  /** The policies of `pods` could not be written. Pods whose rules are in force from before keep their connections. */
+  /** Call it when the policies of `pods` could not be written. Pods whose earlier rules still apply stay connected. */
   async refused(pods: readonly IsolatedPod[], cause: string): Promise<void> {
     const { cutoff, hasTable, onRefusal } = this.#options;
     if (!(await hasTable())) this.#protected = [];

@@ -1,4 +1,4 @@
-/** Writes the tables of NetworkPolicies anew, as far as the kernel accepts them. What cannot be enforced is closed. */
+/** Rewrites the NetworkPolicy tables, as far as the kernel accepts them. Rules that cannot be enforced fail closed. */
 import type { IsolatedPod } from "../../api/rules/network-policy/board-policies.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { type Elements, type ElementTable, TableMismatch, type TableShape } from "../element-table/ports.ts";
@@ -17,7 +17,7 @@ export interface WantedPolicies {
   readonly pods: readonly IsolatedPod[];
   readonly elements: Elements;
   readonly shape: TableShape;
-  /** The same for a kernel that cannot reset connections. */
+  /** The table for a kernel that cannot reset connections. */
   readonly silentShape: TableShape;
 }
 
@@ -27,7 +27,7 @@ export interface WrittenPolicies {
   readonly refusals: readonly string[];
 }
 
-/** Throws if the table cannot be written for another reason than a refusal, or not even closed. */
+/** Throws if the write fails without a refusal, or if the fail-closed table cannot be written either. */
 export async function writePolicyTables(tables: PolicyTables, wanted: WantedPolicies): Promise<WrittenPolicies> {
   const { form, refusals } = await writeRules(tables, wanted);
   const change = anew(policyBridgeTableShape);

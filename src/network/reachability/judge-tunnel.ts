@@ -1,13 +1,13 @@
 /**
- * Decides whether this board's tunnel carries nothing. A board that is off is unreachable, too, so only voters count: while
- * the board has a connection to another board's voter, at least one of them runs.
+ * Decides whether this board's tunnel is blocked. A board that is off is also unreachable, so only voters count: while
+ * this board is connected to another board's voter, at least one voter is running.
  */
 import type { Fault } from "../../lib/parts/fault.ts";
 
-export interface TunnelSight {
+export interface TunnelObservation {
   /** The other boards that are voters. */
   readonly voters: readonly string[];
-  /** Some of the other boards. */
+  /** A sample of the other boards. */
   readonly others: readonly string[];
   readonly unreachable: ReadonlySet<string>;
   /** Whether the path to a voter has worked, or must work. Boards behind different NATs may never have needed one. */
@@ -17,7 +17,13 @@ export interface TunnelSight {
 }
 
 /** To be called only while a voter on another board is known to run. */
-export function judgeTunnel({ voters, others, unreachable, isPathExpected, port }: TunnelSight): Fault | undefined {
+export function judgeTunnel({
+  voters,
+  others,
+  unreachable,
+  isPathExpected,
+  port,
+}: TunnelObservation): Fault | undefined {
   if (voters.length === 0 || !voters.every((node) => unreachable.has(node))) return undefined;
   const isAlone = others.every((node) => unreachable.has(node));
   const whom = isAlone ? "other boards" : voters.join(", ");

@@ -1,5 +1,5 @@
 /**
- * Finds paths that lose large packets without a word, as VPN bridges and mesh Wi-Fi do, and lowers the MTU of their routes.
+ * Finds paths that silently drop large packets, as VPN bridges and mesh Wi-Fi do, and lowers the MTU of their routes.
  * Only boards to which this one has just sent data are probed, so an idle fleet sends nothing.
  */
 import type { Clock } from "../../lib/clock.ts";
@@ -11,9 +11,9 @@ const smallBytes = 64;
 /** A link may lose packets of any size. */
 const tries = 3;
 const peersPerRound = 8;
-/** A firewall may drop all probes, for a moment or for good. So the pause grows with the silence, up to this. */
+/** A firewall may drop all probes, briefly or permanently. So the pause between probes grows, up to this limit. */
 const silentAgainMsMax = 600_000;
-/** The path may have been repaired. While that is tried, it loses large packets for some seconds. */
+/** A limit expires because the path may have been repaired. During the new test, large packets are lost for seconds. */
 const limitLastsMs = 3_600_000;
 
 export interface PathMtuOptions {
@@ -23,17 +23,17 @@ export interface PathMtuOptions {
   readonly peers: () => readonly { readonly node: string; readonly sentBytes: number; readonly mtu: number }[];
   /** Whether the board answers a packet of this size within a second. Never rejects. */
   readonly carries: (node: string, bytes: number) => Promise<boolean>;
-  /** Undefined lifts the limit. Resolves with the route's MTU once it has changed. */
+  /** Sets the route's MTU limit; undefined removes it. Resolves with the route's MTU once it has changed. */
   readonly limit: (node: string, mtu: number | undefined) => Promise<number>;
   readonly onLimited: (node: string, mtu: number) => void;
 }
 
 interface KnownPath {
   sentBytes: number;
-  /** Of probes since `sentBytes` was read. */
+  /** The bytes of probes sent since `sentBytes` was read. */
   probeBytes: number;
   nextMs: number;
-  /** While no probe of any size is answered. */
+  /** Set while no probe of any size is answered. */
   silentSinceMs?: number | undefined;
   limit?: { readonly mtu: number; readonly untilMs: number } | undefined;
 }
@@ -106,7 +106,7 @@ async function findMtu(
   if (await carries(mtu)) return mtu;
   if (!(await carries(smallBytes))) return undefined;
   for (const size of smallerMtus.filter((size) => size < mtu && size <= likely)) {
-    // Once more, because the board may just have been busy or away.
+    // Tries the full size again, because the board may only have been busy or offline.
     if (await carries(size)) return (await carries(mtu)) ? mtu : size;
   }
   return undefined;

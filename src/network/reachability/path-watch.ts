@@ -12,7 +12,7 @@ export interface PathCheck {
   readonly nodes: readonly MeshNode[];
   /** Names of the boards that may forward the packets of others. */
   readonly voters: readonly string[];
-  /** Before this check's changes. */
+  /** The peers before this check's changes. */
   readonly tunnelPeers: readonly TunnelPeer[];
   readonly nowMs: number;
 }
@@ -20,7 +20,7 @@ export interface PathCheck {
 export interface PathFindings {
   /** Undefined if the board has published the same already. */
   readonly report: PathReport | undefined;
-  /** Keys of new peers that have not been heard. They should get a packet, and the next check should come soon. */
+  /** The keys of new peers that have not answered yet. Send them a packet, and check again soon. */
   readonly awaited: readonly string[];
 }
 

@@ -25,7 +25,7 @@ export interface WatchPeersOptions {
 }
 
 const pauseMsMin = 100;
-/** For so long after a packet the counters are read twice in a pulse. */
+/** For this long after a packet, the counters are read twice per `pulseMs`. */
 const busyMs = 5_000;
 
 export function peersPart(options: WatchPeersOptions): Part {
@@ -82,9 +82,9 @@ export function peersPart(options: WatchPeersOptions): Part {
       remedy: "see bramble doctor on the board",
       condition: "Degraded",
     },
-    // A missing program has a row of its own.
+    // Another part reports a missing program.
     isReportedElsewhere: (error) => error instanceof UsageError,
-    // Its one command has a time limit.
+    // The only command of this part has its own timeout.
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       await check();

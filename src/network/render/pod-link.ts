@@ -25,7 +25,7 @@ export interface PodLinkPlan {
   readonly inside: readonly string[];
 }
 
-/** Puts the board's end on the bridge. */
+/** Attaches the host end of a pod's link to the bridge. */
 export function renderBridgePort(hostLink: string): readonly string[] {
   return [
     `link set ${hostLink} master ${bridgeName} up`,

@@ -69,7 +69,7 @@ ${renderRoutes([...(api === undefined ? [] : [apiRule(api)]), ...(dns === undefi
 
 export type Routes = Pick<RuleTableRequest, "api" | "dns">;
 
-/** Reads the targets from a table that an earlier process left. Further words in a rule, and other rules, are passed over. */
+/** Reads the targets from a table that an earlier process left. Ignores extra words and other rules. */
 export function readRoutes(table: string): Routes {
   const routes = table.split("\n").flatMap((line) => {
     const [, address] = /\bip daddr ([\d.]+)/.exec(line) ?? [];

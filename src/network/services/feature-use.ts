@@ -17,10 +17,10 @@ import { refusedFeatures, serviceTrial } from "./service-trial.ts";
 export interface FeatureUser {
   readonly subject: RefusalSubject;
   readonly features: ServiceFeatures;
-  /** Whether clients outside the fleet connect to it. */
+  /** Whether clients outside the fleet connect to the object. */
   readonly isExposed: boolean;
   elementsWithout(refused: ServiceFeatures): Elements;
-  /** Names an address or port that it asks for and that the boards keep for themselves. */
+  /** Names a requested address or port that the boards reserve for themselves, if any. */
   whyPartlyServed?(): string | undefined;
 }
 
@@ -34,7 +34,7 @@ export interface FeatureUseOptions {
 export class FeatureUse {
   readonly #options: FeatureUseOptions;
   readonly #want: (owner: string, elements: Elements) => void;
-  /** By owner. Plain Services are not among them. */
+  /** Keyed by owner. Services without optional features are left out. */
   readonly #users = new Map<string, FeatureUser>();
   /** The message for each refused feature. */
   readonly #refused = new Map<ServiceFeature, string>();
@@ -48,7 +48,7 @@ export class FeatureUse {
     this.#want = want;
   }
 
-  /** The features that belong into the kernel. */
+  /** The features that should be in the kernel. */
   get active(): ServiceFeatures {
     const active = new Set(commonFeatures);
     for (const { features } of this.#users.values()) for (const feature of features) active.add(feature);
@@ -88,7 +88,7 @@ export class FeatureUse {
     return refused.size > 0;
   }
 
-  /** Tries the refused features that are in use again, because a module may have been installed. */
+  /** Retries the refused features that are in use, because a module may have been installed. */
   async retryRefused(): Promise<void> {
     if (this.#isFilterOpen === true) this.#isFilterOpen = undefined;
     if (this.#refused.size === 0) return;
@@ -117,7 +117,7 @@ export class FeatureUse {
     }
   }
 
-  /** Computes the elements of all but plain Services again. */
+  /** Recomputes the elements of all objects except plain Services. */
   renew(): void {
     for (const [owner, user] of this.#users) this.set(owner, user);
   }

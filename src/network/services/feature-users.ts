@@ -2,11 +2,11 @@
 import type { HostPort } from "../../api/kinds/host-ports.ts";
 import type { BoardService } from "../../api/services/board-service.ts";
 import type { FeatureUser } from "./feature-use.ts";
-import { type ForwardingRules, whyExternalKept, whyNodePortKept } from "./forwarding-rules.ts";
+import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
 import { featuresOf, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
-/** `rules` returns the present ones, which change with the boards' addresses. */
+/** `rules` returns the current rules, which change with the boards' addresses. */
 export function serviceUser(service: BoardService, rules: () => ForwardingRules): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
   const hasRules = clusterIP !== undefined;
@@ -19,8 +19,8 @@ export function serviceUser(service: BoardService, rules: () => ForwardingRules)
     whyPartlyServed: () =>
       service.ports
         .flatMap((port) => [
-          ...externalIPs.map((address) => whyExternalKept(address, port, rules())),
-          whyNodePortKept(port, rules()),
+          ...externalIPs.map((address) => whyExternalPortReserved(address, port, rules())),
+          whyNodePortReserved(port, rules()),
         ])
         .find((why) => why !== undefined),
   };

@@ -8,13 +8,13 @@ export interface ForwardingRules {
   readonly isPodAddress: (address: string) => boolean;
   /** Cluster addresses with rules of their own: those of the API and of the name server. */
   readonly routedElsewhere: ReadonlySet<string>;
-  /** Ports that boards keep on their own addresses even if a Service asks for them: those of the fleet, and SSH. */
+  /** Ports that boards reserve on their own addresses even if a Service asks for them: the fleet's ports, and SSH. */
   readonly keptPorts: ReadonlySet<number>;
   /** The addresses of all boards and voters. A board's rules also apply to its own connections to the others. */
   readonly boardAddresses: ReadonlySet<string>;
 }
 
-/** Without any board's address. Throws if a range is not a prefix. */
+/** The result has no board addresses yet. Throws if a range is not a prefix. */
 export function forwardingRules(
   { serviceCidr, podCidrFleet }: { readonly serviceCidr: string; readonly podCidrFleet: string },
   keptPorts: Iterable<number>,
@@ -32,7 +32,7 @@ export function forwardingRules(
 }
 
 /** Why this port of an address in `externalIPs` is not forwarded; undefined if it is. */
-export function whyExternalKept(
+export function whyExternalPortReserved(
   address: string,
   { port, protocol }: BoardServicePort,
   rules: ForwardingRules,
@@ -46,7 +46,10 @@ export function whyExternalKept(
 }
 
 /** Why the NodePort is not forwarded; undefined if it is, or if there is none. */
-export function whyNodePortKept({ nodePort }: BoardServicePort, { keptPorts }: ForwardingRules): string | undefined {
+export function whyNodePortReserved(
+  { nodePort }: BoardServicePort,
+  { keptPorts }: ForwardingRules,
+): string | undefined {
   if (nodePort === undefined || !keptPorts.has(nodePort)) return undefined;
   return `the NodePort ${nodePort} is not served, because the boards need it for the fleet's own traffic: set another nodePort`;
 }

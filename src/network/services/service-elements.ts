@@ -9,7 +9,7 @@ import { type Target, usableTargets } from "../../api/services/usable-endpoints.
 import { contains, formatAddress, parseAddress, parseNetwork } from "../../lib/ipv4.ts";
 import type { Elements } from "../element-table/ports.ts";
 import { connectionMark, hostPortMark, markedPortsMax } from "./connection-mark.ts";
-import { type ForwardingRules, whyExternalKept, whyNodePortKept } from "./forwarding-rules.ts";
+import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 
 /** Empty for Services without addresses: headless ones and those of the type ExternalName. */
 export function serviceElements(service: BoardService, rules: ForwardingRules): Elements {
@@ -33,11 +33,11 @@ export function serviceElements(service: BoardService, rules: ForwardingRules): 
     const mayForward = (address: string) => address === service.lan?.address || !keptPorts.has(port.port);
     const balancers = service.loadBalancerIPs.filter((address) => isAddress(address) && mayForward(address));
     const external = service.externalIPs.filter(
-      (address) => isAddress(address) && whyExternalKept(address, port, rules) === undefined,
+      (address) => isAddress(address) && whyExternalPortReserved(address, port, rules) === undefined,
     );
     const outside = [...external, ...balancers];
     for (const address of outside) elements.set(`addresses ${key(address)}`, markOf(false));
-    const hasNodePort = port.nodePort !== undefined && whyNodePortKept(port, rules) === undefined;
+    const hasNodePort = port.nodePort !== undefined && whyNodePortReserved(port, rules) === undefined;
     const nodePort = hasNodePort ? `${port.protocol.toLowerCase()} . ${port.nodePort}` : undefined;
     if (nodePort !== undefined) elements.set(`ports ${nodePort}`, markOf(false));
     if (service.externalLocal) {

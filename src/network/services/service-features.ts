@@ -16,10 +16,10 @@ export const serviceFeatures = [
 export type ServiceFeature = (typeof serviceFeatures)[number];
 export type ServiceFeatures = ReadonlySet<ServiceFeature>;
 
-/** Any Service may need these at any moment, as its endpoints come and go. */
+/** Any Service may need these features at any moment, as its endpoints change. */
 export const commonFeatures: ServiceFeatures = new Set(["rejection", "balancing"]);
 
-/** What happens on a board whose kernel refuses the feature. */
+/** The effect on a board whose kernel refuses the feature. */
 export const serviceFeatureEffects: Readonly<Record<ServiceFeature, string>> = {
   rejection: "connections to Services without endpoints time out instead of being refused",
   balancing: "each Service sends all connections to one of its endpoints",
@@ -43,7 +43,7 @@ export function featuresOf(service: BoardService): ServiceFeatures {
   return new Set(serviceFeatures.filter((feature) => uses[feature]));
 }
 
-/** The Service as far as it can be served without these features. A restriction that cannot be enforced closes. */
+/** Returns the Service without the refused features. A restriction that cannot be enforced fails closed. */
 export function withoutFeatures(service: BoardService, refused: Pick<ServiceFeatures, "has">): BoardService {
   const { ports, externalIPs, loadBalancerIPs } = service;
   const isClosed = refused.has("sourceRanges") && service.sourceRanges.length > 0;

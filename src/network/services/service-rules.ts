@@ -18,7 +18,7 @@ import type { ForwardingRules } from "./forwarding-rules.ts";
 import type { Connections, ServiceTable, StaleFlow } from "./ports.ts";
 import type { ServiceFeatures } from "./service-features.ts";
 import { goneEndpoints, staleFlows } from "./stale-flows.ts";
-import { chainsFor, declareChains, type ShapeRequest, wholeShape } from "./table-shape.ts";
+import { chainsFor, declareChains, fullTableShape, type ShapeRequest } from "./table-shape.ts";
 
 export interface ServiceRulesOptions extends ForwardingRules, FeatureUseOptions, PartContext {
   readonly table: ServiceTable;
@@ -93,7 +93,7 @@ export class ServiceRules {
     this.#loop.wake();
   }
 
-  /** Takes the addresses of all boards and voters. Never throws. */
+  /** Sets the addresses of all boards and voters. Never throws. */
   setBoardAddresses(boardAddresses: ReadonlySet<string>): void {
     if (boardAddresses.symmetricDifference(this.#forwarding.boardAddresses).size === 0) return;
     this.#forwarding = { ...this.#forwarding, boardAddresses };
@@ -102,8 +102,8 @@ export class ServiceRules {
   }
 
   /**
-   * Routes these host ports to a pod of this board, and replaces the pod's earlier ones. Never throws. Returns the ports
-   * that the board keeps for itself: a pod on one of them could cut the board off from its fleet or its owner.
+   * Routes these host ports to a pod of this board, and replaces the pod's earlier ones. Never throws. Returns the
+   * ports that the board reserves: a pod on one of them could cut the board off from its fleet or its owner.
    */
   forwardHostPorts(podUid: string, podAddress: string, ports: readonly HostPort[]): readonly number[] {
     const owner = `pod ${podUid}`;
@@ -159,7 +159,7 @@ export class ServiceRules {
   /** Replaces one element of each map with itself. This changes nothing, but fails if the map was emptied. */
   async #probe(ranges: ShapeRequest): Promise<void> {
     const adds = this.#ledger.samples(mapsInUse);
-    const shape = wholeShape(ranges, this.#declared, this.#written);
+    const shape = fullTableShape(ranges, this.#declared, this.#written);
     await this.#options.table.apply({ shape, removes: Array.from(adds.keys()), adds });
   }
 
@@ -173,7 +173,7 @@ export class ServiceRules {
     await this.#release(difference, staleFlows(difference, this.#options.isClusterAddress));
   }
 
-  /** Writes all chains and corrects all elements. Established connections do not notice this. */
+  /** Writes all chains and corrects all elements. Established connections are not affected. */
   async #compare(ranges: ShapeRequest): Promise<void> {
     const { table, log } = this.#options;
     this.#isCompared = false;
@@ -186,7 +186,7 @@ export class ServiceRules {
     const flows = staleFlows(difference, this.#options.isClusterAddress);
     await this.#release(difference, held === undefined ? [{ type: "withoutService" }] : flows);
     if (held === undefined) return;
-    await table.prune(wholeShape(ranges, this.#declared, this.#written)).catch((error: unknown) => {
+    await table.prune(fullTableShape(ranges, this.#declared, this.#written)).catch((error: unknown) => {
       log.warn("cannot delete unused rules of Services", { cause: messageOf(error) });
     });
   }
@@ -198,7 +198,7 @@ export class ServiceRules {
     const difference = this.#ledger.takeDifference();
     this.#declared = this.#features.active;
     this.#written = new Set(chainsFor(this.#ledger.held.values()));
-    const shape = wholeShape(ranges, this.#declared, this.#written);
+    const shape = fullTableShape(ranges, this.#declared, this.#written);
     try {
       await table.apply({ ...(held === undefined && { isAnew: true }), shape, ...difference });
     } catch (error) {

@@ -6,12 +6,12 @@ import { type Refusal, tryRules } from "../kernel-support/try-rules.ts";
 import { forwardingRules } from "./forwarding-rules.ts";
 import { serviceElements } from "./service-elements.ts";
 import { type ServiceFeature, type ServiceFeatures, serviceFeatures, withoutFeatures } from "./service-features.ts";
-import { chainsFor, wholeShape } from "./table-shape.ts";
+import { chainsFor, fullTableShape } from "./table-shape.ts";
 
 const ranges = { podCidr: "10.42.1.0/24", podCidrFleet: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
 const ports = (["TCP", "UDP", "SCTP"] as const).map((protocol) => ({ name: "", protocol, port: 80 }));
 
-/** It uses every feature. */
+/** The sample uses every feature. */
 const sampleService: BoardService = {
   namespace: "default",
   name: "sample",
@@ -38,15 +38,15 @@ const sampleService: BoardService = {
   })),
 };
 
-/** The table with these features and no others, as a ruleset to be tried. */
+/** Renders the table with exactly these features, as a trial ruleset. */
 export function serviceTrial(features: ServiceFeatures): string {
   const service = withoutFeatures(sampleService, new Set(serviceFeatures).difference(features));
   const adds = serviceElements(service, forwardingRules(ranges, []));
-  const shape = wholeShape(ranges, features, chainsFor(adds.values()));
+  const shape = fullTableShape(ranges, features, chainsFor(adds.values()));
   return renderChange(`ip ${trialTableName}`, { isAnew: true, shape, removes: [], adds });
 }
 
-/** Adds one feature after the other to a table that the kernel accepts without any. */
+/** Finds the refused features by adding them one by one to a table that the kernel accepts. */
 export async function refusedFeatures(
   check: CheckRules,
   wanted: ServiceFeatures,

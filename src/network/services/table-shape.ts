@@ -26,7 +26,7 @@ const isService = `ct mark & ${serviceMark.mask} == ${serviceMark.value}`;
 const addressMap = "type ipv4_addr . inet_proto . inet_service : mark";
 const portMap = "type inet_proto . inet_service : mark";
 
-/** Each with the features that must all be in use. */
+/** A map exists only while all features in its `needs` are in use. */
 const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[] = [
   { name: "addresses", kind: "map", type: addressMap, needs: [] },
   { name: "pools", kind: "map", type: "type mark : verdict", needs: [] },
@@ -51,7 +51,7 @@ const maps: readonly (TableMap & { readonly needs: readonly ServiceFeature[] })[
 ];
 
 /** The whole table. `chains` are those of `chainsFor`. */
-export function wholeShape(request: ShapeRequest, features: ServiceFeatures, chains: Iterable<string>): TableShape {
+export function fullTableShape(request: ShapeRequest, features: ServiceFeatures, chains: Iterable<string>): TableShape {
   const chosen = declareChains(chains, features);
   return {
     maps: [...maps.filter(({ needs }) => needs.every((feature) => features.has(feature))), ...chosen.maps],
@@ -64,12 +64,12 @@ export function wholeShape(request: ShapeRequest, features: ServiceFeatures, cha
   };
 }
 
-/** Whether Bramble has made a map or set with this name. */
+/** Whether this is the name of one of Bramble's maps or sets. */
 export function isServiceMap(name: string): boolean {
   return /^endpoint-\d+$/.test(name) || maps.some((map) => map.name === name);
 }
 
-/** Whether Bramble has made a chain with this name, among those that come and go. */
+/** Whether this is the name of a chain that Bramble creates and deletes on demand. */
 export function isServiceChain(name: string): boolean {
   return /^(lead-outer|input|(pick|slot|keep|remember)-\d+)$/.test(name);
 }

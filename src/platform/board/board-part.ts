@@ -1,4 +1,4 @@
-/** A part of a board. It gets the board's context, and of other parts only the services that it names. */
+/** A part of a board. It receives the board's context, and only the services that it declares. */
 import type { BoardContext } from "../../agent/board-context.ts";
 import { type Part, type PartContext, PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardServices, Need, Offer } from "../../lib/parts/part-service.ts";
@@ -26,7 +26,7 @@ export type ContextFor<Needs> = BoardPartContext<{
   readonly [Name in keyof Needs]: Needs[Name] extends Need<infer T> ? T : never;
 }>;
 
-/** Stopping a part leaves what it has made in place, so that pods keep running without this process. */
+/** Stopping a part leaves its results in place, so that pods keep running without this process. */
 export interface RunningPart {
   stop(): Promise<void> | void;
 }
@@ -73,14 +73,13 @@ export function definePart<
   };
 }
 
-/** Starts the loop of a part. */
 export function startLoop(part: Part, context: PartContext): PartLoop {
   const loop = new PartLoop(part, context);
   loop.wake();
   return loop;
 }
 
-/** Stops several things as one part, the last one first. */
+/** Combines several running parts into one, which stops them in reverse order. */
 export function together(...parts: readonly RunningPart[]): RunningPart {
   return {
     async stop() {

@@ -5,7 +5,7 @@ import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
 import type { Board } from "./board.ts";
 
-/** The context from which each capability makes its additions to the leader, for one term. */
+/** The context from which capabilities build their leader extensions, for one term. */
 export interface Leader extends LeaderContext {
   readonly term: number;
   readonly board: Board;

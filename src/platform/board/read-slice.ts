@@ -41,7 +41,7 @@ export function votersOfSlice(objects: readonly SliceObject[]): readonly SliceVo
   return objects.flatMap((object) => fleetSchema.safeParse(object).data?.spec.voters ?? []);
 }
 
-/** This board's own control broker; undefined if it is no voter. */
+/** This board's own control broker; undefined if it is not a voter. */
 export function ownVoterOf({ voterId, address, ports }: BoardIdentity): string | undefined {
   return voterId === undefined ? undefined : `${address}:${ports.mqtt}`;
 }

@@ -1,4 +1,4 @@
-/** Starts a list of parts, after checking its order against what they declare. */
+/** Starts a list of parts, after checking their order against their declared dependencies. */
 import { assert } from "../../lib/assert.ts";
 import type { BoardServices } from "../../lib/parts/part-service.ts";
 import type { BoardPart, SharedContext } from "./board-part.ts";
@@ -18,7 +18,7 @@ export async function startParts(
   }
 }
 
-/** The declarations that the list contradicts. `services` holds those that are given before any part starts. */
+/** Lists the dependencies that the order violates. `services` holds the services that exist before any part starts. */
 export function orderFaults(parts: readonly BoardPart[], services: BoardServices): readonly string[] {
   const giversOf = (id: symbol, among: readonly BoardPart[]) =>
     among.filter(({ gives }) => gives.some((offer) => offer.id === id));

@@ -1,7 +1,7 @@
 export interface EngineFrame {
   readonly channel: 1 | 2;
   readonly bytes: Uint8Array;
-  /** The engine's own words about why it cannot go on. */
+  /** Set if this is the engine's own error message. */
   readonly isFailure?: true;
 }
 

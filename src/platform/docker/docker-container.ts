@@ -4,8 +4,8 @@ import { z } from "zod";
 import type { RuntimeContainer, RuntimeContainerSpec, RuntimeMount } from "../../agent/ports/runtime.ts";
 
 /**
- * Kept short: a container that talks too much must not wear out an SD card. JSON is the engine's only format that log
- * collectors read. What is rotated away soon is not worth being written once more to compress it.
+ * Logs are kept small, so that a noisy container does not wear out an SD card. JSON is the engine's only format that
+ * log collectors read. Rotated files are not compressed, because they are deleted soon.
  */
 const logDriver = "json-file";
 const logLimits = { "max-file": "2", compress: "false" };
@@ -65,7 +65,7 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
       Sysctls: sysctlsOf(spec, abilities),
       ...(spec.runtime !== undefined && { Runtime: spec.runtime }),
       ...(spec.group !== undefined && { CgroupParent: spec.group }),
-      // Engines before 24 pass over it.
+      // Docker before version 24 ignores this annotation.
       ...(spec.shim !== undefined && { Annotations: { "io.containerd.runc.v2.group": spec.shim } }),
       // The agent owns restarts: the engine would start members of a sandbox that is not there yet.
       RestartPolicy: { Name: "no" },
@@ -174,8 +174,8 @@ const inspected = z.object({
 });
 
 /**
- * The engine's error for a program that the image does not have or that may not be executed. Exit codes do not tell it
- * from a failed mount, which can work the next time. In the words of runc and of crun.
+ * Matches the errors of runc and crun for a missing or non-executable program. Exit codes do not distinguish this from
+ * a failed mount, which may work the next time.
  */
 const unusableProgram = /: exec: "|executable file `|open executable: |is not executable/;
 

@@ -36,7 +36,7 @@ export function translateError(thrown: unknown): Error {
   return new Error(answer.replace(passingParts, "").replace(containerId, "…").trim(), { cause: thrown });
 }
 
-/** Throws what `translateError` makes of a failure. */
+/** Runs the request, and converts its error with `translateError`. */
 export async function asking<T>(question: () => Promise<T>): Promise<T> {
   try {
     return await question();

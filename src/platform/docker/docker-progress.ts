@@ -9,7 +9,7 @@ const progressSchema = z.object({
   errorDetail: z.object({ message: z.string().optional() }).optional().catch(undefined),
 });
 
-/** Reads the progress of a pull or a load to its end. What fails after its beginning is told in it, behind a status of 200. */
+/** Reads the progress stream of a pull or load to its end. Late errors arrive in the stream, after HTTP status 200. */
 export async function finishProgress(progress: NodeJS.ReadableStream): Promise<void> {
   for await (const line of jsonLines(progress as AsyncIterable<Buffer>, lineBytesMax)) {
     const { error, errorDetail } = progressSchema.parse(line);

@@ -49,7 +49,7 @@ export async function requireEngine(socketPath: string): Promise<void> {
   }
 }
 
-/** Where logs stay after their containers: beside the engine's own, because a hard link cannot leave a file system. */
+/** The directory for logs of removed containers. Hard links need it on the file system of the engine's logs. */
 export async function keptLogsDirectory(socketPath: string): Promise<string> {
   const { DockerRootDir: dataRoot } = await asking(() => new EngineTraits(loadDockerode(socketPath)).info());
   return join(dataRoot, "bramble-logs");
@@ -59,7 +59,7 @@ export function boardAbilities(): EngineAbilities {
   return { isProtective: mayProtectFromOom(), hasIpv6: existsSync("/proc/sys/net/ipv6") };
 }
 
-/** The containers in any state that match `filters`, without those that go while they are being inspected. */
+/** Lists and inspects the containers in any state that match `filters`. Skips those that are removed meanwhile. */
 export async function listInspected<Container>(
   docker: Dockerode,
   filters: Readonly<Record<string, string[]>>,
@@ -69,7 +69,7 @@ export async function listInspected<Container>(
   return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
 }
 
-/** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also knows Podman. */
+/** The engine at `socketPath`, which need not run yet. Boards use `openRuntime`, which also supports Podman. */
 export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKills()): Runtime {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
@@ -86,7 +86,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
     return container && groupUsage(container.pid, undefined, container.id);
   };
 
-  /** Engines refuse what is so already with different statuses, so the container's state decides. */
+  /** Engines refuse a redundant pause or resume with different statuses, so the container's state decides. */
   const setPaused = async (id: string, isPaused: boolean) => {
     try {
       if (isPaused) await asking(() => starts.settled(id));
@@ -97,7 +97,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
     }
   };
 
-  /** Raises a memory limit under which no container could start. */
+  /** Raises a memory limit that is too low for any container to start. */
   const startable = async (resources: RuntimeContainerSpec["resources"]) => {
     if ((resources.memoryBytes ?? Number.POSITIVE_INFINITY) >= copyingRuncBytesMin) return resources;
     const isRaised = hasCopyingRunc(await asking(() => traits.version()));

@@ -63,7 +63,7 @@ export async function attach(
 ): Promise<RuntimeSession> {
   const container = docker.getContainer(id);
   const options = { stream: true, stdin, stdout, stderr: stderr && !tty, detachKeys };
-  // Not `container.attach`: it sends the options as a body, too, which Podman passes on to the container's input.
+  // Avoids `container.attach`: it also sends the options as a body, which Podman forwards to the container's input.
   const request = { path: `/containers/${id}/attach?`, method: "POST", hijack: true, isStream: true };
   const socket = duplex(await dial(docker, { ...request, statusCodes: { 200: true }, options, file: Buffer.alloc(0) }));
   return {

@@ -1,4 +1,4 @@
-/** Measures the disk with the engine's images, and what containers have written to it. */
+/** Measures the engine's image disk, and the disk use of containers. */
 import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -28,16 +28,16 @@ export async function imageDirectory(info: EngineInfo, root = "/"): Promise<stri
   const { DockerRootDir: dataRoot, Containerd: containerd } = info;
   if (!usesContainerdStore(info)) return dataRoot;
   const exists = (path: string) => existsSync(join(root, path));
-  // Engines before 27 do not name the socket. They use the system's if it exists.
+  // Docker before version 27 does not report the socket. It uses the system's socket if that exists.
   const isOfSystem = containerd === undefined ? exists(systemSocket) : containerd.Address.endsWith(systemSocket);
   const configuration = await readFile(join(root, "etc/containerd/config.toml"), "utf8").catch(() => "");
-  // Tables of plug-ins have keys of the same name.
+  // Reads only the top level, because plug-in tables have keys with the same name.
   const [topLevel = ""] = configuration.split(/^\s*\[/m);
   const ofSystem = /^\s*root\s*=\s*["']([^"']+)["']/m.exec(topLevel)?.[1] ?? "/var/lib/containerd";
   return [...(isOfSystem ? [] : [join(dataRoot, "containerd/daemon")]), ofSystem].find(exists) ?? dataRoot;
 }
 
-/** The own layers and the logs of containers, by id: of all, unless `ids` names some. */
+/** The disk use of containers' writable layers and logs, by id. Covers all containers unless `ids` is given. */
 export async function containersDiskUse(
   docker: Dockerode,
   { DockerRootDir: dataRoot }: EngineInfo,

@@ -1,12 +1,12 @@
-/** Finds out whether the engine and Docker's containerd answer, and gets the one going that does not. */
+/** Checks whether the engine and Docker's containerd answer, and recovers the one that does not. */
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { type EngineName, engines } from "../../lib/engines.ts";
 import { activityOf, findListeners, signalProcess } from "../host/frozen-process.ts";
 
-/** Containers end with their engine, unless it has `live-restore`. So it gets much more time than a small server. */
+/** Killing the engine ends its containers, unless `live-restore` is on. So it gets more time than a small server. */
 const asleepMsMax = 120_000;
-/** That of the engine's own child, and that of the system's service. */
+/** The sockets of Docker's own containerd, and of the system's containerd service. */
 const containerdSockets = ["/run/docker/containerd/containerd.sock", "/run/containerd/containerd.sock"];
 
 export class EnginePulse {
@@ -19,20 +19,20 @@ export class EnginePulse {
     this.#engine = engine;
   }
 
-  /** Without an HTTP client, which would cost an idle board several times as much. */
+  /** Uses no HTTP client, which would cost an idle board several times as much. */
   async ping(signal: AbortSignal): Promise<void> {
     this.#askedLast = [engines[this.#engine].program, this.#socketPath];
     await firstAnswer(this.#socketPath, "GET /_ping HTTP/1.0\r\n\r\n", signal);
     const containerd = this.#engine === "docker" ? containerdSockets.find(existsSync) : undefined;
     if (containerd === undefined) return;
     this.#askedLast = ["containerd", containerd];
-    // The engine answers pings while it waits for a frozen containerd. One that has ended is started again by itself.
+    // The engine answers pings even if containerd is frozen. A containerd that has exited restarts automatically.
     await firstAnswer(containerd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", signal).catch(() => {});
   }
 
   /**
-   * Continues a program that a signal has stopped. Kills one that has slept for minutes, and its service manager starts it
-   * again. One that waits for a processor or the disk is left alone.
+   * Resumes a process that a signal has stopped. Kills one that has slept for minutes, so that its service manager
+   * restarts it. Leaves one alone that waits for the CPU or the disk.
    */
   revive(silentMs: number): void {
     if (this.#askedLast === undefined) return;

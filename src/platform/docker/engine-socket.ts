@@ -1,4 +1,4 @@
-/** Which engine a board uses, and where it answers. Neither needs the engine to run. */
+/** Finds the board's engine and its socket. The engine need not be running. */
 import { existsSync, readlinkSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.ts";

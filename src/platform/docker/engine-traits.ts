@@ -1,9 +1,9 @@
-/** What differs between engines and their versions, from their answers to `GET /version` and `GET /info`. */
+/** Detects the differences between engines and versions from `GET /version` and `GET /info`. */
 import type Dockerode from "dockerode";
 import { z } from "zod";
 import type { EngineName } from "../../lib/engines.ts";
 
-/** Docker 20.10 and Docker 29. */
+/** The API versions of Docker 20.10 and Docker 29. */
 const apiVersionMin = "1.41";
 const apiVersionMax = "1.52";
 const podmanVersionMin = "4.3";
@@ -32,7 +32,7 @@ const infoSchema = z.object({
 });
 export type EngineInfo = z.infer<typeof infoSchema>;
 
-/** Keeps both answers until the agent connects again: the engine goes through all its containers for `/info`. */
+/** Caches both responses until the agent reconnects, because `/info` makes the engine scan all its containers. */
 export class EngineTraits {
   readonly #docker: Dockerode;
   #version: EngineVersion | undefined;
@@ -42,7 +42,7 @@ export class EngineTraits {
     this.#docker = docker;
   }
 
-  /** Asks again, because the engine may have been replaced, and chooses the API version of later requests. */
+  /** Refreshes the cache, because the engine may have been replaced, and chooses the API version of later requests. */
   async connect(): Promise<EngineVersion> {
     this.#info = undefined;
     this.#version = undefined;
@@ -67,15 +67,15 @@ export class EngineTraits {
     return this.#info;
   }
 
-  /** For settings that a reload of the engine changes. */
+  /** Bypasses the cache, for settings that a reload of the engine changes. */
   async currentInfo(): Promise<EngineInfo> {
     return infoSchema.parse(await this.#docker.info());
   }
 }
 
 /**
- * Undefined for the engine's own version, which it uses for requests that name none. An engine that is newer than this code
- * is asked for the nearest version that it still serves, so that its answers keep their form.
+ * Chooses the API version; undefined means the engine's default. For an engine newer than this code, picks the nearest
+ * version that it still serves, so that the response format stays the same.
  */
 function apiVersionFor({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVersion): string | undefined {
   if (isAtLeast(apiVersionMax, newest)) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Creates commands in containers, and knows which have yet to begin. A pause must wait for those: it would freeze runc
- * halfway, and Docker would then never answer about that container again, not even to resume it.
+ * Creates execs, and tracks those that have not started. A pause must wait for them: it would freeze runc halfway, and
+ * Docker would then hang on every request for that container, even to resume it.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import type Dockerode from "dockerode";
@@ -8,7 +8,7 @@ import type { Exec, ExecCreateOptions } from "dockerode";
 import { statusOf } from "./docker-errors.ts";
 
 const askEveryMs = 20;
-/** A command whose client has left between its creation and its start never begins. */
+/** An exec never starts if its client disconnects between creating and starting it. */
 const unstartedMsMax = 2_000;
 
 export class ExecStarts {
@@ -25,15 +25,15 @@ export class ExecStarts {
     return creation.exec.finally(() => this.#creations.delete(creation));
   }
 
-  /** Resolves when the commands that the container has now have begun, also those of other clients. */
+  /** Resolves when the container's current execs have started, including those of other clients. */
   async settled(id: string): Promise<void> {
     await Promise.allSettled([...this.#creations].filter((one) => one.id === id).map(({ exec }) => exec));
     const { ExecIDs: execs } = await this.#docker.getContainer(id).inspect();
-    await Promise.all((execs ?? []).map((exec) => untilBegun(this.#docker.getExec(exec))));
+    await Promise.all((execs ?? []).map((exec) => waitForExecStart(this.#docker.getExec(exec))));
   }
 }
 
-async function untilBegun(exec: Exec): Promise<void> {
+async function waitForExecStart(exec: Exec): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += askEveryMs) {
     const state = await exec.inspect().catch((thrown: unknown) => {
       if (statusOf(thrown) !== 404) throw thrown;

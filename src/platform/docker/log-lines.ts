@@ -14,7 +14,7 @@ const localStampBytes = 36;
 const lineFeed = Uint8Array.of(10);
 /** All pieces of a long line are so long, except its last. */
 const pieceBytes = 16 * 1024;
-/** How far back a line is known again. An engine that lags behind repeats a whole file, which has fewer lines. */
+/** How many recent lines are remembered to find duplicates. A lagging engine repeats one file, which has fewer. */
 const knownMax = 2 ** 17;
 const damaged = Buffer.from("[the engine cannot read the rest of this log: a power cut may have damaged it]\n");
 
@@ -30,14 +30,14 @@ interface Place {
   entry: Uint8Array;
   isInLine: boolean;
   isRepeated: boolean;
-  readonly known: KnownStamps;
+  readonly known: RecentTimestamps;
 }
 
 /** The hashes of the last timestamps, in a ring that grows until it is full. */
-class KnownStamps {
+class RecentTimestamps {
   #ring = new Uint32Array(256);
   #count = 0;
-  /** A repetition goes on with the next one. */
+  /** The index of the last match. The next repeated line usually follows it. */
   #found = -1;
 
   add(stamp: string): void {
@@ -93,7 +93,7 @@ function withTimeInUtc(entry: Uint8Array): Uint8Array {
 }
 
 function newPlace(): Place {
-  return { stamp: "", entry: new Uint8Array(0), isInLine: false, isRepeated: false, known: new KnownStamps() };
+  return { stamp: "", entry: new Uint8Array(0), isInLine: false, isRepeated: false, known: new RecentTimestamps() };
 }
 
 /** A repetition goes back in time, to what is known, and ends with the newest; a clock that was set back repeats nothing. */

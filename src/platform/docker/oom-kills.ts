@@ -11,14 +11,14 @@ import { forgetOldest } from "../../lib/forget-oldest.ts";
 const killedExitCode = 137;
 /** More than the ended containers that a board keeps. */
 export const killsKeptMax = 1_024;
-/** The kernel hands out one whole record for each read, and refuses a buffer that is too short for it. */
+/** Each read returns one whole record, and fails if the buffer is too small. */
 const recordBytesMax = 8_192;
 
 export class OomKills {
   readonly #kernelLogPath: string;
-  /** Containers, in the order in which they were last noted or asked for. */
+  /** Container ids, ordered by their last use. */
   readonly #ids = new Set<string>();
-  /** Stays open from the first killed container on, so that no record is read twice. */
+  /** Opened for the first killed container and kept open, so that no record is read twice. */
   #kernelLog: number | undefined;
 
   constructor(kernelLogPath = "/dev/kmsg") {
@@ -31,13 +31,13 @@ export class OomKills {
     forgetOldest(this.#ids, killsKeptMax);
   }
 
-  /** `container`, with `outOfMemory` set if it ended by SIGKILL, and was noted or is named in the kernel's log. */
+  /** Returns `container`, with `outOfMemory` set if it ended by SIGKILL and an OOM kill was noted or logged. */
   marked<Container extends Pick<RuntimeContainer, "id" | "state" | "exitCode" | "outOfMemory">>(
     container: Container,
   ): Container {
     if (container.outOfMemory || container.state !== "exited" || container.exitCode !== killedExitCode)
       return container;
-    for (const record of this.#newRecords()) for (const id of killedIn(record)) this.note(id);
+    for (const record of this.#newRecords()) for (const id of oomKilledIds(record)) this.note(id);
     if (!this.#ids.has(container.id)) return container;
     this.note(container.id);
     return { ...container, outOfMemory: true };
@@ -53,7 +53,7 @@ export class OomKills {
         yield buffer.toString("latin1", 0, length);
       } catch (thrown) {
         // EPIPE: unread records were overwritten, and the next read gives the oldest that is left. EAGAIN is the log's
-        // end. Where the log may not be read, as in a container, the engine's answer stands.
+        // end. Where the log may not be read, as in a container, the engine's answer is used.
         if (!hasErrorCode(thrown, "EPIPE")) return;
       }
     }
@@ -61,7 +61,7 @@ export class OomKills {
 }
 
 /** Each engine names a container's cgroup after its id. `cpuset` and `oom_memcg` may be those of another container. */
-function killedIn(record: string): readonly string[] {
+function oomKilledIds(record: string): readonly string[] {
   const [, group = ""] = /;oom-kill:.*?,task_memcg=([^,]*)/.exec(record) ?? [];
   return group.match(/[0-9a-f]{64}/g) ?? [];
 }

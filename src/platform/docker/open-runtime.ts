@@ -1,4 +1,4 @@
-/** The `Runtime` port on either engine. The code for Podman loads only where Podman is the engine. */
+/** Opens the `Runtime` for either engine. The Podman code is loaded only if Podman is the engine. */
 import type { Runtime } from "../../agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
 import { engineAt } from "./engine-socket.ts";

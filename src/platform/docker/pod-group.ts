@@ -44,7 +44,7 @@ export async function limitPodGroup(
     if (sandbox.version === 1 && !existsSync(hierarchy)) continue;
     const directory = join(hierarchy, name);
     await mkdir(directory, { recursive: true });
-    // Monitors read it as other users, and the service's umask would close it.
+    // Monitoring tools read the directory as other users, which the service's umask would prevent.
     await chmod(directory, 0o755);
     const controllers = await readFile(join(directory, "cgroup.controllers"), "utf8").catch(() => "cpu memory");
     for (const [file, value] of Object.entries(files))
@@ -132,7 +132,7 @@ function groupFiles(
 
 function sliceProperties(resources: Resources, version: 1 | 2, scale: WeightScale): string[] {
   const { CpuPeriod: period, CpuQuota: quota, CpuShares: shares, Memory: memory } = toLimits(resources);
-  // In version 1 systemd converts the weight back to shares: 100 become 1,024.
+  // With cgroup v1, systemd converts the weight back to shares: 100 becomes 1,024.
   const weight = (of: number) => (version === 1 ? clampWeight(Math.round(of / 10.24)) : weightOf(of, scale));
   return [
     `CPUQuota=${quota === undefined || period === undefined ? "" : `${(quota * 100) / period}%`}`,
@@ -142,7 +142,7 @@ function sliceProperties(resources: Resources, version: 1 | 2, scale: WeightScal
 }
 
 /**
- * As the engine's runtime converts the shares of the containers beside the group: 2 to 262,144 become 1 to 10,000. One CPU
+ * Converts shares as the OCI runtime does for the group's sibling containers: 2 to 262,144 become 1 to 10,000. One CPU
  * is 39 on the linear scale, and 100 on the logarithmic one.
  */
 function weightOf(shares: number, scale: WeightScale): number {

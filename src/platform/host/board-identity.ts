@@ -23,7 +23,7 @@ const identitySchema = z.object({
   node: z.string().regex(nodeNamePattern),
   /** Absent if the board is not a voter. */
   voterId: voterId.optional(),
-  /** The machine is no board: it only votes. */
+  /** The machine only votes, and is not a board. */
   voterOnly: z.literal(true).optional(),
   address: z.ipv4(),
   ports: z.object({

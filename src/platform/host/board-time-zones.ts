@@ -1,4 +1,4 @@
-/** Time zones from the board's package tzdata while that is newer than the tables in Node, which only a release updates. */
+/** Uses the board's tzdata package if it is newer than Node's built-in time zones, which only a release updates. */
 import { closeSync, openSync, readFileSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { runtimeTimeZone, type TimeZones } from "../../api/rules/cron-job/time-zone.ts";
@@ -24,7 +24,7 @@ export function boardTimeZones(
   };
 }
 
-/** `2026f`: releases sort as texts. Empty if the file names none. */
+/** Returns the tzdata release, such as `2026f`; releases sort as text. Empty if the file names none. */
 function releaseIn(directory: string): string {
   const start = Buffer.alloc(32);
   const file = openSync(join(directory, "tzdata.zi"), "r");

@@ -7,7 +7,7 @@ export type Command = readonly [string, ...string[]];
 export interface ProcessOptions extends Pick<SpawnOptions, "cwd" | "env" | "uid" | "gid" | "detached"> {
   readonly timeoutMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** Stops the program instead of SIGKILL. A process group is still killed five seconds later. */
+  /** The signal to send instead of SIGKILL. A process group is still killed five seconds later. */
   readonly stopSignal?: "SIGINT" | "SIGTERM";
   /** The number of characters of standard error that are kept: the first ones, or with `keepsStderrEnd` the last ones. */
   readonly stderrMax?: number;

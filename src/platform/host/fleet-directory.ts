@@ -42,8 +42,8 @@ export class FleetDirectory {
     this.#identityPath = join(path, "identity.json");
   }
 
-  /** Exists on a board that was found to be a copy, and has the address of the original. */
-  get copyMarkPath(): string {
+  /** This file exists on a board that was found to be a clone, and contains the original's address. */
+  get cloneMarkPath(): string {
     return join(this.path, "copy-of");
   }
 

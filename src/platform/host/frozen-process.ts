@@ -1,9 +1,9 @@
-/** Tells a program that is frozen from one that waits for a busy board. Only the first is helped by a restart. */
+/** Distinguishes a frozen program from one that is slow on a busy board. A restart only helps a frozen one. */
 import { readlinkSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
 import { kernelNames, kernelText } from "./measurements/kernel-text.ts";
 
-/** `stopped`: by a signal. `starved`: a thread waits for a processor or for the disk. `asleep`: none wants to run. */
+/** `stopped`: by a signal. `starved`: a thread waits for the CPU or the disk. `asleep`: all threads sleep. */
 export type ProcessActivity = "gone" | "stopped" | "starved" | "asleep";
 
 export function activityOf(pid: number): ProcessActivity {
@@ -26,11 +26,11 @@ export function isFrozen(pids: readonly number[], silentMs: number): boolean {
   return activities.includes("stopped") || silentMs >= (activities.includes("starved") ? starvedMsMax : silentMsMin);
 }
 
-/** A single time limit may be missed because this process stood still. */
+/** A single timeout may only mean that this process was stalled. */
 const missesMin = 3;
 
-/** Counts the questions that a server has left unanswered in a row. */
-export class Silence {
+/** Counts a server's consecutive unanswered requests. */
+export class FreezeDetector {
   #sinceMs = 0;
   #misses = 0;
 
@@ -42,7 +42,7 @@ export class Silence {
     this.#misses = 0;
   }
 
-  /** A question that was asked at `askedMs` got no answer. Returns whether the server is frozen. */
+  /** Records that the request sent at `askedMs` got no answer. Returns whether the server is frozen. */
   miss(pids: readonly number[], askedMs: number, nowMs: number): boolean {
     if (this.#misses === 0) this.#sinceMs = askedMs;
     this.#misses += 1;
@@ -50,14 +50,14 @@ export class Silence {
   }
 }
 
-/** The processes for whose `/proc/<pid>` this holds. Slow: for the rare case that something is broken. */
+/** Finds the processes whose `/proc/<pid>` directory matches. Slow: use it only when something is broken. */
 function findProcesses(matches: (directory: string) => boolean): readonly number[] {
   return kernelNames("/proc")
     .filter((name) => /^\d+$/.test(name) && matches(`/proc/${name}`))
     .map(Number);
 }
 
-/** Likewise, without those of containers and of other networks. */
+/** Like `findProcesses`, without processes in containers or other network namespaces. */
 export function findOwnProcesses(matches: (directory: string) => boolean): readonly number[] {
   const isOwn = (directory: string) =>
     ["pid", "net"].every((kind) => linkOf(`${directory}/ns/${kind}`) === linkOf(`/proc/self/ns/${kind}`));

@@ -1,4 +1,4 @@
-/** The health table of the running bramble, for commands beside it. */
+/** Shares the health table of the running bramble with local commands. */
 import { z } from "zod";
 import { healthRowSchema } from "../../api/rules/health-row.ts";
 import type { HostRoot } from "../../doctor/ports.ts";

@@ -37,11 +37,11 @@ const busyWindowMs = 10_000;
  */
 const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
-/** With fewer in an interval, the work is light: V8 itself collects several times when a process calms down. */
+/** Fewer collections per interval mean light work: V8 also collects several times when a process becomes idle. */
 const busyCollectionsMin = 8;
 /** A start, or a checkpoint at rest, ends within two busy intervals, also on a board that has other work. */
 const busyWindowsMin = 3;
-/** With so many in an interval, the work is heavy: more than any start. */
+/** This many collections per interval mean heavy work, more than any start causes. */
 const heavyCollectionsMin = 100;
 
 /** `long`: the process has been busy for longer than a start. */
@@ -122,7 +122,7 @@ const largeHeapBoardBytesMin = 1e9;
 /** How far a large heap may grow beyond its live objects before it is collected. */
 const largeHeapGrowthPercent = 40;
 
-/** Without the second, V8 keeps the functions that a voter's quick compiler has compiled, and their bytecode. */
+/** Without the second flag, V8 keeps a voter's baseline-compiled functions and their bytecode. */
 const codeFlags = ["stress-flush-code", "flush-baseline-code"];
 
 /** The heap of this process. */
@@ -187,7 +187,7 @@ const unfreedBytesMax = 2 * 2 ** 20;
 
 /** Returns a function to call with the bytes that pass through the process. It frees their buffers early, within 1 ms. */
 export function bufferCollector(): (bytes: number) => void {
-  // Made late: it changes a flag, after which V8 refuses the compiled code of parts that are not loaded yet.
+  // Created late: it changes a V8 flag, after which V8 rejects the code cache of modules that are not loaded yet.
   let collect: ReturnType<typeof collector> | undefined;
   let unfreed = 0;
   return (bytes) => {

@@ -42,7 +42,7 @@ function apt(command: string): Promise<string | undefined> {
     keepsStderrEnd: true,
   });
   const reason = () => /^E: .*/m.exec(stderr())?.[0] ?? "apt-get failed";
-  // Not `ended`: a service that the package starts may keep the pipe open.
+  // Waits for the exit, not for `ended`: a service that the package starts may keep the pipe open.
   return once(child, "exit").then(([status]) => (status === 0 ? undefined : reason()), messageOf);
 }
 
@@ -56,7 +56,7 @@ async function keepServiceOff(): Promise<void> {
 ConditionPathExists=!/
 `;
   await writeFile(join(directory, "bramble.conf"), text);
-  // systemd warns of unit files that not everybody can read, as under the service's umask.
+  // systemd warns about unit files that are not world-readable, which the service's umask would cause.
   await chmod(directory, 0o755);
   await chmod(join(directory, "bramble.conf"), 0o644);
 }

@@ -2,7 +2,7 @@
 import { createReadStream } from "node:fs";
 import { bufferCollector } from "./heap-tuning.ts";
 
-/** Much less than passes between two collections: a buffer that is in use during two of them stays for long. */
+/** Far less than is read between two garbage collections: a buffer that survives two of them is freed much later. */
 const chunkBytes = 256 * 1024;
 
 export async function* readLargeFile(path: string, signal?: AbortSignal): AsyncGenerator<Buffer> {

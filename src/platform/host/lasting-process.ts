@@ -29,7 +29,7 @@ export function endProcess(known: LastingProcess, signal: NodeJS.Signals = "SIGT
   if (isRunning(known)) signalProcess(known.pid, signal);
 }
 
-/** Starts a server in a session of its own, so that it stays when this process ends. `errors`: where its standard error goes. */
+/** Starts a server in its own session, so that it outlives this process. `errors` receives its standard error. */
 export function spawnLasting(command: Command, errors: "pipe" | number): ChildProcess {
   const env = { PATH: searchPath(), LC_ALL: "C", MALLOC_ARENA_MAX: "1" };
   const { child } = startProcess(command, { detached: true, cwd: "/", stdio: ["ignore", "ignore", errors], env });

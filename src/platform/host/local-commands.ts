@@ -68,7 +68,7 @@ export async function sendLocalCommand(name: string, path = socketPath): Promise
   return true;
 }
 
-/** The refusal of an unknown command is an answer, too, and every release gives it. */
+/** Sends an unknown command: every release refuses it, which proves that the process runs. */
 export function isBrambleRunning(): Promise<boolean> {
   return sendLocalCommand("ping").catch(() => true);
 }

@@ -2,13 +2,13 @@
 import { lstat, rm, writeFile } from "node:fs/promises";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 
-/** Throws `UsageError` if the file exists, or if its directory takes no file. Leaves nothing behind. */
+/** Throws `UsageError` if the file exists or cannot be created. Leaves nothing behind. */
 export async function requireNewFile(path: string): Promise<void> {
   if (path === "") throw new UsageError("the file's name is empty: give it a name");
   if ((await lstat(path).catch(() => undefined)) !== undefined) {
     throw new UsageError(`${path} already exists: choose another name`);
   }
-  // Modes do not tell: root passes them all, also where no file can be made.
+  // Creates a test file: a permission check always passes for root, even where no file can be created.
   const probe = `${path}.trying`;
   try {
     await writeFile(probe, "", { flag: "wx", mode: 0o600 });

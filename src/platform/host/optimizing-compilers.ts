@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from "node:v8";
 
-/** V8 chooses these by itself only if all of its compilers are on from the start. Without them, Maglev inlines far more. */
+/** V8 sets these flags only if all its compilers are on from the start. Without them, Maglev inlines far more. */
 const lightMaglev = ["--max-maglev-inlined-bytecode-size=100", "--min-maglev-inlining-frequency=0.95"];
 
 /** From now on, until the process ends. Parts of the program that are loaded later must be compiled first. */
@@ -12,7 +12,7 @@ export function useQuickCompilers(): void {
   for (const flag of ["--sparkplug", "--maglev-filter=*", ...lightMaglev]) setFlagsFromString(flag);
 }
 
-/** Likewise, with the one that makes the fastest code. It takes seconds of processor time, which only heavy work pays back. */
+/** Enables the compiler that makes the fastest code. It costs seconds of CPU time, so it only suits heavy work. */
 export function useOptimizingCompilers(): void {
   useQuickCompilers();
   for (const flag of ["--opt", "--osr-from-maglev"]) setFlagsFromString(flag);

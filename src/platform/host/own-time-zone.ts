@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 
-/** `Europe/Berlin`: from `TZ`, the link `/etc/localtime` or `/etc/timezone`; `UTC` if none of them names a zone. */
+/** Reads the zone (`Europe/Berlin`) from `TZ`, the link `/etc/localtime` or `/etc/timezone`; the default is `UTC`. */
 export function ownTimeZone(environment: NodeJS.ProcessEnv = process.env, root = "/"): string {
   const sources = [
     () => environment["TZ"] ?? "",
@@ -15,11 +15,11 @@ export function ownTimeZone(environment: NodeJS.ProcessEnv = process.env, root =
         .trim()
         .replace(/^:?(.*zoneinfo\/)?(posix\/)?/, "");
       if (/^(Etc\/)?UTC$/.test(name)) return "UTC";
-      // Without tzdata, Node's own tables know the names of places.
+      // Without tzdata, Node's built-in tables still cover the names of places.
       const isKnown = /^[A-Z][a-z]+\//.test(name) || existsSync(join(root, "usr/share/zoneinfo", name));
       if (/^[\w+-]+(\/[\w+-]+)*$/.test(name) && isKnown) return name;
     } catch {
-      // The next source may have it.
+      // Tries the next source.
     }
   }
   return "UTC";

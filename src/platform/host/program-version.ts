@@ -1,6 +1,6 @@
 import { runCommand } from "./run-command.ts";
 
-/** `unbound 1.17.1`, for messages. `command` prints the version; the name stands alone if it prints none. */
+/** Returns e.g. `unbound 1.17.1`, for messages. If `command` prints no version, returns only the name. */
 export async function programVersion(command: readonly [string, ...string[]]): Promise<string> {
   const [version] = /\d+\.\d+(\.\d+)?/.exec(await runCommand(command).catch(() => "")) ?? [];
   return version === undefined ? command[0] : `${command[0]} ${version}`;

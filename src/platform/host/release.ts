@@ -5,7 +5,7 @@ import { isSingleExecutable } from "./embedded-files.ts";
 declare const bundledCommit: string | undefined;
 declare const bundledVersion: string | undefined;
 
-/** In a lab, one build plays several versions. An executable is the version that it was signed as. */
+/** Lab tests override the version to simulate several releases. A packaged executable always has its signed version. */
 const played = isSingleExecutable ? undefined : process.env["BRAMBLE_BUILD_VERSION"];
 const version = played || (typeof bundledVersion === "string" ? bundledVersion : packageJson.version);
 

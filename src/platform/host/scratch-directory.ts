@@ -16,7 +16,7 @@ export function makeScratch(prefix: string): Promise<string> {
   });
 }
 
-export function whileScratchFits<T>(work: Promise<T>): Promise<T> {
+export function explainFullScratch<T>(work: Promise<T>): Promise<T> {
   return work.catch((cause: unknown) => {
     if (!hasErrorCode(cause, "ENOSPC")) throw cause;
     throw new UsageError(`${scratchParent()} is full: set TMPDIR to a larger disk`, { cause });

@@ -8,7 +8,7 @@ import type { Logger } from "../../lib/logger.ts";
 import type { RunCommand } from "./run-command.ts";
 
 export interface ServiceManager {
-  /** From now on the watchdog is notified too, three times in each of its timeouts. */
+  /** Also starts to notify the watchdog, three times per watchdog timeout. */
   ready(): Promise<void>;
   /** The watchdog goes on until the process ends: a stop that hangs is to be noticed as well. */
   stopping(): Promise<void>;

@@ -4,9 +4,9 @@ import type { EncryptionKey } from "../../apiserver/encryption/keyring.ts";
 import type { RestoredFleet, RestoreOptions } from "../../cli/cli-actions.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
 
-/** For a snapshot that comes out of a backup. */
+/** The source of a snapshot that is taken from a backup. */
 export interface StateSource {
-  /** Its name in messages. */
+  /** The source's name in messages. */
   readonly title?: string;
   /** Further changes of the restored state, whose secrets are encrypted with `keys`. `node` is this board. */
   readonly amend?: (reader: StoreReader, node: string, keys: readonly EncryptionKey[]) => Promise<readonly Mutation[]>;

@@ -42,7 +42,7 @@ export async function download(
   };
 }
 
-/** The reason of a failed download, in the system's own words where it has any. */
+/** The reason for a failed download, using the system's error message if there is one. */
 export function downloadFailure(thrown: unknown): string {
   if (!(thrown instanceof FetchError)) return messageOf(thrown);
   if (thrown.cause !== undefined)
@@ -57,6 +57,6 @@ function contentOf(response: IncomingMessage, options: Exchange): AsyncIterable<
   // An object store sends a file in the encoding in which it was uploaded, whatever the request accepts.
   const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "";
   if (!["gzip", "x-gzip", "deflate", "br"].includes(encoding)) return copies();
-  // The reader of the pipeline gets its error.
+  // The pipeline's reader receives any error.
   return pipeline(copies, encoding === "br" ? createBrotliDecompress() : createUnzip(), () => {});
 }

@@ -5,7 +5,7 @@
 import { finished, type Readable } from "node:stream";
 
 const chunkBytes = 256 * 1024;
-/** On a slow link, a chunk is what has come within this time. */
+/** On a slow link, a chunk holds the bytes that arrived within this time. */
 const gatherMs = 50;
 
 export class Gatherer {
@@ -29,7 +29,7 @@ export class Gatherer {
       this.#wake?.();
     });
     finished(stream, (error) => {
-      // What has arrived before a connection broke need not cross the link again.
+      // Keeps the bytes that arrived before the connection broke, so that they are not downloaded again.
       for (let rest: Buffer | null = stream.removeAllListeners("data").read(); rest !== null; rest = stream.read()) {
         this.#parts.push(rest);
         this.#bytes += rest.length;
@@ -39,7 +39,7 @@ export class Gatherer {
     });
   }
 
-  /** Overwrites the chunk before. Undefined at the end; rejects with the stream's error after its last byte. */
+  /** Overwrites the previous chunk. Undefined at the end; rejects with the stream's error after its last byte. */
   async next(): Promise<Buffer | undefined> {
     if (this.#end === undefined && this.#bytes < chunkBytes) {
       await new Promise<void>((resolve) => {

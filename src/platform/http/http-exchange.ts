@@ -4,7 +4,7 @@ import { type RequestOptions, request as secureRequest } from "node:https";
 import type { Writable } from "node:stream";
 import { FetchError, trickleBytes } from "../../agent/ports/images.ts";
 import { deadline } from "../../lib/clock.ts";
-import { messageOf, tellingError } from "../../lib/errors.ts";
+import { messageOf, mostSpecificError } from "../../lib/errors.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { systemClock } from "../host/system-clock.ts";
 import { Gatherer } from "./gatherer.ts";
@@ -20,10 +20,10 @@ const causes: Readonly<Record<string, string>> = {
   ETIMEDOUT: "timed out",
 };
 
-/** The same text for the same cause, because each new one is written to the fleet's state. */
+/** Uses the same text for the same cause, because each new text is written to the fleet's state. */
 export function fetchErrorOf(who: string, thrown: unknown): FetchError {
   if (thrown instanceof FetchError) return thrown;
-  const first = tellingError(thrown);
+  const first = mostSpecificError(thrown);
   const cause = causes[first instanceof Error && "code" in first ? String(first.code) : ""];
   const failure = cause === undefined ? "unsupported" : "unreachable";
   return new FetchError(failure, `${who}: ${cause ?? messageOf(thrown)}`, { cause: thrown });
@@ -32,14 +32,14 @@ export function fetchErrorOf(who: string, thrown: unknown): FetchError {
 export const timedOut = (who: string) => new FetchError("unreachable", `${who}: timed out`);
 
 export interface Exchange extends RequestOptions {
-  /** For messages. */
+  /** The server's name in messages. */
   readonly who: string;
-  /** For the connection and the answer's headers, and for each further piece of its body. */
+  /** The timeout for connecting and receiving the headers, and for each further chunk of the body. */
   readonly stallMs: number;
   readonly signal: AbortSignal;
 }
 
-/** Read or destroy the answer. Throws `FetchError`, or the reason of the signal. */
+/** The caller must read or destroy the response. Throws `FetchError`, or the reason of the signal. */
 export function exchange(url: URL, { who, stallMs, ...options }: Exchange): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const sent: ClientRequest = (url.protocol === "https:" ? secureRequest : plainRequest)(url, options);
@@ -51,7 +51,7 @@ export function exchange(url: URL, { who, stallMs, ...options }: Exchange): Prom
     const cancel = deadline(systemClock, stallMs, () => fail(timedOut(who)));
     sent.on("error", fail).once("response", (response) => {
       cancel();
-      // Its reader gets the error.
+      // The reader of the response receives the error.
       resolve(response.on("error", () => {}));
     });
     sent.end();
@@ -81,7 +81,7 @@ export async function followRedirects(
   return response;
 }
 
-/** Keeps the connection if the answer is short. */
+/** Discards the body. A short body is drained, so that the connection can be reused. */
 export function discard(response: IncomingMessage): void {
   if (Number(response.headers["content-length"]) < 64 * 1024) response.resume();
   else response.destroy();
@@ -92,8 +92,8 @@ export function basicAuthorization(username: string, password: string): string {
 }
 
 /**
- * Each chunk overwrites the one before. An error is thrown after all bytes that have arrived. Time in which the reader holds
- * the answer back does not count as a stall.
+ * Yields the body; each chunk overwrites the previous one. An error is thrown only after all received bytes. Time spent
+ * waiting for the reader does not count as a stall.
  */
 export async function* bodyOf(
   response: IncomingMessage,
@@ -102,7 +102,7 @@ export async function* bodyOf(
   const gatherer = new Gatherer(response);
   let waitedMs = 0;
   let seenBytes = 0;
-  // Counted in steps, so that a process that has stood still does not blame the other side.
+  // Counts timer ticks, so that a stall of this process is not blamed on the server.
   const watch = setInterval(() => {
     if (gatherer.totalBytes - seenBytes >= trickleBytes) [waitedMs, seenBytes] = [0, gatherer.totalBytes];
     else if (!response.isPaused()) waitedMs += stallMs / 10;
@@ -121,7 +121,7 @@ export async function* bodyOf(
   }
 }
 
-/** At most the first `bytesMax`. */
+/** Reads at most `bytesMax` bytes of the body. */
 export async function textOf(response: IncomingMessage, options: Exchange, bytesMax: number): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
@@ -142,7 +142,7 @@ export function writeChunk(to: Writable, chunk: Uint8Array, signal: AbortSignal)
 }
 
 /** The start of the body, whatever the status is. Undefined after any failure. */
-export function shortAnswer(
+export function fetchShortBody(
   url: string,
   options: Omit<Exchange, "who">,
   bytesMax: number,

@@ -1,6 +1,6 @@
 /**
- * Reads a TCP connection into one buffer, and lets the kernel gather what comes slowly. Node's HTTP client wakes up for each
- * packet instead, and leaves a buffer for each to the garbage collector.
+ * Reads a TCP connection into one buffer, and lets the kernel batch slowly arriving data. Node's HTTP client wakes up
+ * for each packet instead, and leaves a buffer for each to the garbage collector.
  */
 import { connect, type TcpNetConnectOpts } from "node:net";
 import { trickleBytes } from "../../agent/ports/images.ts";
@@ -9,11 +9,11 @@ import { systemClock } from "../host/system-clock.ts";
 import { type Exchange, fetchErrorOf, timedOut } from "./http-exchange.ts";
 
 const bufferBytes = 256 * 1024;
-/** After a shorter read, the next one waits. */
+/** After a read shorter than this, the next read waits for more data. */
 const shortBytes = 32 * 1024;
 const gatherMs = 50;
 
-/** Sends `request`, and yields all that comes until the other side closes. Throws `FetchError`, or the reason of the signal. */
+/** Sends `request`, and yields the response until the server closes. Throws `FetchError` or the signal's reason. */
 export async function* readSocket(
   place: TcpNetConnectOpts,
   request: string,
@@ -46,7 +46,7 @@ export async function* readSocket(
       if (trickled >= trickleBytes) [waitedMs, trickled] = [0, 0];
       read = Promise.withResolvers();
       yield buffer.subarray(0, bytes);
-      // Manifests are read at once.
+      // Short responses, such as manifests, are read without a delay.
       if (bytes < shortBytes && totalBytes > shortBytes) await delay(systemClock, gatherMs, signal);
       socket.resume();
     }

@@ -109,8 +109,8 @@ export class LevelSliceStore implements SliceStore {
   }
 
   /**
-   * Once something could not be written, for lack of space or in the background, LevelDB refuses all later writes until
-   * it is opened anew. So that is done, and the write tried once more.
+   * After a failed write (a full disk, or a background error), LevelDB refuses all writes until it is reopened. So this
+   * method reopens it and retries once.
    */
   #writing(write: () => Promise<void>): Promise<void> {
     const written = this.#written.then(() => this.#writeOrOpenAnew(write));

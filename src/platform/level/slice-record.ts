@@ -2,7 +2,7 @@
 import { crc32 } from "node:zlib";
 import { apiObject, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
-/** The board's slice, what it was told of the fleet, or what it keeps by itself: three parts of one database, read one by one. */
+/** The three separately read parts of one database: the board's slice, the fleet part, and the board's own data. */
 export type SlicePart = "object" | "fleet" | "kept";
 
 export function recordRange(part: SlicePart): { readonly gte: string; readonly lt: string } {

@@ -92,8 +92,8 @@ export class BrokerListener {
   }
 
   /**
-   * TLS begins once the client's first bytes are there. Node sizes a connection's buffer for incoming records by them, and
-   * adds 16 KiB; without them it takes 64 KiB, for as long as the connection lasts.
+   * Starts TLS only after the client's first bytes arrive. Node then sizes the connection's receive buffer as those
+   * bytes plus 16 KiB; otherwise it holds 64 KiB for the life of the connection.
    */
   #accept(socket: Socket): void {
     this.track(socket);

@@ -73,9 +73,9 @@ export class ConnectedBoards {
       client.conn.destroy();
       return;
     }
-    // Few boards ever get a stream, which may be an image of a gigabyte.
+    // Streams need full speed, because one may carry a 1 GB image. Few boards ever get one.
     if (kind === streamKind) writeAtOnce(client.conn);
-    // Not through Aedes, whose writer keeps 8 KiB for each length of a packet that it has seen.
+    // Bypasses Aedes, whose writer keeps 8 KiB for each distinct packet length.
     const packet = publishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
     // A connection is added just before its CONNACK, which no packet may precede.
     setImmediate(() => client.conn.writable && client.conn.write(packet));

@@ -11,7 +11,7 @@ export const keepAliveSecondsMax = 600;
 
 /** From the first SYN to CONNACK. Then the next target is tried. */
 export const connectTimeoutMs = 2_000;
-/** The time for each but the last address of a broker's name. The program's usual time would leave none for the next address. */
+/** The connect timeout for each address of a broker except the last. The default would leave no time for the next. */
 export const connectAttempts = { autoSelectFamilyAttemptTimeout: connectTimeoutMs / 2 };
 /**
  * The timeout doubles with every round in which all voters have failed, up to this maximum. Without that, a voter to
@@ -20,7 +20,7 @@ export const connectAttempts = { autoSelectFamilyAttemptTimeout: connectTimeoutM
 export const connectTimeoutMsMax = 8_000;
 
 /** How long a closed connection may take to send its last messages and DISCONNECT. */
-export const goodbyeMsMax = 4_000;
+export const disconnectMsMax = 4_000;
 
 /** How long a client may leave the broker's answers unread, and the time from its connection to its CONNECT packet. */
 export const drainTimeoutMs = 4_000;

@@ -14,7 +14,7 @@ import {
   boardPacketBytesMax,
   connectAttempts,
   connectTimeoutMs,
-  goodbyeMsMax,
+  disconnectMsMax,
   keepAliveSeconds,
   unsentBytesMax,
   voterPacketBytesMax,
@@ -139,8 +139,8 @@ export class MqttConnection {
   close(): void {
     this.#end("the link was closed");
     this.#client.end(!this.#client.connected);
-    // The client waits without a limit for the broker to close its side.
-    setTimeout(() => this.#socket?.destroy(), goodbyeMsMax).unref();
+    // The MQTT client would wait forever for the broker to close its side.
+    setTimeout(() => this.#socket?.destroy(), disconnectMsMax).unref();
   }
 
   #dial(): TLSSocket {

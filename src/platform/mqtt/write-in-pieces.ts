@@ -4,12 +4,12 @@
  */
 import type { Writable } from "node:stream";
 
-/** With the frame of its record, a piece fits into the 16 KiB that the handshake has left. */
+/** A piece and its TLS record header fit into the 16 KiB buffer that the handshake has allocated. */
 export const pieceBytesMax = 15 * 1_024;
 
 type Done = (error?: Error | null) => void;
 
-/** From now on `stream` passes on one piece at a time, each when the one before is written. */
+/** Makes `stream` write one piece at a time, each after the previous one is written. */
 export function writeInPieces(stream: Writable): void {
   const writeWhole = stream._write.bind(stream);
   const write = (bytes: Buffer, done: Done) => {
@@ -21,7 +21,7 @@ export function writeInPieces(stream: Writable): void {
   stream._writev = (chunks, done) => write(Buffer.concat(chunks.map(bytesOf)), done);
 }
 
-/** Ends `writeInPieces`, which passes on no more than a piece in each turn of the event loop. */
+/** Undoes `writeInPieces`, which writes at most one piece per turn of the event loop. */
 export function writeAtOnce(stream: Writable): void {
   Reflect.deleteProperty(stream, "_write");
   Reflect.deleteProperty(stream, "_writev");

@@ -18,7 +18,7 @@ export function createCheckRules(run: RunCommand): CheckRules {
   };
 }
 
-/** `nft 1.0.6`, for messages. */
+/** Returns e.g. `nft 1.0.6`, for messages. */
 export async function nftVersion(run: RunCommand): Promise<string> {
   const [version] = /\d+(\.\d+)+/.exec(await run(["nft", "--version"]).catch(() => "")) ?? [];
   return `nft ${version ?? "of an unknown version"}`;

@@ -60,7 +60,7 @@ function endpointsIn(listed: string, prefix: string): ReadonlySet<string> {
 /** Runs `conntrack`. Throws `UsageError` without the program. */
 export function conntrackCommand(run: RunCommand): (...args: readonly string[]) => Promise<string> {
   let isWorking = false;
-  /** A deletion ends with 1 if it finds no flow, but also if it cannot ask the kernel. A listing fails only then. */
+  /** A deletion exits with 1 if it finds no flow or cannot reach the kernel. A listing fails only for the latter. */
   const foundNone = async (error: unknown, [action, ...filter]: readonly string[]) => {
     if (!(error instanceof CommandError && error.status === 1 && action === "--delete")) return false;
     if (!isWorking) await run(["conntrack", "--dump", ...filter]);

@@ -34,7 +34,7 @@ function parseFlow(line: string): Flow | undefined {
   const values = (name: string) => Array.from(line.matchAll(new RegExp(` ${name}=(\\S+)`, "g")), ([, value]) => value);
   const [client, server] = values("src");
   const [target] = values("dst");
-  // Not the name before it: that is `unknown` for protocols such as ESP, and conntrack does not accept this word.
+  // Uses the protocol's number, because its name is `unknown` for protocols such as ESP, which conntrack rejects.
   const protocol = line
     .split(/\s+/)
     .find((word, at, words) => /^\d+$/.test(word) && !/^ipv[46]$/.test(words[at - 1] ?? ""));

@@ -3,7 +3,7 @@ import { jsonAs } from "../../lib/json-of.ts";
 
 const listingSchema = z.object({ nftables: z.array(z.record(z.string(), z.unknown()).catch({})) });
 
-/** The objects of these kinds, such as `set`, in the output of `nft --json list`; undefined if it is no such output. */
+/** The objects of these kinds, such as `set`, in the output of `nft --json list`; undefined for any other text. */
 export function listedObjects(text: string, ...kinds: readonly string[]): readonly unknown[] | undefined {
   return jsonAs(listingSchema, text)?.nftables.flatMap((item) => kinds.flatMap((kind) => item[kind] ?? []));
 }

@@ -21,8 +21,8 @@ const protocols: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp", "
 const verbs = ["accept", "drop", "continue", "return", "goto", "jump"];
 
 /**
- * Passes over unknown fields. Sets and elements of an unknown form are passed over too, and `onUnreadable` is called with
- * the set's name. Throws if the text is no listing of nft.
+ * Skips unknown fields. Also skips sets and elements in an unknown format, and calls `onUnreadable` with the set's
+ * name. Throws if the text is not an nft listing.
  */
 export function parseElements(text: string, onUnreadable: (set: string) => void = () => {}): Elements {
   const sets = listedObjects(text, "map", "set");

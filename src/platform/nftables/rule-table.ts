@@ -12,7 +12,7 @@ export function createRuleTable(run: RunCommand): RuleTable {
   let applied: { readonly ruleset: string; readonly listed: string | undefined } | undefined;
   let refusal: Refusal | undefined;
 
-  // A table that cannot be listed is written again, as a missing one is.
+  // A table that cannot be listed is treated as missing, and written again.
   const list = () => run(["nft", "--stateless", "list", "table", "ip", tableName]).catch(() => undefined);
 
   return {

@@ -21,7 +21,7 @@ function failOn(map: string): never {
 }
 
 export function createServiceTable(run: RunCommand): ServiceTable {
-  // An element that is passed over in one of these maps would never be removed.
+  // An unreadable element in one of these maps is an error, because it would never be removed.
   const table = createElementTable(run, serviceTableName, (map) => isCompared(map) && failOn(map));
   const runLines = async (lines: readonly string[]) => {
     if (lines.length > 0) await run(["nft", "-f", "-"], `${lines.join("\n")}\n`);
@@ -35,7 +35,7 @@ export function createServiceTable(run: RunCommand): ServiceTable {
       const [address = "", , port = ""] = data.split(" ");
       if (!gone.has(describe({ mark, address, port }))) return [];
       const element = `element ${serviceTableName} ${clientsMap} { ${client} . ${mark}`;
-      // The first line makes the second succeed for a client whose time has run out meanwhile.
+      // Adds the element first, so that the deletion succeeds even if the element has expired meanwhile.
       return [`add ${element} : ${data} }`, `delete ${element} }`];
     });
     await runLines(lines);
@@ -67,7 +67,7 @@ export function createServiceTable(run: RunCommand): ServiceTable {
     },
 
     async releaseClients(endpoints) {
-      // Otherwise all clients are released: that is better than keeping some with a deleted pod.
+      // On failure, releases all clients: that is better than leaving some bound to a deleted pod.
       await releaseListed(endpoints).catch(() => runLines([`flush map ${serviceTableName} ${clientsMap}`]));
     },
   };

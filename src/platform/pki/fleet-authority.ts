@@ -141,7 +141,7 @@ export function openFleetAuthority(
   };
 }
 
-/** What a certificate takes from the authority's. Reading it is a third of the work of a signature. */
+/** The issuer fields from the CA certificate. They are cached, because parsing takes a third of the signing time. */
 const issuerOf = remembered(
   async (caPem, x509: X509) => {
     const ca = new x509.X509Certificate(caPem);

@@ -1,6 +1,6 @@
 /**
- * Translates between the agent's containers and Podman's. They are created through Podman's own API: its copy of Docker's
- * joins the fields of a mount with commas, and adds writable directories to read-only containers.
+ * Translates between the agent's containers and Podman's. Uses Podman's native API: its Docker-compatible API joins the
+ * fields of a mount with commas, and adds writable directories to read-only containers.
  */
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
@@ -16,24 +16,24 @@ import {
 } from "../docker/docker-container.ts";
 import { keepsInputAnnotation } from "./podman-files.ts";
 
-/** A container as Podman shows it, with what other containers need to join it. */
+/** A Podman container, with the facts that other containers need to join it. */
 export interface PodmanContainer extends RuntimeContainer {
   readonly hostname: string;
-  /** Podman keeps its log and its shared memory there. */
+  /** The directory of the container's log and shared memory. */
   readonly directory: string;
-  /** Where it writes its files. */
+  /** The directory of the container's writable layer. */
   readonly layer: string | undefined;
 }
 
 export interface CreateContext extends EngineAbilities {
-  /** As Podman names it. */
+  /** The image's name in Podman. */
   readonly image: string;
-  /** The running containers whose namespaces it joins, by id. */
+  /** The running containers whose namespaces the new container joins, by id. */
   readonly joined: ReadonlyMap<string, PodmanContainer>;
   readonly boardHostname: string;
   /** A file with the profile of `security.seccomp`. */
   readonly seccompFile: string | undefined;
-  /** For a board on which nobody may raise them, as Podman does by default. */
+  /** Explicit limits, for a board that forbids raising them as Podman does by default. */
   readonly processLimits: readonly { readonly type: string; readonly soft: number; readonly hard: number }[];
 }
 
@@ -51,10 +51,10 @@ export function joinedIds({ network, ipc, pid }: RuntimeContainerSpec): readonly
 }
 
 /**
- * The body of `POST /libpod/containers/create`. Throws for what Podman cannot do.
+ * The body of `POST /libpod/containers/create`. Throws for features that Podman lacks.
  *
- * Namespaces are joined by their paths. Podman would start a container that is joined by its id, without its network, and
- * refuse to remove it before all that have ever joined it.
+ * Namespaces are joined by their paths. Podman would start a container that is joined by its id, without its network,
+ * and refuse to remove it before all that have ever joined it.
  */
 export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateContext): object {
   const { security } = spec;
@@ -108,7 +108,7 @@ export function toSpecGenerator(spec: RuntimeContainerSpec, context: CreateConte
     seccomp_profile_path: context.seccompFile ?? security.seccomp,
     apparmor_profile: security.appArmor,
     ...(security.unmaskedProc === true && { unmask: ["ALL"] }),
-    // Podman would add each of these to what the pod asks for.
+    // Turns off defaults that Podman would add to the pod's settings.
     healthconfig: noHealthCheck,
     systemd: "false",
     sdnotifyMode: "ignore",
@@ -162,10 +162,10 @@ function toDevice({ source, target, readOnly }: RuntimeDevice): object {
   return { path: `${source}:${target}:${readOnly ? "r" : "rwm"}` };
 }
 
-/** As the C library counts them. */
+/** The signal numbers that the C library uses. */
 const realTimeSignals = { SIGRTMIN: 34, SIGRTMAX: 64 };
 
-/** `SIGINT`, `SIGRTMIN+3` */
+/** Converts a name such as `SIGINT` or `SIGRTMIN+3`. */
 function signalNumber(name: string): number {
   const [, base = "", offset = "0"] = /^([A-Z0-9]+)([+-]\d+)?$/.exec(name) ?? [];
   const numbers: Readonly<Record<string, number>> = { ...constants.signals, ...realTimeSignals, SIGCLD: 17 };
@@ -184,12 +184,12 @@ const inspected = z.looseObject({
     .catch(undefined),
 });
 
-/** What Docker reports for a container that ran when its board lost power. */
+/** The exit code that Docker reports for a container that was running when its board lost power. */
 const interruptedExitCode = 255;
 
 /**
- * Parses Podman's answer to `GET /containers/<id>/json`. `startError` tells why its start has failed, if Podman does not.
- * `bootMs` is when the board started.
+ * Parses Podman's answer to `GET /containers/<id>/json`. `startError` is the cause of a failed start, if Podman omits
+ * it. `bootMs` is when the board started.
  */
 export function parsePodmanContainer(
   answer: unknown,
@@ -217,14 +217,14 @@ export function parsePodmanContainer(
   };
 }
 
-/** After a power cut, Podman 4 shows a container that ran as new, and Podman 5 as successful. */
+/** After a power cut, Podman 4 shows a container that was running as new, and Podman 5 as successful. */
 function endOf(container: RuntimeContainer, bootMs: number): Partial<RuntimeContainer> {
   const { state, startedAtMs, finishedAtMs, error } = container;
   if (state === "running") return {};
   // The exit codes of a shell, as Docker reports them.
   if (startedAtMs === undefined)
     return state === "exited" ? { exitCode: /permission denied/i.test(error) ? 126 : 127 } : {};
-  // The time of the end is that of a file, from a coarser clock.
+  // The finish time is a file's timestamp, which comes from a coarser clock.
   if (finishedAtMs !== undefined) return { state: "exited", finishedAtMs: Math.max(startedAtMs, finishedAtMs) };
   return { state: "exited", exitCode: interruptedExitCode, finishedAtMs: Math.max(startedAtMs, bootMs) };
 }

@@ -16,10 +16,10 @@ const inspected = z.object({
   State: z.object({ StartedAt: z.string() }),
   Mounts: z.array(z.object({ Source: z.string(), Destination: z.string() })).catch([]),
 });
-/** As many as Linux follows. */
+/** The number of symbolic links that Linux follows. */
 const linksMax = 40;
 
-/** As a tar archive. Throws `NoSuchPathError` if `directory` is none. */
+/** Yields the directory as a tar archive. Throws `NoSuchPathError` if `directory` is not a directory. */
 export async function* readPodmanDirectory(
   docker: Dockerode,
   id: string,

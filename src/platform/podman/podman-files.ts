@@ -1,7 +1,7 @@
-/** The files with which a board runs Podman's service for its pods. `docs/decisions/podman.md` says why. */
+/** The configuration files of the Podman service for a board's pods. See `docs/decisions/podman.md`. */
 import { engines, podmanSettingsPath } from "../../lib/engines.ts";
 
-/** Of a container whose standard input stays open when a client leaves. */
+/** Marks a container whose standard input stays open when a client disconnects. */
 export const keepsInputAnnotation = "bramble.io/keeps-input";
 
 /** `[engine]` comes last, so that lines can be added to it. */
@@ -45,7 +45,7 @@ exec conmon "$@"
 /** Go collects garbage when the heap has grown by this percentage, and not before it has 4 MB times that. */
 export const podmanEnvironment = "GOGC=50";
 
-/** Podman answers each failed request with its cause, and would also log an error whenever it shows an ended container. */
+/** Podman returns each error to the caller anyway, and would log one for each inspection of an ended container. */
 export const podmanFlags = "--log-level=fatal";
 
 const { service, socket } = engines.podman;
@@ -91,7 +91,7 @@ interface PodmanFile {
   readonly mode?: number;
 }
 
-/** All but the settings, which belong to the board's owner once they are written. */
+/** All files except the settings, which belong to the board's owner once they are written. */
 export const podmanFiles: readonly PodmanFile[] = [
   { path: conmonPath, text: conmonScript, mode: 0o755 },
   { path: `/etc/systemd/system/${service}.socket`, text: socketUnit },

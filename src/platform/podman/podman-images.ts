@@ -16,7 +16,7 @@ export function podmanNames(reference: string): readonly string[] {
   return short === full ? [full] : [full, `${local}${short}`];
 }
 
-/** The names by which pods may mean an image that Podman shows as `name`. */
+/** The names that pods may use for an image that Podman shows as `name`. */
 export function podNames(name: string): readonly string[] {
   return name.startsWith(local) ? [name.slice(local.length), name] : [shortImageName(name)];
 }

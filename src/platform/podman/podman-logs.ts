@@ -1,6 +1,6 @@
 /**
- * Reads a container's log from conmon's file. Podman's own answer has times in whole seconds, and its follower loses lines when
- * the file is replaced.
+ * Reads a container's log from conmon's file. Podman's log API has times in whole seconds, and its follower loses lines
+ * when the file is replaced.
  */
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { setTimeout as pause } from "node:timers/promises";
@@ -11,7 +11,7 @@ import { ignoreMissing } from "../../lib/errors.ts";
 const pollMs = 100;
 const chunkBytes = 64 * 1024;
 
-/** `hasEnded` tells that nothing more will be written to the log. */
+/** `hasEnded` returns true once nothing more will be written to the log. */
 export async function* readPodmanLog(
   path: string,
   options: RuntimeLogOptions,
@@ -24,7 +24,7 @@ export async function* readPodmanLog(
 
   async function* followed(current: FileHandle): AsyncGenerator<Uint8Array> {
     for (let position = 0; !signal.aborted; ) {
-      // Both are asked before the file is read, so that nothing is written to it afterwards.
+      // Both checks come before the read, so that no later write is missed.
       const isLast = await hasEnded();
       const isReplaced = await isOtherFile(path, current);
       for await (const chunk of chunksOf(current, position)) {

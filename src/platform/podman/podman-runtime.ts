@@ -1,4 +1,4 @@
-/** The `Runtime` port on Podman's service: Docker's, except where Podman answers or behaves differently. */
+/** Implements `Runtime` for Podman. It reuses the Docker runtime except where Podman behaves differently. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
@@ -34,7 +34,7 @@ const createdSchema = z.object({ Id: z.string() });
 const joinsSchema = z.record(z.string(), z.int());
 const readsMax = 4;
 
-/** Podman at `socketPath`, which need not run yet. */
+/** The runtime for Podman at `socketPath`, which need not be running yet. */
 export function podmanRuntime(socketPath: string): Runtime {
   const oomKills = new OomKills();
   const runtime = dockerRuntime(socketPath, oomKills);
@@ -47,9 +47,9 @@ export function podmanRuntime(socketPath: string): Runtime {
     unlessStatus([404], async () =>
       oomKills.marked(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
     );
-  const inspect = (id: string) => despiteRemovals(() => inspectOnce(id));
+  const inspect = (id: string) => retryOnRemoval(() => inspectOnce(id));
 
-  /** Names the cause in Docker's words, which people know from Kubernetes. Podman's status is that of any failure. */
+  /** Reports the cause with Docker's message, familiar from Kubernetes. Podman only returns a generic error status. */
   const whileRunning = async <Result>(id: string, attempt: Promise<Result>): Promise<Result> => {
     try {
       return await attempt;
@@ -75,7 +75,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     try {
       return createdSchema.parse(await ask(docker, "POST", "containers/create", toSpecGenerator(spec, context))).Id;
     } catch (thrown) {
-      // A name that is taken has the status of any other failure.
+      // Podman reports a name conflict with a generic error status.
       const existing = statusOf(thrown) === undefined ? undefined : await inspect(spec.name);
       if (existing === undefined) throw thrown;
       return existing.id;
@@ -85,12 +85,12 @@ export function podmanRuntime(socketPath: string): Runtime {
   return {
     ...runtime,
 
-    // Each container belongs to its conmon.
+    // Each container runs under its own conmon, and outlives the service.
     keepsContainers: async () => true,
 
-    list: (label) => despiteRemovals(() => listInspected(docker, { label: [label] }, inspect)),
+    list: (label) => retryOnRemoval(() => listInspected(docker, { label: [label] }, inspect)),
 
-    usage: (id) => despiteRemovals(() => runtime.usage(id)),
+    usage: (id) => retryOnRemoval(() => runtime.usage(id)),
 
     inspect,
 
@@ -99,7 +99,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     async start(id) {
       const container = await inspect(id);
       if (container?.state === "running") return;
-      // Its namespaces are named by process ids, which other processes may have by now.
+      // The container joins namespaces by process id, and those ids may have been reused.
       const joins = joinsSchema.parse(JSON.parse(container?.labels[joinsLabel] ?? "{}"));
       for (const [joined, pid] of Object.entries(joins)) await joinable(joined, pid);
       try {
@@ -160,12 +160,12 @@ export function podmanRuntime(socketPath: string): Runtime {
       })),
 
     async removeImage(image) {
-      // Without the short forms of `localhost`'s names, which may be those of other images.
+      // Omits the short forms of `localhost` names, which may belong to other images.
       const names = image.names.filter((name) => !name.includes("@") && !image.names.includes(`localhost/${name}`));
       try {
         await runtime.removeImage({ ...image, names: names.map(fullImageName) });
       } catch (thrown) {
-        // An image that has got another name stays. Podman 5 says so with the status of an internal error.
+        // An image that has gained another name is not removed. Podman 5 reports this as an internal error.
         const left = (await runtime.images()).find(({ id }) => id === image.id)?.names.flatMap(podNames) ?? [];
         if (left.every((name) => image.names.includes(name))) throw thrown;
       }
@@ -203,11 +203,11 @@ function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, options
   return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
 }
 
-/** Podman 4.3 does not record why a start has failed. The file goes with the container. */
+/** Podman 4.3 does not record why a start has failed. The file is removed with the container. */
 const startErrorFile = "bramble-start-error";
 
 function recordStartError(directory: string, error: string): Promise<void> {
-  // On a full disk the container counts as new, and is made again.
+  // If the disk is full, the container counts as new, and is created again.
   return writeFile(join(directory, startErrorFile), error).catch(() => {});
 }
 
@@ -234,7 +234,7 @@ async function diskUseOf({ layer, logFile }: PodmanContainer): Promise<DiskUse> 
   return { bytes: own.bytes + (log?.size ?? 0), inodes: own.inodes + (log === undefined ? 0 : 1) };
 }
 
-/** This process's hard limits of open files and of processes. Podman lowers its own of the latter to the kernel's. */
+/** This process's hard limits for open files and processes. Podman lowers its process limit to the kernel's maximum. */
 function ownProcessLimits(): CreateContext["processLimits"] {
   const table = readFileSync("/proc/self/limits", "utf8");
   const own = (row: string) => Number(new RegExp(`^Max ${row} +\\S+ +(\\d+)`, "m").exec(table)?.[1] ?? "Infinity");
@@ -242,8 +242,8 @@ function ownProcessLimits(): CreateContext["processLimits"] {
   return Object.entries({ nofile: own("open files"), nproc }).map(([type, hard]) => ({ type, soft: hard, hard }));
 }
 
-/** Podman fails with the status 500 if a container is removed while it reads that one. The next answer is without it. */
-async function despiteRemovals<Answer>(read: () => Promise<Answer>): Promise<Answer> {
+/** Retries: Podman returns status 500 if a container is removed during the read. The next response omits it. */
+async function retryOnRemoval<Answer>(read: () => Promise<Answer>): Promise<Answer> {
   for (let reads = 1; ; reads += 1) {
     try {
       return await read();

@@ -19,19 +19,19 @@ export function runsSystemd(root: string): boolean {
   return existsSync(join(root, "run/systemd/system"));
 }
 
-/** The board uses Podman from now on. A repeated call brings the files up to date, and restarts no pod. */
+/** Switches the board to Podman. A repeated call updates the files, and restarts no pod. */
 export async function installPodmanService({ root, run }: ServiceContext): Promise<void> {
   let hasChanged = false;
   for (const { path, text, mode } of podmanFiles)
     hasChanged = (await place(join(root, path), text, mode)) || hasChanged;
-  // Last, because it chooses the engine.
+  // Written last, because this file selects the engine.
   if (!existsSync(join(root, podmanSettingsPath))) await place(join(root, podmanSettingsPath), podmanSettings);
   if (!runsSystemd(root)) return;
   await run(["systemctl", "daemon-reload"]);
   await run(["systemctl", hasChanged ? "restart" : "start", `${service}.service`]);
 }
 
-/** The board uses Docker from now on. Podman's images stay. Does nothing where the service is not installed. */
+/** Switches the board to Docker. Podman's images stay. Does nothing if the service is not installed. */
 export async function removePodmanService({ root, run }: ServiceContext): Promise<void> {
   const paths = [podmanSettingsPath, ...podmanFiles.map(({ path }) => path)].map((path) => join(root, path));
   const present = paths.filter((path) => existsSync(path));
@@ -41,14 +41,14 @@ export async function removePodmanService({ root, run }: ServiceContext): Promis
   for (const path of present) {
     await rm(path);
     await syncDirectory(dirname(path));
-    // It stays if other files are in it.
+    // The directory stays if it contains other files.
     if (dirname(path).endsWith(".d")) await rmdir(dirname(path)).catch(() => {});
   }
   await rm(join(root, podmanScratch), { recursive: true, force: true });
   if (runsSystemd(root)) await run(["systemctl", "daemon-reload"]);
 }
 
-/** Resolves with whether the file had another text. */
+/** Resolves with whether the file's content changed. */
 async function place(path: string, text: string, mode = 0o644): Promise<boolean> {
   if ((await readFile(path, "utf8").catch(() => undefined)) === text) return false;
   // Podman fails for other users if they cannot read its settings, whatever the umask is.

@@ -34,7 +34,7 @@ export function parseTraffic(text: string): TunnelTraffic[] {
   });
 }
 
-/** Lines without columns, such as warnings, are passed over. */
+/** Skips lines without columns, such as warnings. */
 function peerLines(text: string): string[] {
   return text
     .split("\n")

@@ -4,9 +4,9 @@
  */
 import { CommandError, missingProgram, type RunCommand } from "../host/run-command.ts";
 
-/** A frozen wireguard-go lets `wg` wait for ever. */
+/** `wg` waits forever if wireguard-go is frozen. */
 export const answerSeconds = 10;
-/** Of `timeout`. */
+/** The exit status of `timeout` when the time is up. */
 export const timeoutStatus = 124;
 const notFoundStatus = 127;
 
@@ -20,7 +20,7 @@ fi`;
 /** The file name under which `wg` finds what is its input. */
 export const inputPath = "/dev/stdin";
 
-/** What `wg` prints. Throws as `run` does. */
+/** Returns the output of `wg`. Throws as `run` does. */
 export function runWg(run: RunCommand, args: readonly string[], input?: string): Promise<string> {
   return run(["sh", "-c", script, input === undefined ? ":" : "cat", ...args], input).catch((error: unknown) => {
     throw error instanceof CommandError && error.status === notFoundStatus ? missingProgram("wg") : error;

@@ -1,15 +1,15 @@
-/** `wireguard-go`, which carries the packets where the kernel has no WireGuard, and can freeze as any program. */
+/** Detects and ends a frozen `wireguard-go`, which carries the packets if the kernel has no WireGuard. */
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { tunnelName } from "../../network/ports.ts";
-import { findOwnProcesses, isFrozen, Silence, signalProcess } from "../host/frozen-process.ts";
+import { FreezeDetector, findOwnProcesses, isFrozen, signalProcess } from "../host/frozen-process.ts";
 import { kernelText } from "../host/measurements/kernel-text.ts";
 
 const socketPath = `/run/wireguard/${tunnelName}.sock`;
 const answerMsMax = 2_000;
-const silence = new Silence();
+const silence = new FreezeDetector();
 
-/** False at once where the kernel has WireGuard. */
+/** Returns false at once if the kernel has WireGuard. */
 export async function isUserspaceTunnelFrozen(): Promise<boolean> {
   const askedMs = performance.now();
   if (existsSync(socketPath) && !(await closesConnection()))
@@ -18,7 +18,7 @@ export async function isUserspaceTunnelFrozen(): Promise<boolean> {
   return false;
 }
 
-/** Its interface goes with it. Returns whether there was one that is frozen, after `silentMs` without an answer. */
+/** Kills wireguard-go, and so its interface, if it is frozen after `silentMs`. Returns whether it was frozen. */
 export function endFrozenTunnel(silentMs: number): boolean {
   const frozen = tunnelProcesses().filter((pid) => isFrozen([pid], silentMs));
   for (const pid of frozen) signalProcess(pid, "SIGKILL");
@@ -29,7 +29,7 @@ function tunnelProcesses(): readonly number[] {
   return findOwnProcesses((directory) => kernelText(`${directory}/cmdline`).endsWith(`wireguard-go\0${tunnelName}\0`));
 }
 
-/** It does so when a client ends without a request. An error counts too: then it has ended, and its routes with it. */
+/** A live wireguard-go closes a connection that ends without a request. An error means that it exited, not froze. */
 function closesConnection(): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(socketPath).setTimeout(answerMsMax, () => {

@@ -26,7 +26,7 @@ export interface WireguardTunnelOptions {
 
 const appearsWithinMs = 5_000;
 const pollMs = 20;
-/** Of `setsid`, if the program does not exist. */
+/** The exit status of `setsid` if the program does not exist. */
 const notFoundStatus = 127;
 
 export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: WireguardTunnelOptions): Tunnel {

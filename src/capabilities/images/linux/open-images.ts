@@ -9,7 +9,7 @@ import { untilAborted } from "../../../lib/until-aborted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { freeingBuffers, readLargeFile } from "../../../platform/host/large-files.ts";
 import { localEngine } from "../../../platform/host/local-engine.ts";
-import { makeScratch, whileScratchFits } from "../../../platform/host/scratch-directory.ts";
+import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
 import { type ArchiveSource, openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { sendImage } from "../board/upload/send-image.ts";
@@ -113,6 +113,6 @@ async function send(images: readonly ArchiveImage[], upload: ImageUpload, scratc
     known: new Map(known.flatMap(({ layers }) => layers.map((layer) => [layer.diffID, layer]))),
     onProgress: ({ what, doing, bytes, totalBytes }) => onProgress(`${what}: ${doing}`, bytes, totalBytes),
   });
-  const { index, platforms } = await whileScratchFits(sending);
+  const { index, platforms } = await explainFullScratch(sending);
   return { ...index, platforms, sentBytes: client.bytes };
 }

@@ -2,7 +2,7 @@ import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { counted } from "../../../lib/counted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { freeingBuffers } from "../../../platform/host/large-files.ts";
-import { whileScratchFits } from "../../../platform/host/scratch-directory.ts";
+import { explainFullScratch } from "../../../platform/host/scratch-directory.ts";
 import { gzipped } from "../board/archive/compression.ts";
 import { readRange, writeHashed } from "../board/bytes.ts";
 import { sendFile } from "../board/upload/send-file.ts";
@@ -27,5 +27,5 @@ async function pack({ file, onProgress }: FileUpload, path: string): Promise<Fil
   const chunks = counted(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
     onProgress("compressing", bytes, file.size),
   );
-  return { path, ...(await whileScratchFits(writeHashed(path, gzipped(chunks)))) };
+  return { path, ...(await explainFullScratch(writeHashed(path, gzipped(chunks)))) };
 }

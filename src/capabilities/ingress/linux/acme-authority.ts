@@ -11,7 +11,7 @@ import type { Logger } from "../../../lib/logger.ts";
 import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../platform/host/run-command.ts";
-import { shortAnswer } from "../../../platform/http/http-exchange.ts";
+import { fetchShortBody } from "../../../platform/http/http-exchange.ts";
 import {
   type CertificateAuthority,
   type CertificateFacts,
@@ -137,7 +137,7 @@ async function untilBoardsAnswer(
   const deadlineMs = clock.monotonicMs() + boardsAnswerWithinMs;
   const [host = ""] = hosts;
   const ask = (board: string) =>
-    shortAnswer(
+    fetchShortBody(
       `http://${board}/.well-known/acme-challenge/bramble`,
       { headers: { host }, stallMs: 2_000, signal },
       200,

@@ -10,7 +10,7 @@ import { pulseMs } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { childrenOf, Silence } from "../../../platform/host/frozen-process.ts";
+import { childrenOf, FreezeDetector } from "../../../platform/host/frozen-process.ts";
 import { installProxy } from "../../../platform/host/install-program.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
@@ -93,7 +93,7 @@ export class IngressProxy {
   #refused: { readonly digest: string; readonly ingresses: ReadonlyMap<string, string> } | undefined;
   #refusedCertificates: ReadonlyMap<string, string> = new Map();
   readonly #loop: PartLoop;
-  readonly #silence = new Silence();
+  readonly #silence = new FreezeDetector();
   #probes = 0;
   #installFailure: { readonly error: unknown; readonly count: number; readonly againMs: number } | undefined;
   #cancelGather: (() => void) | undefined;

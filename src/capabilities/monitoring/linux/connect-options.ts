@@ -1,7 +1,7 @@
 /** How sockets reach a receiver or a broker, and what is said when they do not. */
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
-import { messageOf, tellingError } from "../../../lib/errors.ts";
+import { messageOf, mostSpecificError } from "../../../lib/errors.ts";
 import type { Destination } from "../leader/ports.ts";
 
 const usualPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
@@ -38,7 +38,7 @@ const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 
 /** The same text for the same cause, because each new one is written to the fleet's state. */
 export function unreachable({ url }: Destination, thrown: unknown): Error {
-  const error = tellingError(thrown);
+  const error = mostSpecificError(thrown);
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const cause = unknownAuthority.test(code)
     ? 'its certificate is not trusted: put its authority into the Secret, as "ca.crt"'

@@ -7,7 +7,7 @@ import { delay, pulseMs } from "../../../lib/clock.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
-import { Silence } from "../../../platform/host/frozen-process.ts";
+import { FreezeDetector } from "../../../platform/host/frozen-process.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { kernelNames } from "../../../platform/host/measurements/kernel-text.ts";
 import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
@@ -59,7 +59,7 @@ export class NameServer {
   #farewellAtMs = 0;
   #failures = 0;
   readonly #loop: PartLoop;
-  readonly #silence = new Silence();
+  readonly #silence = new FreezeDetector();
   #probes = 0;
   /** The fewest files that the current server has had open. */
   #filesMin = Number.POSITIVE_INFINITY;

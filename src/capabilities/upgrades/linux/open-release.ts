@@ -7,7 +7,7 @@ import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import { counted } from "../../../lib/counted.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { makeScratch, whileScratchFits } from "../../../platform/host/scratch-directory.ts";
+import { explainFullScratch, makeScratch } from "../../../platform/host/scratch-directory.ts";
 import type { FileUpload, SentFile } from "../../images/contract/file-upload.ts";
 import { parsePublicKey } from "../board/minisign.ts";
 import { verifyRelease } from "../board/verify-release.ts";
@@ -43,7 +43,7 @@ export async function openRelease(
       if ("refusal" in verified) throw new UsageError(verified.message);
       return verified.list;
     },
-    check: (file, onProgress) => whileScratchFits(checkFile(source, file, pathOf(file), onProgress, signal)),
+    check: (file, onProgress) => explainFullScratch(checkFile(source, file, pathOf(file), onProgress, signal)),
     async send(file, board, onProgress) {
       const { name, size, architecture = "unknown" } = file;
       const sent = await uploadFile(files, {

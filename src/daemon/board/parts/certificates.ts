@@ -18,7 +18,7 @@ import type { CertificateOptions } from "../renew-certificate.ts";
 const checkEveryMs = 60_000;
 /** While a new voter does not hold the state yet. */
 const checkAgainMs = 3_000;
-/** With less left, the board is about to lose its fleet. */
+/** With fewer days left on its certificate, the board is about to lose access to its fleet. */
 const endingDays = 30;
 const dayMs = 86_400_000;
 
@@ -46,7 +46,7 @@ export function certificatesPart(options: CertificateOptions): Part {
   return {
     name: "certificates",
     failure: notRenewed,
-    // It is also tried with each new connection.
+    // Each new connection also triggers an attempt.
     retryMsMax: 15 * 60_000,
     async reconcile(_, signal) {
       try {

@@ -1,4 +1,4 @@
-/** Names a firewall on the board that drops Bramble's packets, with the command that opens it. It changes no firewall. */
+/** Reports a firewall that drops Bramble's packets, with the command that opens it. Never changes a firewall. */
 
 import { firewallFaults } from "../../../doctor/checks/firewall.ts";
 import type { FilterTable } from "../../../doctor/packet-filter.ts";
@@ -13,7 +13,7 @@ import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 
 const checkMs = 15 * pulseMs;
-/** A firewall that is being reloaded is whole again by then. */
+/** A firewall reload finishes within this time. */
 const confirmMs = 3_000;
 
 const needs = { rulesChanged: rulesChangedFeed, unreachable: unreachableFeed };
@@ -46,7 +46,7 @@ function startFirewall(context: Context): RunningPart {
   return loop;
 }
 
-/** One process on most boards. Empty where nft fails, which other parts report. */
+/** Starts one process on most boards. Empty if nft fails, which other parts report. */
 async function listRules(): Promise<string> {
   const ofNft = await runCommand(["nft", "--stateless", "--terse", "list", "ruleset"]).catch(() => "");
   const hasLegacyTables = kernelText("/proc/self/net/ip_tables_names") !== "";
@@ -58,7 +58,7 @@ function judge({ node, board, desired, services }: Context, firewall: readonly F
   const hasPeers = desired.slice.value.objects.some(({ kind, metadata }) => kind === "Node" && metadata.name !== node);
   const isVoter = voterId !== undefined;
   const lanLinks = [defaultLink(kernelText("/proc/self/net/route")) ?? "eth0"];
-  // Other boards only connect outwards, which a firewall allows: their closed port matters once a path is missing.
+  // Other boards only connect outwards, so their closed port matters only once a peer is unreachable.
   const needsPorts =
     isVoter && board.identity.sharedBroker === undefined ? hasPeers : services.unreachable.value.size > 0;
   return firewallFaults(firewall, { ports, podCidr, isVoter, lanLinks, webPorts: [] }, { hasPeers, needsPorts });

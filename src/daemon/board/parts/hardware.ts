@@ -1,4 +1,4 @@
-/** Heat, supply voltage, and a disk that is full, worn or read-only. */
+/** Reports overheating, low voltage, and a disk that is full, worn or read-only. */
 
 import { accessSync, constants } from "node:fs";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";
@@ -10,7 +10,7 @@ import { type BoardPartContext, definePart, type RunningPart, startLoop } from "
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 
 const checkMs = 9 * pulseMs;
-/** A weak supply shows only in moments of load. */
+/** A weak power supply shows only briefly, under load. */
 const lowVoltageLastsMs = 300_000;
 
 export const hardwarePart = definePart({ name: "hardware", start: startHardware });
@@ -43,7 +43,7 @@ export function startHardware(context: PartContext & Pick<BoardPartContext, "boa
   );
 }
 
-/** Writes nothing to find that out. */
+/** Checks without writing. */
 function isReadOnly(path: string): boolean {
   try {
     accessSync(path, constants.W_OK);

@@ -1,4 +1,4 @@
-/** Keeps a copy of the health table in memory below /run, for `bramble status` and the doctor. It needs no voter. */
+/** Writes the health table below /run (in memory), so that `bramble status` and the doctor need no voter to read it. */
 import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { writeHealthRecord } from "../../../platform/host/health-record.ts";
 

@@ -1,4 +1,4 @@
-/** How a board finds its home voter: at the addresses that it knows, or by a search on the LAN. */
+/** Finds the board's home voter, at the known addresses or by a search on the LAN. */
 import { podsService } from "../../../agent/agent-services.ts";
 import { type ContextFor, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
@@ -9,7 +9,7 @@ import { seekOnLan } from "../lan-discovery.ts";
 const needs = { membership: membershipService, voters: votersFeed, votersOnLan: votersOnLanFeed };
 type Context = ContextFor<typeof needs>;
 
-/** Connects the link. Messages may arrive at once, so it needs the pods, which start last of the parts that read them. */
+/** Connects the link. Messages may arrive at once, so it starts after the pods, the last part that reads them. */
 export const homePart = definePart({ name: "home", needs: { ...needs, pods: podsService }, start: startHome });
 
 export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });
@@ -24,7 +24,7 @@ function startHome({ node, board, desired, link, services }: Context): RunningPa
     services.voters.send(voters);
   };
   desired.slice.follow(({ objects }) => {
-    // There are none before the first connection.
+    // The slice has no voters before the first connection.
     const voters = votersOfSlice(objects).map(({ address }) => address);
     if (voters.length > 0) known = voters;
     connect();

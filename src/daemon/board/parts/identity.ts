@@ -1,4 +1,4 @@
-/** Notices a second machine with this board's identity. If this one is the copy, it leaves the fleet alone at once. */
+/** Detects a second machine with this board's identity. If this machine is the clone, it disconnects at once. */
 
 import { startIdentityPart } from "../../../agent/node/identity-part.ts";
 import { definePart } from "../../../platform/board/board-part.ts";

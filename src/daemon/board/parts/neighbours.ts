@@ -13,7 +13,7 @@ import type { NodeTraffic } from "../../../network/board-mesh.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import { tunnelName } from "../../../network/ports.ts";
 import type { PeerCount } from "../../../network/reachability/judge-peers.ts";
-import { judgeTunnel, type TunnelSight } from "../../../network/reachability/judge-tunnel.ts";
+import { judgeTunnel, type TunnelObservation } from "../../../network/reachability/judge-tunnel.ts";
 import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
 import { peersPart } from "../../../network/reachability/watch-peers.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
@@ -26,7 +26,7 @@ import { packetsSent } from "../../../platform/host/network/packets-sent.ts";
 const checkMs = 10_000;
 /** Longer than a metered board needs to notice that its connection to the fleet is lost, too. */
 const meteredCheckMs = 120_000;
-/** Of the boards that are no voters, so many are asked whether the tunnel works at all. */
+/** The number of non-voter boards that are probed to check whether the tunnel works at all. */
 const sampleSize = 3;
 
 type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<string>> }>;
@@ -34,7 +34,7 @@ type Context = BoardPartContext<{ readonly unreachable: Latest<ReadonlySet<strin
 /** The tunnel's counters as they were read last, by node. */
 type Counters = Map<string, NodeTraffic>;
 
-/** `keepaliveSeconds`: the tunnel's own keep-alive tries as often to reach a board that is away. */
+/** `keepaliveSeconds` is the interval at which the tunnel's keep-alive tries to reach an offline board. */
 export function startNeighbours(context: Context, network: BoardNetwork, keepaliveSeconds: number): RunningPart {
   const { services, isConnected, clock, log } = context;
   const counters: Counters = new Map();
@@ -95,15 +95,15 @@ function tunnelPart(context: Context, counters: Counters): Part {
       const sinceMs = suspectSinceMs ?? clock.monotonicMs();
       suspectSinceMs = undefined;
       if (services.unreachable.value.size === 0 || !isConnected.value) return {};
-      const sight = tunnelSight(context, counters);
+      const sight = observeTunnel(context, counters);
       const fault = judgeTunnel(sight);
-      // Only boards to which packets are sent are found to be unreachable, or reachable again.
+      // Sends probes, because a board's reachability is only updated when packets are sent to it.
       if (fault !== undefined || asked !== sight.unreachable)
         for (const node of [...sight.voters, ...sight.others]) void answers(counters.get(node));
       asked = sight.unreachable;
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;
-      // A voter is connected to itself, whatever the others do.
+      // A voter is always connected to itself, so only a known leader proves that other voters run.
       if (lacksLeader()) return { againMs };
       suspectSinceMs = sinceMs;
       return { faults: metered && clock.monotonicMs() - sinceMs < meteredCheckMs ? [] : [fault], againMs };
@@ -111,7 +111,7 @@ function tunnelPart(context: Context, counters: Counters): Part {
   };
 }
 
-function tunnelSight({ board: { identity }, desired, services }: Context, counters: Counters): TunnelSight {
+function observeTunnel({ board: { identity }, desired, services }: Context, counters: Counters): TunnelObservation {
   const voters = votersOfSlice(desired.slice.value.objects).filter(({ node }) => counters.has(node));
   const names = voters.map(({ node }) => node);
   const others = [...counters.keys()].filter((node) => !names.includes(node));

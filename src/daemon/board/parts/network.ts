@@ -1,4 +1,4 @@
-/** How this board's pods reach others: the mesh, the rules of Services and policies, and the API at a voter that answers. */
+/** Starts the board's network: the mesh, the rules of Services and policies, and the API route to a live voter. */
 
 import { podsService } from "../../../agent/agent-services.ts";
 import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
@@ -94,12 +94,12 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     const order = homeOrder(identity.node, brokers, ownVoterOf(identity));
     selector.setVoters(order.map((broker) => ({ address: hostOf(broker), port: identity.ports.api })));
   });
-  // When the board's own connection comes or goes, so may the voter that pods reach.
+  // A change of the board's connection may mean that the voter which pods use has failed or returned.
   context.isConnected.subscribe(() => selector.check());
   return selector;
 }
 
-/** A pod that is not in the slice, such as a static one, has its event on the Node. */
+/** Events for a pod outside the slice, such as a static pod, are recorded on the Node. */
 function refusalEvents({ node, desired, reporter }: Context): ReportRefusal {
   return (subject, cause) => {
     const message = `board ${node}: ${cause}`;

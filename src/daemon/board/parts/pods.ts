@@ -138,7 +138,7 @@ async function startPods(context: Context) {
 
 type Carrier = HomeStreamCarrier & HomeTelemetryCarrier;
 
-/** The link, which tells the uplink's part of its streams and measurements. */
+/** Wraps the link, and counts the bytes of streams and measurements for the uplink part. */
 function countingCarrier({ link, services: { traffic } }: Context): Carrier {
   link.onStream(({ length }) => traffic.send({ kind: "streams", bytes: length }));
   return {

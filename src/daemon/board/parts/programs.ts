@@ -1,4 +1,4 @@
-/** Notices that a program which every board needs has been removed, before something needs it. */
+/** Reports a required program that was removed, before anything fails for lack of it. */
 
 import { debianPackageOf } from "../../../doctor/programs.ts";
 import { pulseMs, untilNext } from "../../../lib/clock.ts";

@@ -9,7 +9,7 @@ import type { BoardOfFleet } from "../../../cli/local/local-pods.ts";
 import { kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 
-/** The directory with the board's identity, which is `alone` for static pods without a fleet; undefined on other machines. */
+/** The directory with the board's identity (`alone` for static pods without a fleet); undefined if this is no board. */
 export function boardDataDir(dataDir: string): string | undefined {
   return [dataDir, join(dataDir, "alone")].find((directory) => existsSync(join(directory, "identity.json")));
 }
@@ -18,7 +18,8 @@ export function boardDataDir(dataDir: string): string | undefined {
 export async function findBoardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined> {
   const isRoot = process.geteuid?.() === 0;
   const directory = boardDataDir(files.dataDir);
-  if (directory === undefined) return !isRoot && isOfRoot(files.dataDir) ? { isRoot, namespace: "default" } : undefined;
+  if (directory === undefined)
+    return !isRoot && isRootOnly(files.dataDir) ? { isRoot, namespace: "default" } : undefined;
   const isNamed = (files.kubeconfig ?? files.kubeconfigList ?? files.context) !== undefined;
   try {
     const { caPem, namespace = "default" } = await kubeconfigUser(files);
@@ -29,12 +30,12 @@ export async function findBoardOfFleet(files: AdministratorFiles): Promise<Board
       .parse(JSON.parse(await readFile(join(directory, "identity.json"), "utf8")));
     return { isRoot, namespace, name: node };
   } catch {
-    // The command has its own error to report. Only voters have a kubeconfig of their own.
+    // The command reports its own error. Only voters have their own kubeconfig.
     return isNamed ? undefined : { isRoot, namespace: "default" };
   }
 }
 
-/** Other users cannot look into a board's data directory. */
-function isOfRoot(dataDir: string): boolean {
+/** Only root can read a board's data directory. */
+function isRootOnly(dataDir: string): boolean {
   return existsSync(dataDir) && statSync(dataDir).uid === 0;
 }

@@ -9,7 +9,7 @@ import type { LocalPod } from "../../../cli/local/local-pods.ts";
 
 export interface BoardPod {
   readonly pod: Pod;
-  /** False if `pod` has only what the containers' labels say. */
+  /** False if `pod` was built only from the containers' labels. */
   readonly isStored: boolean;
   readonly observed: ObservedPod;
 }
@@ -74,7 +74,7 @@ function summaryOf(board: BoardPod, nowMs: number): LocalPod {
   };
 }
 
-/** In kubectl's words, but for `Stopped`: a container is due to start again, and has not. */
+/** Uses kubectl's status names, plus `Stopped`: a container is due to restart, but has not. */
 export function statusOf({ pod, observed }: BoardPod, nowMs: number): string {
   if (isTerminating(pod)) return "Terminating";
   if (pod.spec.containers.length === 0) return "Pending";

@@ -19,16 +19,16 @@ export async function connectTerminal(
   const abort = (reason: unknown) => aborted.reject(reason);
   signal.addEventListener("abort", () => abort(signal.reason), { once: true });
   if (signal.aborted) abort(signal.reason);
-  // As after `| head`.
+  // Standard output may close early, as with `| head`.
   terminal.stdout.on("error", (cause) =>
     abort(new UsageError("the output was closed, so the command was ended", { cause })),
   );
-  // A command that has stopped reading its input is no error.
+  // It is not an error if the command stops reading its input.
   if (stdin) sendInput(session, terminal).catch(() => {});
   try {
     return await Promise.race([printOutput(session, terminal), aborted.promise]);
   } catch (error) {
-    // The first error is the one to report, and a frozen engine must not keep the terminal.
+    // Only the first error is reported, and a frozen engine must not block the terminal.
     await Promise.race([session.close().catch(() => {}), once(AbortSignal.timeout(closeTimeoutMs), "abort")]);
     throw error;
   } finally {
@@ -49,7 +49,7 @@ async function sendInput(session: RuntimeSession, { stdin }: Terminal): Promise<
   session.endInput();
 }
 
-/** Passes on the terminal's size, and each key as it is typed. Returns a function that restores the terminal. */
+/** Forwards the terminal's size, and each key as it is typed. Returns a function that restores the terminal. */
 function shareTerminal(session: RuntimeSession, { stdin, stdout }: Terminal, isTyped: boolean): () => void {
   // Without input, Ctrl-C must stay a signal: nothing else could end the command.
   stdin.setRawMode?.(isTyped);

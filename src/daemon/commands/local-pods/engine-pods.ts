@@ -1,4 +1,4 @@
-/** The `LocalPods` port on the board's container engine. */
+/** Implements `LocalPods` with the board's container engine. */
 import { label } from "../../../agent/pod/observed-pod.ts";
 import { findLogged } from "../../../agent/streams/find-pod.ts";
 import type { LocalCommand, LocalLogOptions, LocalPods } from "../../../cli/local/local-pods.ts";

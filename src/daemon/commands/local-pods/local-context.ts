@@ -1,4 +1,4 @@
-/** What the local commands use of a board, and their questions to its engine, each with a timeout. */
+/** The context of the local commands, and their requests to the engine, each with a timeout. */
 import { label, observePod } from "../../../agent/pod/observed-pod.ts";
 import type { Runtime } from "../../../agent/ports/runtime.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";

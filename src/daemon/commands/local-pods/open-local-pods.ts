@@ -11,7 +11,7 @@ import { openRuntime } from "../../../platform/docker/open-runtime.ts";
 import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { isBrambleRunning } from "../../../platform/host/local-commands.ts";
 import { systemClock as clock } from "../../../platform/host/system-clock.ts";
-// The bundler would otherwise cut the agent's files that this command shares into further parts, which every running
+// The bundler would otherwise split the agent modules that this command shares into more chunks, which every running
 // board would load (`docs/decisions/program-parts.md`).
 import "../../run.ts";
 import { boardDataDir } from "./board-of-fleet.ts";
@@ -20,10 +20,10 @@ import { engineAnswer } from "./local-context.ts";
 import { readSlicePods, readStaticPods } from "./stored-pods.ts";
 
 const pingTimeoutMs = 5_000;
-/** In memory, so it is writable although the card is full or read-only. */
+/** This directory is in memory, so it is writable even if the SD card is full or read-only. */
 const scratchDir = "/run";
 
-/** Throws `UsageError`. Damaged files of the board only cause a warning, because the engine alone is enough for most. */
+/** Throws `UsageError`. Damaged files only cause a warning, because most commands need only the engine. */
 export async function openLocalPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods> {
   if (process.geteuid?.() !== 0) throw new UsageError("only root may use the pods of this board: run this with sudo");
   const directory = boardDataDir(dataDir);

@@ -14,7 +14,7 @@ export interface ContainerRestart {
   readonly container: PodContainer;
   /** `kill` makes sure that the exit code is not 0. `wait` is for a container that has ended already. */
   readonly action: "stop" | "kill" | "wait";
-  /** The time for which the agent then leaves it stopped. */
+  /** How long the agent then waits before it restarts the container. */
   readonly backoffMs: number;
 }
 

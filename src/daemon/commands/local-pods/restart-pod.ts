@@ -14,12 +14,12 @@ import { type ContainerRestart, planRestart } from "./plan-restart.ts";
 type Progress = (line: string) => void;
 
 const brambleTimeoutMs = 5_000;
-/** After the back-off. A start may first wait for a registry that does not answer. */
+/** Counted from the end of the back-off. A start may first wait for a registry that does not answer. */
 const startTimeoutMs = 90_000;
 const checkEveryMs = 250;
 /** A container that ends sooner than this has not really started. */
 const runMsMin = 1_000;
-/** Between SIGTERM and SIGKILL, if the hook has used up the grace period. */
+/** The time between SIGTERM and SIGKILL, if the hook has used up the grace period. */
 const stopSecondsMin = 2;
 
 /** Throws `UsageError`. */
@@ -50,7 +50,7 @@ async function endContainer(context: LocalContext, board: BoardPod, step: Contai
   if (action === "wait") return progress(`Container ${spec.name} has ended with exit code ${container.exitCode}.`);
   if (action === "kill") {
     progress(`Killing container ${spec.name}.`);
-    // Not by the engine, which sends SIGTERM first even without a grace period.
+    // Kills directly, because the engine sends SIGTERM first even without a grace period.
     context.kill(container.pid);
     return engineAnswer(clock, runtime.stop(container.id, 0));
   }

@@ -16,18 +16,18 @@ import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
 
 const copyAttemptsMax = 3;
 /** Secrets are not needed, so they stay encrypted and are skipped. */
-const withoutKey: SecretCipher = { encrypt: () => "", decrypt: () => undefined };
+const keylessCipher: SecretCipher = { encrypt: () => "", decrypt: () => undefined };
 
 /**
- * The pods of the slice. LevelDB admits one process, and opening writes to it, so this opens a copy in `scratchDir` and
- * removes it afterwards.
+ * Reads the slice's pods from a temporary copy of the database in `scratchDir`: LevelDB allows only one process, and
+ * opening it writes to it.
  */
 export async function readSlicePods(dataDir: string, node: string, scratchDir: string): Promise<readonly Pod[]> {
   ensureNativePart(dataDir);
   const scratch = await mkdtemp(join(scratchDir, "bramble-slice-"));
   try {
     const objects = await loadSlice(await copyDatabase(join(dataDir, "slice"), scratch));
-    // An invalid pod is in the log of the running bramble, which does not start it.
+    // Invalid pods are skipped: the running bramble logs them and does not start them.
     const view = viewSlice(new Map(objects.map((object) => [sliceKey(object), object])), node, () => {});
     return [...view.pods.values()];
   } finally {
@@ -44,7 +44,7 @@ export async function readStaticPods(dataDir: string, node: string): Promise<rea
 }
 
 async function loadSlice(directory: string): Promise<readonly SliceObject[]> {
-  const store = await LevelSliceStore.open(directory, withoutKey, silentLogger);
+  const store = await LevelSliceStore.open(directory, keylessCipher, silentLogger);
   try {
     return (await store.load()) ?? [];
   } finally {
@@ -52,7 +52,7 @@ async function loadSlice(directory: string): Promise<readonly SliceObject[]> {
   }
 }
 
-/** Returns the directory of a copy during which no file has changed. */
+/** Copies the database, retrying if a file changes meanwhile. Returns the new directory. */
 async function copyDatabase(directory: string, scratch: string): Promise<string> {
   for (let attempt = 1; ; attempt += 1) {
     const copy = join(scratch, String(attempt));

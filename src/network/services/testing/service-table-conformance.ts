@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import { type TableChange, TableMismatch } from "../../element-table/ports.ts";
 import type { ServiceTable } from "../ports.ts";
 import { serviceFeatures } from "../service-features.ts";
-import { wholeShape } from "../table-shape.ts";
+import { fullTableShape } from "../table-shape.ts";
 
-const shape = wholeShape(
+const shape = fullTableShape(
   { podCidr: "10.42.1.0/24", podCidrFleet: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" },
   new Set(serviceFeatures),
   ["slot-0", "slot-1", "pick-2", "keep-2", "remember-10800"],

@@ -13,7 +13,7 @@ import { executeInPod } from "./exec-client.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import { type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
 
-/** By default a voter's own, and kubectl's on systems that cannot be boards. Throws `UsageError` where there is none. */
+/** Defaults to a voter's own kubeconfig, or to kubectl's on non-Linux systems. Throws `UsageError` if there is none. */
 export async function administratorKubeconfig({ dataDir, kubeconfig }: AdministratorFiles): Promise<KubeconfigFile> {
   const [usual, remedy] =
     process.platform === "linux"
@@ -46,13 +46,13 @@ export async function connectAsAdministrator(files: AdministratorFiles): Promise
 
 /** Runs a program in a pod, joined to this process's terminal. Throws `ApiError` and `UsageError`. */
 export async function executeAsAdministrator(files: AdministratorFiles, request: ExecRequest): Promise<number> {
-  // A failure of the session itself does not tell whether the program has run, so it must not count as unreachable.
+  // Checks reachability first: after a failed session the program may have run, so that must not count as unreachable.
   const { server, user } = await reachFleet(files, { mustAnswer: true });
   const namespace = request.namespace ?? user.namespace ?? "default";
   return executeInPod({ ...user, server: `https://${server}` }, { ...request, namespace }, process);
 }
 
-/** The user and the fleet of the kubeconfig that is meant. Throws `UsageError`. */
+/** The user and the fleet of the selected kubeconfig. Throws `UsageError`. */
 export async function kubeconfigUser(files: AdministratorFiles): Promise<KubeconfigUser> {
   return readKubeconfigs(await kubeconfigsOf(files), files.context);
 }

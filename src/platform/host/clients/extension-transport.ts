@@ -19,7 +19,7 @@ export interface ExtensionTransportOptions {
 const idleMsMax = 30_000;
 /** For each extension. */
 const idleConnectionsMax = 4;
-/** The options of the agent. */
+/** The options of the HTTP agent. */
 export const keptConnections = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMsMax };
 
 export class HttpsExtensionTransport implements ExtensionTransport {
@@ -69,7 +69,7 @@ export class HttpsExtensionTransport implements ExtensionTransport {
   }
 }
 
-/** Omits addresses that nothing is sent to: a name may resolve to any address, and to another a moment later. */
+/** Filters out forbidden addresses at each lookup: a name may resolve to any address, and change a moment later. */
 export function allowedLookup(lookup: LookupFunction): LookupFunction {
   return (name, options, callback) =>
     lookup(name, { ...options, all: true }, (error, found) => {

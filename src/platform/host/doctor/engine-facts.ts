@@ -1,7 +1,7 @@
 import { z } from "zod";
 import type { EngineFacts } from "../../../doctor/facts.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
-import { shortAnswer } from "../../http/http-exchange.ts";
+import { fetchShortBody } from "../../http/http-exchange.ts";
 
 const answerMsMax = 10_000;
 const answerBytesMax = 4 * 1024 * 1024;
@@ -33,5 +33,5 @@ const infoSchema = z
 /** Undefined if the engine gives no readable answer. */
 export async function readEngineFacts(socketPath: string): Promise<EngineFacts | undefined> {
   const options = { socketPath, stallMs: answerMsMax, signal: new AbortController().signal };
-  return jsonAs(infoSchema, await shortAnswer("http://localhost/info", options, answerBytesMax));
+  return jsonAs(infoSchema, await fetchShortBody("http://localhost/info", options, answerBytesMax));
 }

@@ -4,14 +4,14 @@ import type { HostRoot } from "../../../doctor/ports.ts";
 import { parseIptablesRules } from "./parse-iptables-rules.ts";
 import { parseNftRules } from "./parse-nft-rules.ts";
 
-/** Without Bramble's own tables, and without those that cannot be listed. */
+/** Omits Bramble's own tables, and tables that cannot be listed. */
 export async function readFirewall(root: Pick<HostRoot, "run">): Promise<readonly FilterTable[]> {
   const [ofIptables, ofNft] = await Promise.all([
     root.run(["iptables", "-w", "-S"]).catch(() => ""),
     root.run(["nft", "--json", "--terse", "list", "ruleset"]).catch(() => ""),
   ]);
   const iptables = parseIptablesRules(ofIptables);
-  // nft lists the table of iptables too, but not what its matches mean.
+  // nft also lists the iptables table, but cannot decode its matches.
   const isOfIptables = ({ name, chains }: FilterTable) =>
     name === "ip filter" && chains.some((chain) => ["INPUT", "FORWARD"].includes(chain.name));
   const others = parseNftRules(ofNft).filter((table) => !isOfIptables(table) && !/ bramble(-|$)/.test(table.name));

@@ -28,7 +28,7 @@ const verdicts: Readonly<Record<string, FilterVerdict>> = {
 const neutralOptions = ["-m", "--comment"];
 const protocolNames: Readonly<Record<string, string>> = { "6": "tcp", "17": "udp" };
 
-/** Passes over lines of other forms. */
+/** Skips lines in other formats. */
 export function parseIptablesRules(text: string): FilterTable {
   const lines = text.split("\n").map((line) => Array.from(line.match(/"(?:\\.|[^"\\])*"|\S+/g) ?? []));
   const rules = Map.groupBy(

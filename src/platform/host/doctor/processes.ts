@@ -5,7 +5,7 @@ export interface Process {
   readonly id: number;
   /** As the kernel names it, at most 15 characters. */
   readonly program: string;
-  /** The targets of its descriptors: paths, and `socket:[4711]`. */
+  /** The targets of the process's file descriptors: paths, and `socket:[4711]`. */
   readonly open: readonly string[];
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { placeOfVersion, programs } from "../../../doctor/programs.ts";
+import { classifyVersion, programs } from "../../../doctor/programs.ts";
 import { directoryRoot } from "./directory-root.ts";
 import { readInstalledPrograms } from "./program-facts.ts";
 
@@ -10,6 +10,6 @@ it("reads the versions of the real programs, and none of them is too old", async
     if (versions?.asked === undefined || name === "lego") continue;
     const version = installed[name]?.version ?? "";
     expect(version, name).toMatch(/^\d+\.\d+/);
-    expect(placeOfVersion(version, versions), name).not.toBe("older");
+    expect(classifyVersion(version, versions), name).not.toBe("older");
   }
 });

@@ -46,7 +46,7 @@ function isMissing({ state }: Pick<KernelLack, "state">): boolean {
   return state === "notBuilt" || state === "notInstalled";
 }
 
-/** In a network namespace that ends with the command. */
+/** Tests in a temporary network namespace that ends with the command. */
 async function refusesConnmark(root: HostRoot): Promise<boolean> {
   const fails = (rule: readonly string[]) =>
     root.run(["unshare", "--net", "iptables", "-w", "-A", "FORWARD", ...rule]).then(

@@ -14,7 +14,7 @@ export async function readDiskSpace(path: string): Promise<DiskSpace> {
   };
 }
 
-/** The same, but rejects for a device, and for a directory of a file server, which may never answer. */
+/** Like `readDiskSpace`, but rejects for a device, and for a network file system, which may hang. */
 export async function readLocalDiskSpace(directory: string): Promise<DiskSpace> {
   const table = parseMountTable(await readFile("/proc/self/mountinfo", "utf8"));
   const isRemote = table.some(

@@ -1,9 +1,9 @@
-/** Has the board's hardware read by a process of its own, so that the library for it takes no memory afterwards. */
+/** Reads the hardware in a separate process, so that the library uses no memory afterwards. */
 import type { Clock } from "../../../lib/clock.ts";
 import { isSingleExecutable } from "../embedded-files.ts";
 import { runCommand } from "../run-command.ts";
 
-/** Several pages may ask at once, and a small board has memory for only one such process. */
+/** The result is cached: several pages may ask at once, and a small board has memory for only one such process. */
 const validMs = 10_000;
 
 /** Returns a function that resolves with the output of `bramble hardware -o json`. */

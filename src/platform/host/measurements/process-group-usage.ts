@@ -14,7 +14,7 @@ interface Places {
 const board: Places = { processes: "/proc", groups: "/sys/fs/cgroup" };
 const bytesPerKibibyte = 1024;
 
-/** The counters of a group. The kernel may lack the controllers for memory and for processes. */
+/** The counters of a cgroup. The kernel may lack the memory and pids controllers. */
 interface Counters {
   readonly cpuNs: number | undefined;
   readonly memoryBytes: number | undefined;
@@ -25,14 +25,14 @@ interface Counters {
 }
 
 /**
- * Of the group of process `pid`; undefined once it is gone. If the process has moved to a group below that of its container,
- * as systemd does, `containerId` selects the container's group.
+ * The usage of the cgroup of process `pid`; undefined once it is gone. If the process has moved to a child cgroup, as
+ * systemd does, `containerId` selects the container's cgroup.
  */
 export async function groupUsage(pid: number, places = board, containerId = ""): Promise<UsageReading | undefined> {
   const membership = await text(join(places.processes, String(pid), "cgroup"));
   const counters = await readCounters(places.groups, (controller) => {
     const path = pathOf(membership, controller);
-    return path === undefined ? undefined : upToContainer(path, containerId);
+    return path === undefined ? undefined : containerGroupPath(path, containerId);
   });
   if (counters?.cpuNs === undefined) return undefined;
   const { cpuNs, directory, threadsFile } = counters;
@@ -43,7 +43,7 @@ export async function groupUsage(pid: number, places = board, containerId = ""):
 
 type GroupOf = (controller: string) => string | undefined;
 
-/** In version 1, each controller has a tree of its own. The one tree of version 2 has no controller's name. */
+/** In cgroup v1, each controller has its own tree. The single tree of v2 has an empty controller name. */
 async function readCounters(groups: string, groupOf: GroupOf): Promise<Counters | undefined> {
   const read = async (controller: string, file: string) => {
     const group = groupOf(controller);
@@ -99,7 +99,7 @@ async function memoryOf(pids: readonly string[], { processes }: Places): Promise
   return kibibytes * bytesPerKibibyte;
 }
 
-/** Lines such as `4:cpu,cpuacct:/docker/3f…` and `0::/system.slice/docker-3f….scope`. */
+/** Parses lines such as `4:cpu,cpuacct:/docker/3f…` and `0::/system.slice/docker-3f….scope`. */
 function pathOf(membership: string, controller: string): string | undefined {
   const lines = membership.split("\n").map((line) => line.split(":"));
   return lines
@@ -108,7 +108,7 @@ function pathOf(membership: string, controller: string): string | undefined {
     .join(":");
 }
 
-function upToContainer(path: string, containerId: string): string {
+function containerGroupPath(path: string, containerId: string): string {
   const at = containerId === "" ? -1 : path.indexOf(containerId);
   const end = at < 0 ? -1 : path.indexOf("/", at);
   return end < 0 ? path : path.slice(0, end);

@@ -1,4 +1,4 @@
-/** The hardware of this machine, by `systeminformation`. That runs a dozen programs: only short-lived processes load it. */
+/** Reads the hardware with `systeminformation`, which runs a dozen programs. Only short-lived processes load it. */
 import { readdir, readFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { blockDevices, cpu, osInfo, system, usb, wifiConnections } from "systeminformation/linux";
@@ -12,7 +12,7 @@ export async function readHardware(): Promise<BoardHardware> {
   const [machine, processor, os, blocks, devices, connections] = await Promise.all([
     ...([system(), cpu(), osInfo(), blockDevices(), usb(), wifiConnections()] as const),
   ]);
-  // Boards other than a Raspberry Pi have their name only there.
+  // Boards other than a Raspberry Pi have their model name only in the device tree.
   const ownName = (await readFile("/proc/device-tree/model", "utf8").catch(() => "")).replaceAll("\0", "");
   return {
     model: ownName || words(machine?.manufacturer, machine?.model),
@@ -42,7 +42,7 @@ export async function readHardware(): Promise<BoardHardware> {
   };
 }
 
-/** The Linux Foundation: each USB controller appears as one of its hubs. */
+/** The Linux Foundation's vendor id: each USB controller appears as a root hub with it. */
 const rootHubVendor = "1d6b:";
 
 function isPartOf(part: string, disk: string): boolean {

@@ -5,7 +5,7 @@ type KernelFiles = Pick<HostRoot, "text" | "names">;
 
 export const throttledPath = "/sys/devices/platform/soc/soc:firmware/get_throttled";
 
-/** The hottest sensor; undefined on a board without one. */
+/** The temperature of the hottest sensor; undefined on a board without sensors. */
 export async function readTemperature(root: KernelFiles): Promise<number | undefined> {
   const zones = (await root.names("/sys/class/thermal")).filter((name) => name.startsWith("thermal_zone"));
   const texts = await Promise.all(zones.map((zone) => root.text(`/sys/class/thermal/${zone}/temp`)));

@@ -15,7 +15,7 @@ const podRules: readonly Rule[] = [
   ["-i", tunnelName, "-o", bridgeName, "-j", "ACCEPT"],
   ["-o", bridgeName, "-m", "conntrack", "--ctstate", "RELATED,ESTABLISHED", "-j", "ACCEPT"],
 ];
-/** Between two other boards that do not reach each other directly. */
+/** Accepts packets relayed between two boards that do not reach each other directly. */
 const relayRule: Rule = ["-i", tunnelName, "-o", tunnelName, "-j", "ACCEPT"];
 /** Connections to a board port of a Service, whose endpoint may be on any board. */
 export const exposedRule: Rule = [
@@ -35,14 +35,14 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
       throw error;
     });
 
-  /** Goes on after a rule that is refused, and throws at the end. */
+  /** Continues after a refused rule, and throws at the end. */
   const change = async (wanted: readonly Rule[], unwanted: readonly Rule[]) => {
     const listed = (await ask("-S", chain))?.split("\n");
     if (listed === undefined) return;
     const isListed = (rule: Rule) => listed.includes(`-A ${chain} ${rule.join(" ")}`);
     let refused: Error | undefined;
     for (const rule of wanted) {
-      // The listing saves a process for each rule. But another version may print a rule in other words.
+      // The listing saves one process per rule. `-C` is the fallback: other versions may print rules differently.
       if (isListed(rule) || (await ask("-C", chain, ...rule)) !== undefined) continue;
       await run(["iptables", "-w", "-I", chain, ...rule]).catch(async (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;

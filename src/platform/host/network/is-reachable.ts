@@ -6,7 +6,7 @@ import { hasErrorCode } from "../../../lib/errors.ts";
 /** The discard port of RFC 863, on which nothing listens. */
 const discardPort = 9;
 
-/** Whether a board's kernel answers, if only to refuse. */
+/** Whether a board's kernel answers; a refused connection counts as an answer. */
 export function isReachable(address: string): Promise<boolean> {
   return connects(address, discardPort, 1_000).catch((thrown: unknown) => hasErrorCode(thrown, "ECONNREFUSED"));
 }

@@ -18,7 +18,7 @@ export const networkProbes: NetworkProbes = {
       sender ??= createSocket("udp4")
         .on("error", () => {})
         .unref();
-      // Any error will do: only a datagram that was sent proves something.
+      // Any error counts as a drop: only a sent datagram proves that the rules are missing.
       sender.send("", discardPort, canaries[canary], (error) => resolve(error !== null));
     }),
 
@@ -29,7 +29,7 @@ export const networkProbes: NetworkProbes = {
   forwardsPackets: () => !kernelText("/proc/sys/net/ipv4/ip_forward").startsWith("0"),
 };
 
-/** By link, in the network whose `/proc/<pid>/net` this is. */
+/** Counts the routes by link. `ownNet` is the `/proc/<pid>/net` of the network namespace. */
 export function routeCounts(ownNet: string): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
   for (const line of kernelText(`${ownNet}/route`).split("\n")) {

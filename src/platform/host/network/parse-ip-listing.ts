@@ -1,11 +1,11 @@
 import { z } from "zod";
 
-/** A list without the items that `item` does not describe. */
+/** A list schema that drops the items which do not match `item`. */
 export function knownItems<Item>(item: z.ZodType<Item>) {
   return z.array(z.unknown()).transform((items) => items.flatMap((each) => item.safeParse(each).data ?? []));
 }
 
-/** Parses the output of `ip -json`, and passes over items of an unknown form. Throws if it is no list. */
+/** Parses the output of `ip -json`, and skips items in an unknown format. Throws if the output is not a list. */
 export function parseIpListing<Item>(text: string, item: z.ZodType<Item>): readonly Item[] {
   try {
     return knownItems(item).parse(JSON.parse(text.trim() || "[]"));

@@ -1,10 +1,10 @@
-/** `PodCutoff` by the kernel's routing rules, which work where nftables does not. */
+/** Implements `PodCutoff` with routing rules, which work even without nftables. */
 import { z } from "zod";
 import type { PodCutoff } from "../../../network/policies/ports.ts";
 import type { RunCommand } from "../run-command.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
 
-/** By their priority, shortly before the main table. The board itself still reaches the pod, for its probes. */
+/** The rules by priority, just before the main table. The board itself still reaches the pod, for its probes. */
 const rules = {
   31066: (address: string) => `to ${address} iif lo lookup main`,
   31067: (address: string) => `to ${address} prohibit`,

@@ -4,7 +4,7 @@ import type { NetworkProbes } from "../../../network/ports.ts";
 import { routeCounts } from "../network/network-probes.ts";
 import type { BareBoard } from "./bare-board.ts";
 
-/** What the network of a bare board runs in. The test's process is outside of it, so of the probes only that of routes works. */
+/** The context for a bare board's network. The test runs outside that network, so only the route probe works. */
 export function bareBoardContext({ ownNet }: BareBoard, clock: Clock) {
   const probes: NetworkProbes = {
     hasRules: async () => true,

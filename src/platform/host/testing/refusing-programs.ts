@@ -1,6 +1,6 @@
 import { CommandError, type RunCommand } from "../run-command.ts";
 
-/** Runs commands as on a kernel that lacks something: `nft` and `iptables` fail for rules that `lacks` matches. */
+/** Simulates a kernel with missing features: `nft` and `iptables` fail for rules that `lacks` matches. */
 export function refusing(run: RunCommand, lacks: () => RegExp | undefined): RunCommand {
   return async (command, input) => {
     const rules = command.includes("nft") ? input : command.includes("iptables") ? command.join(" ") : undefined;

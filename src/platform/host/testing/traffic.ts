@@ -106,7 +106,7 @@ export interface Question {
   readonly times?: number;
   /** The client's own port. */
   readonly from?: number;
-  /** How long it waits for each answer; 1 s by default. */
+  /** The timeout for each answer; 1 s by default. */
   readonly waitMs?: number;
 }
 

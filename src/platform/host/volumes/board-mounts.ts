@@ -114,7 +114,7 @@ export const boardMounts: Mounts = {
     }
     const left = mountsBelow(root, await mountTable());
     if (left[0] === undefined) return;
-    // A mount may have covered others, which can be reached only now.
+    // A removed mount may have hidden other mounts, which are reachable only now.
     if (left.length < below.length) return boardMounts.unmountBelow(root);
     throw new OperationalError(`${left[0].path} is still mounted: unmount it`, { cause: failure });
   },

@@ -88,7 +88,7 @@ async function run(command: Command, options: ProcessOptions & { readonly cwd: s
 
 function reasonOf(status: number | undefined, stderr: string): string {
   if (status === 127) return "git is missing on this board; install it with: apt-get install git";
-  // git ends with 128 for every failure.
+  // git exits with 128 for every failure, so the text decides.
   if (/could not read (Username|Password)|Authentication failed/i.test(stderr)) {
     return "the repository asks for a password, which a gitRepo volume cannot have; clone it in an init container that has a Secret";
   }

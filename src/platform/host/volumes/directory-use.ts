@@ -22,10 +22,10 @@ export async function directoryUse(directory: string): Promise<DiskUse> {
   return { bytes, inodes };
 }
 
-/** For a size that is recorded and shown to people: it may take an hour, and rejects rather than count too little. */
+/** An exact size, to record and display. It may take an hour, and rejects rather than count too little. */
 export async function directoryBytes(directory: string): Promise<number> {
   const counting = runLongCommand(["du", "--summarize", "--one-file-system", "--block-size=1", "--", directory]);
-  // After a file that cannot be read, du fails although it has an answer.
+  // du fails if a file cannot be read, although it prints a total.
   const text = await counting.catch((thrown: unknown) => {
     if (thrown instanceof CommandError && thrown.stdout !== "") return thrown.stdout;
     throw thrown;
@@ -49,8 +49,8 @@ async function sum(places: readonly string[], unit: string): Promise<number> {
   const options = ["--summarize", "--one-file-system", unit] as const;
   // Without a shell, which would end at the time limit and leave du behind.
   const counting = counts.run(() => runCommand(["du", ...options, "--", ...places]));
-  // Files may vanish while they are counted, which makes du fail although it has an answer. A slow disk must not keep the
-  // board from making space: what takes too long to count is left out.
+  // Files may vanish while they are counted, which makes du fail although it has an answer. A slow disk must not keep
+  // the board from freeing space, so directories that take too long are left out.
   const text = await counting.catch((thrown: unknown) => (thrown instanceof CommandError ? thrown.stdout : ""));
   return Array.from(text.matchAll(/^\d+/gm), ([amount]) => Number(amount)).reduce((total, each) => total + each, 0);
 }

@@ -10,7 +10,7 @@ import { underUsualUmask } from "./usual-umask.ts";
 const keepsAll = ["--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*"];
 /** Without the times at which the source was read and changed, which no copy can have. */
 const format = ["--format=posix", "--pax-option=delete=atime,delete=ctime", "--sparse", "--one-file-system"];
-/** A socket is an address of a running program, and no loss. */
+/** tar skips sockets, which hold no data. */
 const quiet = "--warning=no-file-ignored";
 const lineLengthMax = 4_096;
 
@@ -32,7 +32,7 @@ export const tarArchiver: Archiver = {
       ".",
     ];
     const { child, ended, stop } = startProcess(command, { env, signal });
-    if (onProblem !== undefined) passProblems(child.stderr, onProblem);
+    if (onProblem !== undefined) forwardProblems(child.stderr, onProblem);
     let isRead = false;
     try {
       yield* child.stdout;
@@ -48,7 +48,7 @@ export const tarArchiver: Archiver = {
 
   async unpack(archive, directory, signal) {
     const args = ["--extract", "--file=-", `--directory=${directory}`, "--same-owner", "--preserve-permissions"];
-    // For directories that have files in the archive, but no entry of their own.
+    // The umask applies to directories that have files in the archive, but no entry of their own.
     const { child, ended, stop } = startProcess(underUsualUmask(["tar", ...args, ...keepsAll]), { env, signal });
     const requireSuccess = async () => {
       const end = await ended;
@@ -86,7 +86,7 @@ function written(stdin: Writable, chunk: Uint8Array): Promise<void> {
   });
 }
 
-function passProblems(stderr: Readable, onProblem: (line: string) => void): void {
+function forwardProblems(stderr: Readable, onProblem: (line: string) => void): void {
   let unfinished = "";
   stderr.on("data", (text: string) => {
     const lines = (unfinished + text).split("\n");

@@ -1,8 +1,8 @@
 /**
  * A reader of a telemetry broker, with the messages that are still to be sent to it.
  *
- * Nothing waits for a reader. If a topic changes while the connection is full, its name is noted once, and its latest
- * state is sent when there is space. So a reader on a slow link gets fewer messages, not later ones.
+ * A reader never blocks the broker. If a topic changes while the connection is full, its name is noted once, and its
+ * latest state is sent when there is space. So a reader on a slow link gets fewer messages, not later ones.
  */
 import type { Identity } from "../../../api/exchange.ts";
 import { filtersMeet, parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";

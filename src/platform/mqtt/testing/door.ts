@@ -1,4 +1,4 @@
-/** A port on loopback that routes to another, and can be frozen or shut: a link's faults without touching its ends. */
+/** A loopback proxy that can be frozen or closed, to simulate link faults without touching either end. */
 import { once } from "node:events";
 import { connect, createServer, type Server, type Socket } from "node:net";
 import { address } from "./test-fleet.ts";
@@ -52,7 +52,7 @@ export class Door {
     }
   }
 
-  /** As `freeze`, and nothing comes back, not even the end of a connection: the far machine has lost its power. */
+  /** Like `freeze`, but nothing comes back, not even a close: it simulates a power loss of the remote machine. */
   fallSilent(): void {
     this.freeze();
     for (const [near, far] of this.#pairs) far.unpipe(near).removeAllListeners("close");

@@ -1,7 +1,7 @@
 /** Reads a claim's snapshot out of a repository. */
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
-import { placeOfVersion } from "../../../../doctor/programs.ts";
+import { classifyVersion } from "../../../../doctor/programs.ts";
 import { runLongCommand } from "../../../../platform/host/run-command.ts";
 import { BackupError } from "../../contract/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
@@ -14,7 +14,7 @@ export async function fetchVolume(
   { mayBeFile = false } = {},
 ): Promise<string> {
   const [, version = ""] = (await restic.run(["version"])).output.toString().split(" ");
-  const keepsHoles = placeOfVersion(version, { oldest: "0.15", newestTried: "0.15" }) !== "older";
+  const keepsHoles = classifyVersion(version, { oldest: "0.15", newestTried: "0.15" }) !== "older";
   await restic.run([
     "restore",
     "--quiet",
