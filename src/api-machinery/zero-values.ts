@@ -1,6 +1,6 @@
 /**
- * Kubernetes' types cannot tell `hostNetwork: false` or `nodeSelector: {}` from an absent field, so clients drop such values when
- * they write an object back. Here they count as absent, too. An object that has one already keeps it: its hash must not change.
+ * Kubernetes' types treat `hostNetwork: false` or `nodeSelector: {}` as absent, so clients drop such values when they
+ * write an object back. Bramble drops them too, unless they are already stored: the object's hash must not change.
  */
 import { z } from "zod";
 import { definitionPrefix, isPlainObject } from "../api/meta/schema.ts";
@@ -13,7 +13,7 @@ interface FieldRule {
   readonly schema: Unwrapped;
   /** The field's value where a client leaves it out. Undefined for a field whose zero has a meaning of its own. */
   readonly absent: { readonly value: unknown } | undefined;
-  /** What earlier releases stored where a client left the field out. */
+  /** The default that earlier releases stored for an omitted field. */
   readonly formerDefault: unknown;
 }
 
@@ -21,7 +21,7 @@ const formerDefaults: Readonly<Record<string, Fields>> = {
   [`${definitionPrefix.core}.PodSpec`]: { enableServiceLinks: true },
 };
 
-/** `object` is one that `schema` has parsed, and is not changed. `stored` is the object that it is to replace. */
+/** `object` must have been parsed by `schema`; it is not changed. `stored` is the object that it will replace. */
 export function withoutZeros<T>(schema: z.core.$ZodType, object: T, stored?: T): T {
   // Only fields whose schema allows it are removed or replaced.
   return clean(unwrap(schema), object, stored) as T;
@@ -49,13 +49,13 @@ function clean(schema: Unwrapped, value: unknown, stored: unknown): unknown {
   for (const name in before) {
     const rule = rules.get(name);
     const kept = before[name];
-    if (rule !== undefined && saysTheSame(rule, kept, (result ?? value)[name])) put(name, kept);
+    if (rule !== undefined && isEquivalent(rule, kept, (result ?? value)[name])) put(name, kept);
   }
   return result ?? value;
 }
 
-/** Whether `kept` is another way to say what `next` says. */
-function saysTheSame({ absent, formerDefault }: FieldRule, kept: unknown, next: unknown): boolean {
+/** Whether `kept` and `next` mean the same. */
+function isEquivalent({ absent, formerDefault }: FieldRule, kept: unknown, next: unknown): boolean {
   if (kept === next || kept === undefined) return false;
   if (kept === formerDefault) return next === undefined;
   return absent !== undefined && isZero(kept) && next === absent.value;

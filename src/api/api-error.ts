@@ -144,7 +144,7 @@ export class ApiError extends Error {
     });
   }
 
-  /** A path that is not served. */
+  /** The error for a path that is not served. */
   static noSuchPath(): ApiError {
     return new ApiError("NotFound", "the server could not find the requested resource", {});
   }

@@ -1,7 +1,7 @@
 /** Which labels a board may give itself, and which not, since they draw pods to it. */
 import { labelKey, labelValue } from "./validation/names.ts";
 
-/** Boards with the same value share one uplink. Boards without it do if they are on one LAN. */
+/** Boards with the same value share one uplink. Boards without the label share one if they are on the same LAN. */
 export const siteLabel = "bramble.io/site";
 
 /** Labels of Kubernetes' domains that describe the board, and that the board itself may set. */
@@ -20,7 +20,7 @@ const ownLabels = new Set([
   "topology.kubernetes.io/region",
   "topology.kubernetes.io/zone",
 ]);
-/** The labels in which every board describes itself. */
+/** The labels that every board reports about itself. */
 export const reportedLabels: ReadonlySet<string> = new Set([
   "beta.kubernetes.io/arch",
   "beta.kubernetes.io/os",

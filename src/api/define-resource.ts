@@ -40,7 +40,7 @@ interface Common<T extends ApiObject> {
   readonly nameRule?: TextRule;
   /** Validation beyond types and metadata. */
   validate?(object: T): readonly Cause[];
-  /** See `Resource`, as for the next one. */
+  /** See `Resource` for this member and the next. */
   validateSubmitted?(object: T): readonly Cause[];
   readonly answersWithDeleted?: true;
   /** Warnings about valid fields without effect. */

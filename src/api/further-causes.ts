@@ -1,6 +1,6 @@
 /**
- * A body that its schema refuses has not been validated yet. So that one refusal names all that is wrong, the body is parsed once
- * more with stand-ins for its faulty values, and validated with the values themselves, or with empty ones where they are missing.
+ * Finds all errors in a body that failed its schema, so that one refusal can list them. The body is parsed again with
+ * placeholders for the faulty values, then validated with the original values (or empty ones, where they are missing).
  */
 
 import type { z } from "zod";
@@ -19,14 +19,14 @@ const faultsMax = 100;
 
 interface Fault {
   readonly path: readonly PropertyKey[];
-  /** Accepted by the schema. */
+  /** A placeholder that the schema accepts. */
   readonly standIn: unknown;
-  /** What validation sees. Undefined for an object or a list, which stays as it is parsed. */
+  /** The value to validate. Undefined for an object or a list, which stays as parsed. */
   readonly value: unknown;
   readonly cause: Cause;
 }
 
-/** For a body of the right types that `parseObject` has refused. Undefined if no more can be found out. */
+/** For a body with correct types that `parseObject` has refused. Returns undefined if it finds no further causes. */
 export function allCauses(
   resource: AnyResource,
   body: Readonly<Record<string, unknown>>,
@@ -36,7 +36,7 @@ export function allCauses(
   const faults: Fault[] = [];
   for (let round = 0; round < roundsMax && faults.length <= faultsMax; round += 1) {
     const parsed = parseFilled(resource.schema, mended);
-    if (parsed.success) return withValidation(resource, structuredClone(parsed.data), faults);
+    if (parsed.success) return withValidationCauses(resource, structuredClone(parsed.data), faults);
     for (const issue of parsed.error.issues) {
       const fault = faultOf(issue);
       if (fault === undefined) return undefined;
@@ -59,7 +59,7 @@ function faultOf(issue: z.core.$ZodIssue): Fault | undefined {
   return expected in emptyValues ? { ...known, standIn: emptyValues[expected], value: undefined } : undefined;
 }
 
-function withValidation(
+function withValidationCauses(
   resource: AnyResource,
   parsed: ApiObject,
   faults: readonly Fault[],
@@ -68,13 +68,13 @@ function withValidation(
   const found = validationOf(resource, parsed);
   if (found === undefined) return undefined;
   const all = [...faults.map(({ cause }) => cause), ...found];
-  // A missing object is told by what it lacks.
-  const isToldWithin = ({ field }: Cause) => all.some((other) => other.field.startsWith(`${field}.`));
+  // A missing object is reported through its missing fields.
+  const hasNestedCause = ({ field }: Cause) => all.some((other) => other.field.startsWith(`${field}.`));
   const own = faults
-    .filter(({ standIn, cause }) => !isPlainObject(standIn) || !isToldWithin(cause))
+    .filter(({ standIn, cause }) => !isPlainObject(standIn) || !hasNestedCause(cause))
     .map(({ cause }) => cause);
   const fields = new Set(own.map(({ field }) => field));
-  // What a wrong `type` or `operator` allows beside it cannot be said.
+  // With a wrong `type` or `operator`, the allowed sibling fields are unknown.
   const undecided = faults.flatMap(({ cause: { field } }) => /^(.*\.)(type|operator)$/.exec(field)?.[1] ?? []);
   const follows = ({ field, reason }: Cause) =>
     (reason === "FieldValueForbidden" || /\.(?:undefined|appArmorProfile\.localhostProfile)$/.test(field)) &&
@@ -90,12 +90,12 @@ function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[
       ...validateSubmittedPod(resource, object),
       ...(resource.validateSubmitted?.(object) ?? []),
     ];
-    // The request's path gives these.
-    const isOfPlace = (field: string) =>
+    // These fields come from the request's path.
+    const isFromRequestPath = (field: string) =>
       field === "metadata.namespace" || (field === "metadata.name" && object.metadata.name === "");
-    return causes.filter(({ field }) => !isOfPlace(field));
+    return causes.filter(({ field }) => !isFromRequestPath(field));
   } catch {
-    // Validation may rely on what its schema promises.
+    // Validation may throw for a value that breaks its schema.
     return undefined;
   }
 }

@@ -7,7 +7,7 @@ import type { Cause } from "./validation/cause.ts";
 
 /** The functions mean the same as those of `Resource`. */
 export interface KindRules extends Pick<AnyResource, "validateSubmitted" | "warnings" | "readWarnings"> {
-  /** In its stored version. Other versions get `validateSubmitted` only. */
+  /** The kind in its stored version. Other versions get only `validateSubmitted`. */
   readonly resource: AnyResource;
   /** The added causes are listed before those of fields that begin with this text; by default, last. */
   readonly causesBefore?: string;

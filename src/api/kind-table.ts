@@ -27,12 +27,12 @@ export class KindTable {
     this.#byKind = new Map(resources.map((each) => [`${apiVersionOfResource(each)}/${each.kind}`, each]));
   }
 
-  /** The resource that a request's path names. */
+  /** Finds the resource for a request's path. */
   find(group: string, version: string, plural: string): AnyResource | undefined {
     return this.#byPath.get(`${apiVersionOfResource({ group, version })}/${plural}`);
   }
 
-  /** The resource of an object's own `apiVersion` and `kind`. */
+  /** Finds the resource for an object's `apiVersion` and `kind`. */
   findKind(apiVersion: string, kind: string): AnyResource | undefined {
     return this.#byKind.get(`${apiVersion}/${kind}`);
   }

@@ -1,4 +1,4 @@
-/** The annotations by which a Node tells other boards how to reach it over WireGuard (`docs/design/network.md`). */
+/** The Node annotations that other boards need to reach the board over WireGuard (`docs/design/network.md`). */
 
 export const publicKeyAnnotation = "bramble.io/wireguard-public-key";
 /** The key that the board will use soon. Its peers accept it already. */

@@ -69,7 +69,7 @@ function removeField(root: unknown, path: readonly PropertyKey[]): void {
   if (isPlainObject(parent)) delete parent[String(path.at(-1))];
 }
 
-/** As `parseObject`; throws `ApiError` with reason `BadRequest` or `Invalid`. `complete` may find further causes. */
+/** Like `parseObject`, but throws `ApiError` (`BadRequest` or `Invalid`). `complete` may add further causes. */
 export function parseOrRefuse<T extends ApiObject>(
   resource: Resource<T>,
   body: unknown,

@@ -6,7 +6,7 @@ import { containersOf } from "./kinds/pod-state.ts";
 import { defineJsonAnnotation } from "./meta/json-annotation.ts";
 import { claimOfVolume } from "./pod-claims.ts";
 
-/** JSON that announces the pod which will replace this one. Its board pulls the images early, with these Secrets. */
+/** JSON that announces this pod's replacement. The board pulls the new images early, with the listed Secrets. */
 export const nextVersionAnnotation = "bramble.io/next-version";
 const nextPulls = defineJsonAnnotation(nextVersionAnnotation, z.object({ pullSecrets: z.array(z.string()) }));
 

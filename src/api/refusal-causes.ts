@@ -1,19 +1,19 @@
-/** The causes that a refusal of an object lists: the mistakes, what follows from them, and Kubernetes' paths for all. */
+/** Builds the causes for a refused object: the mistakes and their consequences, with Kubernetes' field paths. */
 import { withReportedFields } from "./reported-fields.ts";
 import type { AnyResource } from "./resource.ts";
 import type { Cause, CauseReason } from "./validation/cause.ts";
 
-/** `object` is what was submitted, parsed or not. At least one of `causes` is not tolerated. */
+/** `object` is the submitted object, parsed or not. At least one of `causes` must be a real error, not tolerated. */
 export function refusalCauses(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
   const refused = causes.filter(({ isTolerated }) => isTolerated !== true);
   const tolerated = causes
     .filter(({ isTolerated }) => isTolerated === true)
     .map((cause) => ({ ...cause, message: `${cause.message} (only a warning here)` }));
-  const following = resource.isCustom === true ? uncheckedRules(resource, refused) : selectorCauses(resource, refused);
+  const following = resource.isCustom === true ? uncheckedRulesCauses(resource, refused) : selectorCauses(resource, refused);
   return withReportedFields(resource, object, [...refused, ...following, ...tolerated]);
 }
 
-/** The selectors of which Kubernetes says as a whole that they cannot be used. */
+/** The selectors for which Kubernetes adds one more cause: the whole selector is invalid. */
 const selectors: Readonly<Record<string, RegExp>> = {
   ClusterRole: /^aggregationRule\.clusterRoleSelectors\[\d+\](?=\.)/,
   Deployment: /^spec\.selector(?=\.)/,
@@ -40,8 +40,8 @@ const blockingReasons: ReadonlySet<CauseReason> = new Set([
   "FieldValueTypeInvalid",
 ]);
 
-/** Announces that the corrected object may be refused again. `<nil>` is Kubernetes' path for no field. */
-function uncheckedRules({ rules }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
+/** Adds a cause for CEL rules that were not checked yet. `<nil>` is Kubernetes' path for no field. */
+function uncheckedRulesCauses({ rules }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
   if (rules === undefined || !causes.some(({ reason }) => blockingReasons.has(reason))) return [];
   const detail =
     "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";

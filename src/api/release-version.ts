@@ -1,6 +1,6 @@
 /**
- * Versions of Bramble: `0.6.0` for a release, and `0.6.0.20270102093000` for a build between it and the next. They are numbers
- * and dots only, so dpkg and the starter order them as this does, and they fit into names and labels.
+ * Versions of Bramble: `0.6.0` for a release, and `0.6.0.20270102093000` for a later build. They contain only numbers
+ * and dots, so dpkg and the starter sort them like this module, and they are valid in names and labels.
  */
 import type { Node } from "./kinds/node.ts";
 
@@ -10,7 +10,7 @@ export function isVersion(text: string): boolean {
   return versionPattern.test(text);
 }
 
-/** Negative if `one` is older than `other`, positive if it is newer. Text that is no version is older than every version. */
+/** Negative if `one` is older than `other`, positive if it is newer. An invalid version counts as the oldest. */
 export function compareVersions(one: string, other: string): number {
   const ones = numbersOf(one);
   const others = numbersOf(other);

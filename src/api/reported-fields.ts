@@ -1,6 +1,6 @@
 /**
- * The paths by which Kubernetes names mistakes, where they are not the places in the manifest. Its validation runs on
- * internal types, and often leaves out the index of a list. Programs that read a cause's `field` expect these paths.
+ * The field paths that Kubernetes reports for mistakes, where they differ from those in the manifest. Kubernetes
+ * validates internal types, and often omits list indexes. Programs that read a cause's `field` expect these paths.
  */
 import { sameJson } from "../lib/same-json.ts";
 import { isPlainObject } from "./meta/schema.ts";
@@ -10,7 +10,7 @@ import type { Cause } from "./validation/cause.ts";
 /** A cause whose message matches `except` keeps its path. */
 type Rule = readonly [place: RegExp, reported: string, except?: RegExp];
 
-/** For parts that several kinds have. */
+/** Rules for fields that several kinds share. */
 const sharedRules: readonly Rule[] = [
   [/^(metadata\.ownerReferences)\[\d+\]/, "$1"],
   [/\b(template)\.metadata\.(labels|annotations)$/, "$1.$2", /`selector` does not match|must be '/],
@@ -38,7 +38,7 @@ const rulesByKind: Readonly<Record<string, readonly Rule[]>> = {
   Service: [[/^spec\.loadBalancerSourceRanges\b/, "spec.LoadBalancerSourceRanges"]],
 };
 
-/** `object` is what was submitted, parsed or not. Kubernetes names the fields of custom kinds as they stand. */
+/** `object` is the submitted object, parsed or not. Kubernetes does not change the field paths of custom kinds. */
 export function withReportedFields(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
   if (resource.isCustom === true) return causes;
   const rules = [
@@ -62,7 +62,7 @@ const versionParts = {
   selectableFields: "selectableFields",
 };
 
-/** A part that is the same in all versions of a definition is one field of the spec to Kubernetes. */
+/** If a part is the same in all versions of a definition, Kubernetes reports it as one field of the spec. */
 function commonPartRules(definition: unknown): readonly Rule[] {
   const member = (value: unknown, name: string) => (isPlainObject(value) ? value[name] : undefined);
   const versions = member(member(definition, "spec"), "versions");

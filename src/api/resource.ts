@@ -77,7 +77,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
   /** Only for Bramble's own kinds: which part of Bramble acts on their objects, for `docs/kinds.md`. */
   readonly usedBy?: string | undefined;
   readonly backing: Backing;
-  /** The answer to a deletion is the object as it was, and no Status. */
+  /** A deletion responds with the deleted object instead of a Status. */
   readonly answersWithDeleted?: true;
   /** The verbs that the API serves for the kind; they follow from `backing`. */
   readonly verbs: readonly Verb[];
@@ -87,11 +87,11 @@ export interface Resource<T extends ApiObject = ApiObject> {
   row(object: T, nowMs: number): readonly Cell[];
   /** Validates a parsed and prepared object; returns no causes for a valid one. */
   validate(object: T): readonly Cause[];
-  /** Rules that earlier releases did not have. They apply to what clients submit, and only they may be `tolerated`. */
+  /** Rules that earlier releases did not have, for objects from clients. Only these rules may be `tolerated`. */
   validateSubmitted?(object: T): readonly Cause[];
   /** Validates an update, after `prepareForUpdate`: finds changes of immutable fields. `validate` checks the rest. */
   validateUpdate(next: T, current: T): readonly Cause[];
-  /** With the values that follow from others, such as a Secret's `data` from its `stringData`. */
+  /** Returns the object with derived values, such as a Secret's `data` from its `stringData`. */
   derive?(object: T): T;
   /** Drops what a client may not set: the status, where it is a subresource, and starts the generation at 1. */
   prepareForCreate(object: T): T;

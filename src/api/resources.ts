@@ -161,7 +161,7 @@ const currentVersions: readonly AnyResource[] = [
   priorityLevelConfigurationResource,
 ];
 
-/** Kubernetes' kinds and the given ones. Those come before the older versions, which discovery lists last. */
+/** Returns Kubernetes' kinds and `added`. Added kinds come before the older versions, which discovery lists last. */
 export function kubernetesKindsWith(added: readonly AnyResource[]): KindTable {
   return new KindTable([...currentVersions, ...added, ...olderVersions]);
 }

@@ -15,5 +15,5 @@ export const usedOnAnnotation = "bramble.io/used-on";
 /** The condition of a claim whose board no longer has the volume's directory. */
 export const dataMissingCondition = "bramble.io/DataMissing";
 
-/** The finalizer of a volume that Bramble created. It stays until the board has given the directory up. */
+/** The finalizer of a volume that Bramble created. It stays until the board has released the directory. */
 export const localVolumeFinalizer = "bramble.io/local-volume";

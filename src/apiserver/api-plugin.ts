@@ -27,7 +27,7 @@ export interface ApiPlugin {
   firstObjects?(fleet: StartingFleet): readonly FirstObject[] | Promise<readonly FirstObject[]>;
   readonly isHiddenFromBoard?: HiddenFromBoard;
   readonly streams?: readonly PluginStream[];
-  /** Questions to a board, by their path below a Node's proxy: `/devices`. */
+  /** Queries to a board, by their path below a Node's proxy: `/devices`. */
   readonly boardQueries?: Readonly<Record<string, BoardQuery>>;
   /** Requests that administrators POST, by their path below `/bramble/v1/`. */
   readonly operations?: Readonly<Record<string, PluginOperation>>;
@@ -39,7 +39,7 @@ export interface AdmissionSteps {
   readonly beforeDefaults?: readonly MutatingStep[];
   /** After the defaults, and before the kind's validation. */
   readonly afterDefaults?: readonly MutatingStep[];
-  /** Checks of the author's rights. They also run for deletions, like the next. */
+  /** Checks of the requester's rights. These steps and the next ones also run for deletions. */
   readonly authorize?: readonly ValidatingStep[];
   readonly validate?: readonly ValidatingStep[];
 }
@@ -60,7 +60,7 @@ export interface FirstObject {
 export type PluginOperation = (sources: OperationSources, body: unknown) => Promise<unknown>;
 
 export interface OperationSources {
-  /** Has an administrator's rights. */
+  /** A client with an administrator's rights. */
   readonly api: ApiTransport;
   readonly boards: BoardStreams;
   /** The name of this voter's own board. */

@@ -90,7 +90,7 @@ export interface ApiServerOptions {
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
   readonly boards?: BoardStreams;
-  /** Whether a voter answers; asked about those without a Node. */
+  /** Whether a voter is reachable. Used for voters without a Node. */
   readonly hearsVoter?: (id: string) => boolean;
   /** Reaches webhooks, aggregated APIs and OpenID Connect providers; without it, none can be reached. */
   readonly extensionTransport?: ExtensionTransport;
@@ -167,20 +167,20 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
     plugins,
 
     async request(request, identity, { fence, signal, stepAside = () => {} } = {}) {
-      const asides = new Asides();
+      const notes = new WarningsAndAuditNotes();
       try {
         const aggregated = await aggregator.apis.at(request.path);
         if (aggregated !== undefined) {
           stepAside();
           return await aggregator.request(aggregated, request, identity, signal);
         }
-        const { warn, note } = asides;
+        const { warn, note } = notes;
         const caller = { identity, fence, signal, stepAside, warn, note, answers: new Map() };
-        return asides.addTo(await dispatch(dispatching, request, caller));
+        return notes.addTo(await dispatch(dispatching, request, caller));
       } catch (thrown) {
         if (signal?.aborted) throw signal.reason;
         const { code, status } = refusalOf(thrown, log);
-        return asides.addTo({ status: code, body: status });
+        return notes.addTo({ status: code, body: status });
       }
     },
 
@@ -244,7 +244,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
 }
 
 /** The warnings for a request's client and the notes for its audit log. Most requests have neither. */
-class Asides {
+class WarningsAndAuditNotes {
   /** A retried verb repeats its warnings; the set removes duplicates. */
   #warnings: Set<string> | undefined;
   #notes: Record<string, string> | undefined;

@@ -15,7 +15,7 @@ import { ensureDefaultRoles } from "./authorization/bootstrap/ensure-default-rol
 
 const namespaces = ["default", "kube-system", "kube-public", "kube-node-lease"];
 
-/** For the accounts of extensions: this ConfigMap tells them how to recognize the API server. */
+/** The role that lets extensions read the ConfigMap by which they authenticate the API server. */
 const extensionReader = {
   metadata: { namespace: "kube-system", name: "extension-apiserver-authentication-reader" },
   rules: [
@@ -44,7 +44,7 @@ export async function ensureBootstrapObjects(
 ): Promise<void> {
   const first = await api.request({ method: "GET", path: "/api/v1/namespaces/default" }, signal);
   const fleet: StartingFleet = { isNew: first.status === 404, list: (resource) => list(api, resource, signal) };
-  // Before the namespaces, so that the fleet is still new for the next leader if this one fails.
+  // Runs before the namespaces are created, so that the next leader still sees a new fleet if this one fails.
   for (const plugin of plugins)
     for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await ensure(api, object, signal);
   for (const name of namespaces)
@@ -56,7 +56,7 @@ export async function ensureBootstrapObjects(
   await ensure(api, { resource: roleResource, body: extensionReader }, signal);
 }
 
-/** Shows clients the range of the Services' addresses. Throws as `ensureBootstrapObjects`. */
+/** Publishes the Services' address range to clients. Throws like `ensureBootstrapObjects`. */
 export async function ensureServiceRange(api: ApiTransport, cidr: string): Promise<void> {
   const body = { metadata: { name: "kubernetes" }, spec: { cidrs: [cidr] } };
   await ensure(api, { resource: serviceCidrResource, body });

@@ -1,4 +1,4 @@
-/** What a capability can add to a voter's service to its boards. */
+/** The extension point through which a capability adds to the slices and replies that a voter sends to its boards. */
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import type { Service } from "../api/kinds/service.ts";
@@ -16,7 +16,7 @@ export interface SliceContext extends Environment {
   readonly client: ApiClient;
   readonly informers: SharedInformers;
   readonly links: Pick<BoardLinks, "send">;
-  /** Has the slices of these boards computed again. */
+  /** Requests that the slices of these boards be computed again. */
   touch(boards: readonly string[]): void;
   touchAll(): void;
 }
@@ -28,7 +28,7 @@ export type ShareKind = <T extends ApiObject>(
 ) => void;
 
 export interface SliceHooks {
-  /** Further objects for the slice of a board with these pods. They replace those of earlier extensions. */
+  /** Additional objects for the slice of a board with these pods. They replace those of earlier extensions. */
   objectsFor?(board: string, pods: readonly Pod[]): readonly SliceObject[];
   /** The object as this board gets it; undefined if the board must not get it. */
   adapt?(board: string, object: SliceObject): SliceObject | undefined;
@@ -40,7 +40,7 @@ export interface SliceHooks {
   hasProxy?(node: Node): boolean;
   /** Whether a Node's label decides which Secrets the board gets. A board may not give itself such a label. */
   selectsSecretsBy?(label: string): boolean;
-  /** Whether boards report this extended resource themselves. Others are advertised by people, and stay. */
+  /** Whether boards report this extended resource themselves. Users advertise the others, and reports keep them. */
   isReportedResource?(name: string): boolean;
   /** Conditions of pods that a board removes by not reporting them. */
   readonly passingConditions?: readonly string[];

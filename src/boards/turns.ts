@@ -1,13 +1,13 @@
 /**
- * Lets a limited number of boards' requests work at the same time. In a rollout all boards ask at once, and a thousand
- * requests in progress outlive the collection of young garbage, which then takes a fifth of the time and much memory.
+ * Limits how many requests of boards run concurrently. In a rollout all boards send requests at once. A thousand
+ * running requests survive V8's young-generation collection, which then takes a fifth of the time and much memory.
  */
 import type { Clock } from "../lib/clock.ts";
 import { Semaphore } from "../lib/semaphore.ts";
 
-/** Enough for the log to store many with one write to the disk. */
+/** High enough for the log to batch many requests into one disk write. */
 export const turnsMax = 64;
-/** Then a request waits for something else, such as a slow webhook, and must not hold up other boards. */
+/** A request that takes longer is waiting for something, such as a slow webhook, and must not block other boards. */
 export const turnMsMax = 1_000;
 
 export class Turns {

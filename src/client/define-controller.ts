@@ -13,7 +13,7 @@ export type Wake = (key: string, delayMs?: number) => void;
 /** A source of changes: from now on it calls `wake` with the keys that they concern. */
 export type Watch = (wake: Wake) => void;
 
-/** Milliseconds, or what computes them at each change. */
+/** A number of milliseconds, or a function that computes it at each change. */
 type Delay = number | (() => number);
 
 export interface ControllerDeclaration<T extends ApiObject>

@@ -32,7 +32,7 @@ export interface ObjectCache<T> {
   get(key: string): T | undefined;
   /** Can be iterated any number of times. */
   values(): Iterable<T>;
-  /** All objects. Returns the same list until one of them changes, so that what is derived from it can be kept. */
+  /** Returns all objects. The list stays identical until an object changes, so callers can cache derived values. */
   list(): readonly T[];
   /** The index by `valuesOf`. Pass the same function each time to share the index. */
   indexBy(valuesOf: (object: T) => readonly string[]): Index<T>;

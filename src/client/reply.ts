@@ -44,8 +44,8 @@ export function listOf<T extends ApiObject>(resource: Resource<T>, body: unknown
 }
 
 /**
- * Checks only what every object has: the server has made it from the kind's own schema. Without a schema, which would copy
- * the object for each informer at each change.
+ * Checks only the fields that every object has; the server has already applied the kind's schema. A schema here would
+ * copy the object for each informer at each change.
  */
 function headOf(body: unknown): { readonly kind?: unknown } {
   const hasMetadata = typeof body === "object" && body !== null && "metadata" in body;

@@ -1,4 +1,4 @@
-/** The context from which the leader's controllers are made, and the ways in which a capability adds to them. */
+/** The context for creating the leader's controllers, and the extension point for capabilities. */
 
 import type { KindTable } from "../api/kind-table.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
@@ -22,7 +22,7 @@ export interface LeaderContext extends ControllerContext {
   readonly caPem: string;
   /** The voters, which are the endpoints of the `kubernetes` Service. */
   readonly apiServers: ApiServersSource;
-  /** The time that schedules go by; undefined while it may be wrong. */
+  /** The current time for schedules; undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
   readonly timeZones: TimeZones;
 }

@@ -3,12 +3,12 @@ import type { Service } from "../api/kinds/service.ts";
 import type { PodCreator } from "./pod-writer.ts";
 import type { UpdateGates } from "./update-gates.ts";
 
-/** Changes to Kubernetes' own controllers. Only one extension may give each hook. */
+/** Changes to Kubernetes' own controllers. Each hook may come from only one extension. */
 export interface ControllerHooks {
   readonly gates?: UpdateGates;
   /** Applies to DaemonSets, ReplicaSets, ReplicationControllers and Jobs. */
   readonly podCreator?: PodCreator;
-  /** Whether a lost board may be in a planned restart that takes long. Its pods then stay for longer. */
+  /** Whether a lost board may be in a slow planned restart. Its pods are then evicted later. */
   readonly mayRestartSlowly?: (node: Node) => boolean;
   /** Whether the LoadBalancer Service leads to the boards' own Ingress proxies. */
   readonly isProxyService?: (service: Service) => boolean;

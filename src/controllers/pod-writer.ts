@@ -22,7 +22,7 @@ const failedOwnersMax = 1000;
 
 /** Changes new pods, or refuses them. */
 export interface PodCreator {
-  /** Calls `create` with the pod as it is to be stored. Throws `ApiError` to refuse the pod. */
+  /** Calls `create` with the final form of the pod. Throws `ApiError` to refuse the pod. */
   createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod>;
 }
 

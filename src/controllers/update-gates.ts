@@ -21,18 +21,18 @@ import type { PodWriter } from "./pod-writer.ts";
 import type { Replicated } from "./replica-set/replicated.ts";
 
 /**
- * Gives each workload its gate, for one reconcile. The result is undefined if the workload has none. While it is
- * `pending`, the controller changes nothing, and waits for one of `watches`.
+ * Returns each workload's gate for one reconcile, or undefined if it has none. While the result is `pending`, the
+ * controller changes nothing, and waits for one of `watches`.
  */
 export interface UpdateGates {
-  /** `pods` are all that the set controls. */
+  /** `pods` are all pods that the DaemonSet controls. */
   daemonSet(set: DaemonSet, pods: readonly Pod[]): DaemonSetGate | "pending";
   deployment(deployment: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined;
   statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined;
   replicaSet(set: Replicated): ReplicaSetGate | undefined;
   /** Annotations of a Deployment that concern its gate. Its ReplicaSets do not inherit them. */
   readonly annotations: readonly string[];
-  /** Wake the controller of these workloads when their gates may have changed. */
+  /** Returns watches that wake the workloads' controller when a gate may have changed. */
   watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[];
 }
 
@@ -48,10 +48,10 @@ export interface DaemonSetGate extends Gate, DaemonSetRules {
 }
 
 export interface StatefulSetGate extends Gate {
-  /** The version that the pod of this name is to have. `hasCurrent`: whether it has the current one already. */
+  /** The version that the named pod should have. `hasCurrent`: whether the pod already has the current version. */
   versionFor(podName: string, hasCurrent: boolean): string;
   mayReplace(pod: Pod, version: string): boolean;
-  /** Whether the pod's version has been given up, so that nothing waits for the pod to work. */
+  /** Whether the pod's version was abandoned, so that the rollout does not wait for the pod to work. */
   isGivenUp(pod: Pod, version: string): boolean;
 }
 

@@ -50,13 +50,13 @@ export interface ProjectFormat {
   convert(api: KubeApi, text: string, beside: Files, namespace: string): Promise<Project | undefined>;
 }
 
-/** By their names. */
+/** The contents of files, by file name. */
 export type Files = ReadonlyMap<string, Uint8Array>;
 
 export interface Project {
   readonly manifests: readonly Manifest[];
   readonly notes: readonly Fault[];
-  /** Finds the objects that have left the project. Returns a function that deletes them, and returns them. */
+  /** Finds the objects that were removed from the project. Returns a function that deletes and returns them. */
   planRemoval(): Promise<(isDryRun: boolean) => Promise<readonly Manifest[]>>;
 }
 

@@ -1,4 +1,4 @@
-/** What a board is made of: the answer to a `hardware` stream, and of `bramble hardware`. It has no serial numbers. */
+/** A board's hardware, as returned by a `hardware` stream and `bramble hardware`. It contains no serial numbers. */
 import { z } from "zod";
 
 export const boardHardwareSchema = z.object({
@@ -18,7 +18,7 @@ export const boardHardwareSchema = z.object({
       megahertz: z.number().optional(),
     }),
   ),
-  /** What could not be read, with the remedy. */
+  /** One note for each item that could not be read, with the remedy. */
   notes: z.array(z.string()),
 });
 export type BoardHardware = z.infer<typeof boardHardwareSchema>;

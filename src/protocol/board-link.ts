@@ -116,18 +116,18 @@ export const tokenAnswerSchema = z.discriminatedUnion("type", [
 ]);
 export type TokenAnswer = z.infer<typeof tokenAnswerSchema>;
 
-/** `up/image`: which build of one of its images a pod of the board is to run. */
+/** `up/image`: a board asks which build of an image one of its pods should run. */
 export const imageQuestionSchema = z.object({
   id: z.string().max(64),
   ...podRef,
   image: z.string(),
   policy: z.string(),
-  /** The image is one of this version, which is announced on the pod. */
+  /** Set if the image belongs to the next version that is announced on the pod. */
   nextVersion: z.string().optional(),
 });
 export type ImageQuestion = z.infer<typeof imageQuestionSchema>;
 
-/** `down/image`; without a build if the voter cannot tell. */
+/** `down/image`: the reply. It has no build if the voter cannot determine one. */
 export const imageAnswerSchema = z.object({ id: z.string(), build: imageBuildSchema.optional() });
 export type ImageAnswer = z.infer<typeof imageAnswerSchema>;
 

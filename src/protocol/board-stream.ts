@@ -25,7 +25,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   }),
   /** The runs that the board has logs of, as JSON on channel 1; see `log-runs.ts`. */
   z.object({ type: z.literal("logRuns"), namespace: z.string(), filter: runFilterSchema }),
-  /** The log of one of them. */
+  /** The log of one run. */
   z.object({
     type: z.literal("logRun"),
     namespace: z.string(),

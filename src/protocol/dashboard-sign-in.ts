@@ -9,18 +9,18 @@ export const redeemAnswerSchema = z.object({ token: z.string() });
 
 export const dashboardNamespace = "kube-system";
 
-/** A link's Secret has the token in `token`. Its name is made from the code's SHA-256, so that it does not tell the code. */
+/** A link's Secret has the token in `token`. Its name is derived from the code's SHA-256, which hides the code. */
 export const linkSecretType = "bramble.io/dashboard-link";
 export function linkSecretName(codeSha256: string): string {
   return `dashboard-link-${codeSha256.slice(0, 40)}`;
 }
 
-/** A device's token is bound to its Secret, which is empty: deleting that ends the token. */
+/** A device's token is bound to an empty Secret. Deleting the Secret revokes the token. */
 export const deviceSecretType = "bramble.io/dashboard-device";
 export const deviceSecretPrefix = "dashboard-device-";
 export const deviceNameAnnotation = "bramble.io/device-name";
 
-/** On both kinds of Secrets: the time from which they are useless. */
+/** The expiry time, on both kinds of Secrets. */
 export const expiresAnnotation = "bramble.io/expires";
 
 const secretsSchema = z.object({
@@ -38,9 +38,9 @@ const secretsSchema = z.object({
 
 export interface SignInRecord {
   readonly namespace: string;
-  /** Of its Secret. */
+  /** The name of the record's Secret. */
   readonly name: string;
-  /** The end of that name, by which people name a device. */
+  /** The suffix of that name, by which users identify a device. */
   readonly id: string;
   readonly device: string;
   readonly since: string;

@@ -1,4 +1,4 @@
-/** The logs of containers that run or have run, also of deleted pods. A run is one container from its start to its end. */
+/** The logs of current and past containers, even of deleted pods. A run is one container from start to end. */
 import { z } from "zod";
 
 /**
@@ -14,7 +14,7 @@ export function namespaceOfLogRuns(path: string): string | undefined {
   return /^\/bramble\/v1\/namespaces\/([a-z0-9-]{1,63})\/logs$/.exec(path)?.[1];
 }
 
-/** The newest runs, of one board and of the fleet. */
+/** The maximum number of runs, for one board and for the fleet. The newest are kept. */
 export const runsMax = 2_000;
 
 const name = z.string().max(253);
@@ -24,19 +24,19 @@ export const runFilterSchema = z.object({
   /** With `name`, a workload: `deployments`. */
   resource: name.optional(),
   name: name.optional(),
-  /** Milliseconds since 1970, like all times here, which are by the clock of the run's board. */
+  /** Milliseconds since 1970. All times here use the clock of the run's board. */
   sinceMs: z.coerce.number().optional(),
   untilMs: z.coerce.number().optional(),
 });
 export type RunFilter = z.infer<typeof runFilterSchema>;
 
 const boardRunSchema = z.object({
-  /** The beginning of its container's id. */
+  /** A prefix of the container's id. */
   run: z.string(),
   pod: z.string(),
   container: z.string(),
   startMs: z.number(),
-  /** Absent while it runs. */
+  /** Absent while the container runs. */
   endMs: z.number().optional(),
   exitCode: z.int().optional(),
 });
@@ -56,17 +56,17 @@ export const logRunsSchema = z.object({
 export type LogRuns = z.infer<typeof logRunsSchema>;
 export type LogRun = LogRuns["runs"][number];
 
-/** As the resource of an owner, with a pod's name: containers of an earlier release do not name their workload. */
+/** The owner's resource if an earlier release did not record the workload. The owner's name is then the pod's. */
 export const unknownOwner = "unknown";
 
-/** What follows a workload's name in the names of its pods. */
+/** The suffix that follows a workload's name in the names of its pods. */
 const podSuffixes: ReadonlyMap<string, RegExp> = new Map([
   ["deployments", /^-\w{6,10}-\w{5}$/],
   ["statefulsets", /^-\d+$/],
   ["cronjobs", /^-\d{5,}-\w{5}$/],
 ]);
 
-/** Whether pods of `owner` belong to the filter's workload. Boards know a CronJob only by the names of its Jobs. */
+/** Whether pods of `owner` belong to the filter's workload. Boards match a CronJob only by the names of its Jobs. */
 export function isOfWorkload(
   { resource, name = "" }: RunFilter,
   owner: { readonly resource: string; readonly name: string },

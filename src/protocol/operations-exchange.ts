@@ -15,7 +15,7 @@ export const transferPath = "/bramble/v1/voters/transfer";
 export const removeBoardPath = "/bramble/v1/boards/remove";
 /** POST: a board leaves the fleet for good. Its certificate is refused afterwards. */
 export const leavePath = "/bramble/v1/leave";
-/** POST: a board asks to become a voter, by the certificate that it has. Answered as joining is. */
+/** POST: a board asks to become a voter, authenticated by its certificate. The response is the same as for a join. */
 export const rejoinPath = "/bramble/v1/rejoin";
 /** POST: a board asks whether a voter of its own still counts. */
 export const standingPath = "/bramble/v1/standing";
@@ -106,7 +106,7 @@ const voterStatusSchema = z.object({
   address: z.string(),
   role: z.enum(["voter", "learner"]),
   leader: z.boolean(),
-  /** Of a machine that only votes: the version of its bramble, which no Node shows. */
+  /** The Bramble version of a voter-only machine, which has no Node to show it. */
   voterOnly: z.object({ version: z.string() }).optional(),
   /** The last entry that it is known to hold; only the leader knows. */
   matchIndex: z.int().optional(),

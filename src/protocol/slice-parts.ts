@@ -7,7 +7,7 @@
 import { z } from "zod";
 import { jsonLine } from "./json-lines.ts";
 
-/** Far less than any broker takes. */
+/** Far below the message size limit of any broker. */
 export const partBytesMax = 64 << 10;
 
 /** Which part of which message of the session. The board's question is the same without `count`. */

@@ -7,7 +7,7 @@ import { awaitsRound, broadcastHeartbeat } from "./read-index.ts";
 import { becomeFollower } from "./role.ts";
 import { tickHandover } from "./transfer.ts";
 
-/** No tick has an effect on a leader without peers. */
+/** Ticks have no effect on a leader without peers. */
 const aloneTicks = 80;
 
 export function tick(raft: Raft): void {

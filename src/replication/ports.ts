@@ -52,7 +52,7 @@ export interface ReplicatedStore {
   onLeadership(listener: (leadership: Leadership) => void): () => void;
   /** Resolves when `reader` shows everything committed before the call (ReadIndex, thesis §6.4). */
   readBarrier(signal?: AbortSignal): Promise<void>;
-  /** The error that names the missing voters, while this voter reaches too few of them for an election. */
+  /** Returns an error that names the missing voters, if this voter reaches too few for an election. */
   missingMajority(): NoMajorityError | undefined;
   /** Calls `listener` after every change of `members`. Returns a function that unsubscribes. */
   onMembers(listener: () => void): () => void;

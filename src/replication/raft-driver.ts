@@ -330,7 +330,7 @@ export class RaftDriver {
     await this.#applier.checkpoint();
     this.counts.checkpoints += 1;
     const { durableIndex } = this.#applier;
-    // A start loads what the log retains. Entries that memory had no space for must not come back with it.
+    // A restart loads all entries that the log retains, so remove those that were already dropped from memory.
     const { index } = this.raft.log.base;
     await this.#log.removeThrough(Math.max(durableIndex - this.#tuning.retainedEntries, Math.min(durableIndex, index)));
   }

@@ -1,6 +1,6 @@
 /**
- * Finds out which voters are missing while there is no leader. Every voter then asks all others for pre-votes once in an
- * election timeout, and answers theirs, so one that sends nothing is out of reach.
+ * Finds the missing voters while there is no leader. Each voter then exchanges pre-votes with all others once per
+ * election timeout, so a silent voter is unreachable.
  */
 import type { Clock } from "../lib/clock.ts";
 import { type Member, NoMajorityError, type VoterId } from "./ports.ts";
@@ -26,12 +26,12 @@ export class VoterReach {
     else this.#leaderlessSinceMs ??= this.#clock.monotonicMs();
   }
 
-  /** Undefined also shortly after the loss of a leader: its followers had no reason to talk to each other. */
+  /** Also returns undefined shortly after the loss of a leader, because followers send each other no messages. */
   missingMajority(self: VoterId, members: readonly Member[]): NoMajorityError | undefined {
     const sinceMs = this.#clock.monotonicMs() - this.#silenceMs;
     if (this.#leaderlessSinceMs === undefined || this.#leaderlessSinceMs > sinceMs) return undefined;
     const voters = members.filter(({ role }) => role === "voter");
-    // Learners do not campaign, so their view says nothing.
+    // Learners do not campaign, so they cannot detect missing voters.
     if (!voters.some(({ id }) => id === self)) return undefined;
     const missing = voters.filter(({ id }) => id !== self && (this.#heardAtMs.get(id) ?? -Infinity) < sinceMs);
     if (2 * missing.length < voters.length) return undefined;

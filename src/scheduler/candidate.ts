@@ -19,7 +19,7 @@ export interface Placement {
   /** Absent if no volume has to be found or created for the pod. */
   readonly unbound?: UnboundClaims;
   readonly namespaceLabels: NamespaceLabels;
-  /** Further rules for this pod, from the scheduler's plugins. */
+  /** Additional filters for this pod, from the scheduler's plugins. */
   readonly filters?: readonly Filter[];
 }
 

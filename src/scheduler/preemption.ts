@@ -38,7 +38,7 @@ export function planPreemption(
   }));
   const choices: Choice[] = [];
   for (const [index, candidate] of fleet.entries()) {
-    const choice = choiceOn(placement, candidate, related, index, budgets);
+    const choice = preemptionChoiceOn(placement, candidate, related, index, budgets);
     if (choice !== undefined) choices.push(choice);
     if (choices.length === choicesMax) break;
   }
@@ -46,7 +46,7 @@ export function planPreemption(
 }
 
 /** Removes every less important pod, and then keeps as many as there is space for, the most important first. */
-function choiceOn(
+function preemptionChoiceOn(
   placement: Placement,
   { node, pods }: Candidate,
   related: readonly Candidate[],

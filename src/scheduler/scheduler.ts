@@ -147,7 +147,7 @@ export function schedulerController(
     return done;
   }
 
-  /** Ends less important pods if that makes space. Returns the board that is then reserved for the pod. */
+  /** Preempts less important pods if that frees enough capacity. Returns the board that is reserved for the pod. */
   async function preempt(
     placement: Placement,
     fleet: readonly Candidate[],

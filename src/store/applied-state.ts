@@ -82,7 +82,7 @@ function verified(version: Version, value: string | undefined): string {
 
 interface Cached {
   readonly value: string;
-  /** Whether it was read since it was last the oldest. */
+  /** Whether the value was read since it was last the oldest entry. */
   isUsed: boolean;
 }
 

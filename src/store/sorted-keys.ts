@@ -1,6 +1,6 @@
 /** A sorted set of keys, in UTF-16 order, for fast prefix ranges. */
 
-/** A new key moves those behind it in its block. In one list of 20,000 keys, that takes a tenth of a commit's time. */
+/** An insert shifts all later keys in its block. With 20,000 keys in one block, that is a tenth of a commit's time. */
 const blockKeysMax = 256;
 
 /** Invariants: no block is empty; keys ascend within each block, and from block to block. */
@@ -47,7 +47,9 @@ export class SortedKeys {
     return between - start.at + end.at;
   }
 
-  /** The place of the first key for which `holds` is true, as it must be for all later keys; else the last block's end. */
+  /**
+   * The position of the first key where `holds` is true, else the last block's end. `holds` must stay true after it.
+   */
   #first(holds: (key: string) => boolean): { readonly block: number; readonly at: number } {
     const blocks = this.#blocks;
     const block = firstIndex(blocks.length - 1, (index) => holds(blocks[index]?.at(-1) ?? ""));
@@ -56,7 +58,7 @@ export class SortedKeys {
   }
 }
 
-/** The first index below `end` for which `holds` is true, as it must be for all later ones; else `end`, or at least 0. */
+/** The first index below `end` where `holds` is true; else `end`, or at least 0. `holds` must stay true after it. */
 export function firstIndex(end: number, holds: (index: number) => boolean): number {
   let low = 0;
   let high = end;

@@ -101,7 +101,7 @@ export class VersionIndex {
     }
   }
 
-  /** The number of puts that `range` gives. Its cost depends on the changes since `at`, not on that number. */
+  /** Counts the puts that `range` would return. The cost depends on the changes since `at`, not on the result. */
   count(prefix: string, after: StoreKey | undefined, at: Revision): number {
     let count = this.#keys.count(prefix, after) - this.#deleted.count(prefix, after);
     for (const { key, type, createRevision, modRevision } of this.changesAfter(at)) {

@@ -1,12 +1,12 @@
 /**
- * The watches that have read everything and wait for more. A change costs only the watches that it concerns: a leader's
- * controllers alone keep dozens, and each client may add its own.
+ * The watches that have caught up and wait for changes. A change wakes only the affected watches, because there are
+ * many: a leader's controllers alone keep dozens, and each client may add more.
  */
 import { type Revision, revision, type WatchRequest } from "./types.ts";
 import type { Version } from "./version.ts";
 import type { VersionIndex } from "./version-index.ts";
 
-export interface Waited {
+export interface WaitResult {
   /** Up to this revision there is no change under the prefix. */
   readonly seen: Revision;
   /** Whether to report that revision. */
@@ -18,8 +18,8 @@ interface Waiter {
   /** The last revision that was reported to the consumer. */
   readonly reported: Revision;
   wake(): void;
-  /** There is a revision without a change under the prefix. */
-  notePassed(): void;
+  /** Called for a revision without a change under the prefix. */
+  noteUnrelatedRevision(): void;
 }
 
 /**
@@ -31,22 +31,22 @@ export function silentRevisionsMax(index: Pick<VersionIndex, "revision" | "compa
 }
 
 export class WaitingWatches {
-  /** By their prefixes up to the last slash. */
+  /** The waiters, by their prefix up to its last slash. */
   readonly #byFolder = new Map<string, Set<Waiter>>();
-  /** Those that no revision has passed yet. */
+  /** The waiters that have not yet seen an unrelated revision. */
   readonly #recent = new Set<Waiter>();
-  /** Every watch that a change up to here concerns was woken. */
+  /** All watches affected by changes up to this revision have been woken. */
   #announced = revision(0);
   /** No waiter has reported an earlier revision. */
   #reportedMin = Number.POSITIVE_INFINITY;
 
-  /** `versions` are all of the newest revision of `index`. */
+  /** `versions` are all changes of the newest revision in `index`. */
   announce(versions: readonly Version[], index: VersionIndex): void {
     for (const { key } of versions) this.#wakeAffected(key);
     this.#announced = index.revision;
     for (const waiter of this.#recent) {
       this.#recent.delete(waiter);
-      waiter.notePassed();
+      waiter.noteUnrelatedRevision();
     }
     const dueThrough = index.revision - silentRevisionsMax(index);
     if (this.#reportedMin <= dueThrough) this.#wakeThrough(dueThrough);
@@ -57,7 +57,7 @@ export class WaitingWatches {
   }
 
   /** Resolves when there may be something to report. `seen` is the newest revision. */
-  wait({ prefix, signal, progress }: WatchRequest, seen: Revision, reported: Revision): Promise<Waited> {
+  wait({ prefix, signal, progress }: WatchRequest, seen: Revision, reported: Revision): Promise<WaitResult> {
     return new Promise((resolve) => {
       let cancelTimer: (() => void) | undefined;
       const finish = (isProgressDue: boolean) => {
@@ -67,13 +67,13 @@ export class WaitingWatches {
         resolve({ seen: revision(Math.max(seen, this.#announced)), isProgressDue });
       };
       const wake = () => finish(false);
-      const notePassed = () => {
+      const noteUnrelatedRevision = () => {
         cancelTimer ??= progress?.clock.after(progress.everyMs, () => finish(true));
       };
-      const waiter: Waiter = { prefix, reported, wake, notePassed };
+      const waiter: Waiter = { prefix, reported, wake, noteUnrelatedRevision };
       this.#add(waiter);
       signal.addEventListener("abort", wake);
-      if (seen > reported) notePassed();
+      if (seen > reported) noteUnrelatedRevision();
     });
   }
 
@@ -86,7 +86,7 @@ export class WaitingWatches {
     } while (end > 0);
   }
 
-  /** Wakes those that have reported no later revision. */
+  /** Wakes the waiters whose last reported revision is at most `reported`. */
   #wakeThrough(reported: number): void {
     this.#reportedMin = Number.POSITIVE_INFINITY;
     for (const waiters of this.#byFolder.values()) {

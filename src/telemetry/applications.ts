@@ -33,13 +33,13 @@ import { isKnownToRun, type JudgedWorkload, judge } from "./verdicts/judge.ts";
 
 export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
 
-/** The details of a rollout. The first extension that has an answer counts. */
+/** The details of a rollout. The first extension that returns a value wins. */
 export interface WorkloadAdditions {
   staging?(workload: ApiObject): RolloutTelemetry["staging"];
   boardSteps?(view: DaemonSetView): TargetBoards;
 }
 
-/** What differs between the kinds of workloads. */
+/** The fields that depend on the kind of workload. */
 type Described = Omit<JudgedWorkload, "resource"> &
   Pick<Application, "failedRun"> & {
     readonly object: ApiObject & {

@@ -17,7 +17,7 @@ export class BrokerOutlet implements TelemetryOutlet {
     this.#publisher = publisher;
   }
 
-  /** True while this voter publishes here. Such a broker does not tell whether anybody subscribes. */
+  /** True while this voter publishes here, because such a broker does not reveal whether there are subscribers. */
   get hasReaders(): boolean {
     return this.#hasReaders;
   }
@@ -35,7 +35,7 @@ export class BrokerOutlet implements TelemetryOutlet {
     for (const handler of this.#handlers) handler(isSpeaking);
   }
 
-  /** Whether this voter has published the topic since it began to. */
+  /** Whether this voter has published the topic since it began publishing here. */
   has(topic: string): boolean {
     return this.#retained.has(topic);
   }

@@ -23,7 +23,7 @@ import type { FleetView } from "./topics/fleet-view.ts";
 /** Called once on each voter, before the informers run. */
 export type TelemetryExtension = (context: ExtensionContext) => TelemetryAdditions;
 
-/** Follows a kind. Each change renews `attention`, and the topics that `topicsOf` names for the old and the new object. */
+/** Watches a kind. Each change updates `attention`, and the `topicsOf` the old and the new object. */
 export type Follow = <T extends ApiObject>(
   resource: Resource<T>,
   topicsOf?: (object: T) => Iterable<TelemetryTopic>,
@@ -31,7 +31,7 @@ export type Follow = <T extends ApiObject>(
 
 export interface ExtensionContext {
   readonly clock: Clock;
-  /** For reading Kubernetes' own kinds, which are followed already. */
+  /** For reading Kubernetes' own kinds, which are already watched. */
   readonly informers: SharedInformers;
   readonly boards: Pick<BoardStates, "copyAges">;
   readonly follow: Follow;
@@ -55,7 +55,7 @@ export interface LeaderContext extends Environment {
   };
   /** A client with all rights, whose writes are fenced by the leader's term. */
   readonly clientAs: (user: string) => ApiClient;
-  /** Called with a bug. */
+  /** Called with an unexpected error. */
   readonly fail: (error: unknown) => void;
 }
 

@@ -186,7 +186,7 @@ export class FleetTopics {
     return { ...podTelemetry(pod, downloads), ...addedFields(this.additions, (each) => each.podFields?.(pod)) };
   }
 
-  /** By volume. The report of a board that a volume has left does not count. */
+  /** The usage of each volume. Ignores reports from a board that no longer has the volume. */
   #volumeUses(): ReadonlyMap<string, VolumeUse> {
     const uses = new Map<string, VolumeUse>();
     for (const { metadata } of this.informers.nodes.cache.values()) {

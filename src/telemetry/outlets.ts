@@ -1,10 +1,10 @@
-/** The places where the topics are published. Some come and go while the voter runs. */
+/** The brokers on which topics are published. Some are added and removed while the voter runs. */
 import type { TelemetryOutlet } from "./ports.ts";
 
 export interface OutletTraits {
-  /** Whether Home Assistant's discovery is published there; where not, what was published before is taken back. */
+  /** Whether to publish Home Assistant's discovery messages. If false, earlier ones are deleted. */
   readonly homeAssistant: boolean;
-  /** Whether a last will tells there that the fleet is gone. */
+  /** Whether an MQTT last will on this broker announces that the fleet is offline. */
   readonly hasWill: boolean;
 }
 
@@ -12,7 +12,7 @@ export class Outlets {
   readonly #all = new Map<TelemetryOutlet, OutletTraits>();
   readonly #onChange: (begins: boolean) => void;
 
-  /** `begins`: an outlet has got readers, who need every topic before the call returns. */
+  /** `begins` is true if an outlet has new readers. They need every topic before the call returns. */
   constructor(onChange: (begins: boolean) => void) {
     this.#onChange = onChange;
   }
@@ -21,7 +21,7 @@ export class Outlets {
     return this.#all.keys().some((outlet) => outlet.hasReaders);
   }
 
-  /** Returns a function that removes it. */
+  /** Returns a function that removes the outlet. */
   add(outlet: TelemetryOutlet, traits: OutletTraits): () => void {
     this.#all.set(outlet, traits);
     outlet.onReadersChange((begins) => this.#onChange(begins));
@@ -35,7 +35,7 @@ export class Outlets {
     for (const outlet of this.#all.keys()) if (outlet.hasReaders) outlet.retain(topic, payload);
   }
 
-  /** A discovery message, made only for outlets that want it. */
+  /** Publishes a discovery message, only on outlets that want one. */
   announce(topic: string, message: (traits: OutletTraits) => object): void {
     for (const [outlet, traits] of this.#all)
       if (outlet.hasReaders) outlet.retain(topic, traits.homeAssistant ? JSON.stringify(message(traits)) : "");

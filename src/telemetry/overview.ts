@@ -13,7 +13,7 @@ import type { FleetView } from "./topics/fleet-view.ts";
 import { place } from "./topics/topic-of.ts";
 import { isOwnApplication } from "./verdicts/application.ts";
 
-/** `known` has the dates of lasting problems. A `board` that is no voter learns only of its own pods and problems. */
+/** `known` has the dates of lasting problems. A `board` that is not a voter sees only its own pods and problems. */
 export function overviewOf(topics: FleetTopics, known: Attentions, board: string | undefined): Overview {
   const view = topics.view();
   const troubles = topics.troubleView();

@@ -18,7 +18,7 @@ import { overviewOf } from "./overview.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
 import { claimTopic, place } from "./topics/topic-of.ts";
-import { follower, followObjects } from "./touched-topics.ts";
+import { createFollow, followObjects } from "./touched-topics.ts";
 
 export interface TelemetryOptions extends Environment, FleetTopicsOptions {
   /** This voter's id. */
@@ -26,11 +26,11 @@ export interface TelemetryOptions extends Environment, FleetTopicsOptions {
   readonly client: ApiClient;
   readonly boards: BoardTelemetryCarrier;
   readonly voters: VoterTelemetryCarrier;
-  /** Calls back whenever `facts` may answer differently. Returns a function that unsubscribes. */
+  /** Calls the listener whenever `facts` may have changed. Returns a function that unsubscribes. */
   readonly onFactsChange: (listener: () => void) => () => void;
 }
 
-/** Changes are gathered for so long: a rollout touches a workload many times at once. */
+/** Changes are batched for this long, because a rollout changes a workload many times at once. */
 const gatherMs = 50;
 
 const historySeconds = 5 * 60;
@@ -44,11 +44,11 @@ export class Telemetry {
   readonly #boards: BoardStates;
   readonly #attention: AttentionWatch;
   readonly #listeners = new Set<AttentionListener>();
-  /** By name, so that a topic that was touched several times is published once. */
+  /** The topics to publish, by name, so that a topic with several changes is published once. */
   readonly #due = new Map<string, TelemetryTopic>();
   /** The second up to which the history of each board is published. */
   readonly #historyPublished = new Map<string, number>();
-  /** By the name of a workload's topic: its verdict and count at the last look. */
+  /** Each workload's verdict and count at the last check, by topic name. */
   #judged: ReadonlyMap<string, string> = new Map();
   #cancelFlush: (() => void) | undefined;
   #endEvents = () => {};
@@ -68,7 +68,7 @@ export class Telemetry {
       signal,
     );
     const touch = (touched: Iterable<TelemetryTopic>) => this.#touch(touched);
-    this.#topics = new FleetTopics(options, this.#boards, follower(options.informers, touch));
+    this.#topics = new FleetTopics(options, this.#boards, createFollow(options.informers, touch));
     this.#attention = new AttentionWatch({
       clock: options.clock,
       view: () => this.#topics.troubleView(),
@@ -80,7 +80,7 @@ export class Telemetry {
     signal.addEventListener("abort", () => this.#readersChanged(false), { once: true });
   }
 
-  /** Calls `listener` at once and after every change, also without readers. Returns a function that ends that. */
+  /** Calls `listener` at once and after every change, even without readers. Returns a function that unsubscribes. */
   watchAttention(listener: AttentionListener): () => void {
     this.#listeners.add(listener);
     this.#attention.look();
@@ -90,7 +90,7 @@ export class Telemetry {
     };
   }
 
-  /** With a `board`, only what concerns that one. */
+  /** With `board`, returns only the entries that concern that board. */
   overview(board: string | undefined): Overview {
     return overviewOf(this.#topics, this.#attention.attentions, board);
   }
@@ -148,7 +148,7 @@ export class Telemetry {
       { about: "node", node, what: "uplink" },
     ]);
     this.#touchClaims(volumes);
-    // Seldom: readers have heard each measurement as it came.
+    // The history is published rarely: current readers have already received each measurement.
     const last = history?.samples.at(-1)?.[0] ?? 0;
     if (Math.abs(last - (this.#historyPublished.get(node) ?? 0)) < historySeconds) return;
     this.#historyPublished.set(node, last);
@@ -175,7 +175,7 @@ export class Telemetry {
     if (this.#listeners.size === 0 || this.#signal.aborted) this.#attention.stop();
   }
 
-  /** There are new readers: publishes every topic before it returns. */
+  /** Called for new readers. Publishes every topic before it returns. */
   #begin(): void {
     const { client, clock, random, log } = this.#options;
     this.#mark(this.#topics.all());
@@ -238,7 +238,7 @@ export class Telemetry {
     this.#due.clear();
   }
 
-  /** Tells Home Assistant of the device that a topic belongs to. */
+  /** Publishes the Home Assistant discovery message for a topic's device. */
   #announce(topic: TelemetryTopic, exists: boolean): void {
     const { fleet, version } = this.#options;
     const { nodes } = this.#topics.informers;
@@ -251,7 +251,7 @@ export class Telemetry {
       if (node === undefined) this.outlets.retain(name, "");
       else this.outlets.announce(name, ({ hasWill }) => boardDiscovery(fleet, version, node, { metrics, hasWill }));
     } else if (topic.about === "workload" && topic.resource !== "jobs") {
-      // Jobs come and go, and Home Assistant would keep a history of each.
+      // Jobs are short-lived, and Home Assistant would keep a history of each.
       if (exists)
         this.outlets.announce(discoveryTopic(fleet, topic), () => applicationDiscovery(fleet, version, topic));
       else this.outlets.retain(discoveryTopic(fleet, topic), undefined);

@@ -1,4 +1,4 @@
-/** Which topics a change of an object concerns. */
+/** Finds the topics that a change of an object affects. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
 import type { Change, Informer } from "../client/informer.ts";
@@ -12,13 +12,13 @@ import { claimTopic, place, podTopic } from "./topics/topic-of.ts";
 type Touch = (touched: Iterable<TelemetryTopic>) => void;
 type TopicsOf<T> = (object: T) => Iterable<TelemetryTopic>;
 
-/** The topics are made only if they are read. */
+/** The topics are computed lazily. */
 function touchOnChange<T>(informer: Informer<T>, topicsOf: TopicsOf<T>, touch: Touch): void {
   informer.onChange((change) => touch(versionsOf(change).values().flatMap(topicsOf)));
 }
 
-/** For the kinds of extensions. */
-export function follower(informers: SharedInformers, touch: Touch): Follow {
+/** Creates the function with which extensions watch their own kinds. */
+export function createFollow(informers: SharedInformers, touch: Touch): Follow {
   return (resource, topicsOf = () => []) => {
     const informer = informers.for(resource);
     touchOnChange(informer, topicsOf, touch);

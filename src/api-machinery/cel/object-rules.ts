@@ -212,7 +212,7 @@ function sameBody(value: unknown, before: unknown): boolean {
   return sameJson(bodyOf(value), bodyOf(before));
 }
 
-/** What is wrong with the rules of a schema; `path` is the field path of it. */
+/** Returns the errors in the CEL rules of a schema. `path` is the schema's field path. */
 export function validateRules(schema: StructuralSchema, path: string): Cause[] {
   const causes = (schema["x-kubernetes-validations"] ?? []).flatMap((rule, index) => {
     const at = `${path}.x-kubernetes-validations[${index}]`;

@@ -19,14 +19,14 @@ export function creatorFields(object: object, type: FieldType, hasStatus: boolea
     const value = (object as Readonly<Record<string, unknown>>)[name];
     const isEver =
       isPlainObject(value) &&
-      (everPresent.has(name) || (typeOf(type, name).type !== "atomic" && isEverPresent(type, name)));
+      (everPresent.has(name) || (typeOf(type, name).type !== "atomic" && isAlwaysPresent(type, name)));
     const below = levelText(value, typeOf(type, name), name === "metadata" ? serverMetadata : none, isEver);
     if (!isEver || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isEver, below));
   }
   return joinTexts(texts);
 }
 
-/** The parts of a value; empty where it is one whole, or has none. `isEver`: an empty object has the value, too. */
+/** Encodes the fields below `value`; empty if it is atomic or has none. `isEver`: an empty object has `value`, too. */
 function levelText(value: unknown, type: FieldType, unowned = none, isEver = false): string {
   if (typeof value !== "object" || value === null) return "";
   if (isPlainObject(value)) {
@@ -35,7 +35,7 @@ function levelText(value: unknown, type: FieldType, unowned = none, isEver = fal
     for (const name of namesIn(value, unowned)) {
       const member = value[name];
       const inner = typeof member === "object" ? typeOf(type, name) : undefined;
-      const isThere = isEver && inner !== undefined && inner.type !== "atomic" && isEverPresent(type, name);
+      const isThere = isEver && inner !== undefined && inner.type !== "atomic" && isAlwaysPresent(type, name);
       const below = inner === undefined ? "" : levelText(member, inner, none, isThere);
       if (!isThere || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isThere, below));
     }
@@ -65,8 +65,8 @@ function namesIn(object: object, unowned: ReadonlySet<string>): string[] {
   return isSorted ? names : names.sort();
 }
 
-function isEverPresent(type: FieldType, name: string): boolean {
-  return type.type === "struct" && type.isEverPresent(name);
+function isAlwaysPresent(type: FieldType, name: string): boolean {
+  return type.type === "struct" && type.isAlwaysPresent(name);
 }
 
 function typeOf(type: FieldType, name: string): FieldType {

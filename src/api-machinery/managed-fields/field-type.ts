@@ -18,8 +18,8 @@ export type FieldType =
   | {
       readonly type: "struct";
       field(name: string): FieldType;
-      /** Whether an empty object of Kubernetes' type has this member already, so that nobody adds it. */
-      isEverPresent(name: string): boolean;
+      /** Whether an empty object of Kubernetes' type already has this field, so that no manager adds it. */
+      isAlwaysPresent(name: string): boolean;
     }
   | { readonly type: "map"; readonly values: FieldType }
   /** A list whose elements are identified by these fields. */
@@ -83,14 +83,14 @@ function structType(schema: Unwrapped): FieldType {
     return made;
   };
   let present: ReadonlySet<string> | undefined;
-  const isEverPresent = (name: string) => {
-    present ??= everPresentFields(schema);
+  const isAlwaysPresent = (name: string) => {
+    present ??= alwaysPresentFields(schema);
     return present.has(name);
   };
-  return { type: "struct", field, isEverPresent };
+  return { type: "struct", field, isAlwaysPresent };
 }
 
-function everPresentFields(schema: Unwrapped): ReadonlySet<string> {
+function alwaysPresentFields(schema: Unwrapped): ReadonlySet<string> {
   const { definition = "" } = schema.meta;
   if (!definition.startsWith("io.k8s.")) return new Set();
   const byValue = omittedAtZero(definition);

@@ -1,4 +1,4 @@
-/** Turns a file of a ManifestSource into objects. This is the one place that knows the formats of such files. */
+/** Parses a file of a ManifestSource into objects. Only this module depends on the formats of such files. */
 import { isMap, isNode, isScalar, isSeq, type Node } from "yaml";
 import { manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../api/rules/manifests/placed-object.ts";
@@ -9,15 +9,15 @@ import { eachYamlDocument, type YamlDocument } from "../yaml/yaml-document.ts";
 import { yamlValue } from "../yaml/yaml-value.ts";
 
 export interface ManifestFile {
-  /** As messages show it. */
+  /** The path to show in messages. */
   readonly path: string;
   readonly bytes: Uint8Array;
 }
 
-/** Parses only as far as it is iterated. Throws `UsageError` that begins with file and line. */
+/** Parses lazily. Throws `UsageError` with a message that begins with the file and line. */
 export function* objectsOfFile(file: ManifestFile): Generator<PlacedObject> {
   const { path, bytes } = file;
-  // A file is empty while a program writes it anew, and often after a power cut. Its objects must not go for that.
+  // A file is empty while a program rewrites it, and often after a power cut. That must not prune its objects.
   if (bytes.length === 0) throw new UsageError(`${path} is empty: fill it or delete it`);
   if (/(^|\/)(kustomization|chart)\.ya?ml$/i.test(path))
     throw new UsageError(`${path}: Kustomize and Helm are not run: keep what they print in a folder of its own`);
@@ -60,7 +60,7 @@ function placed(file: ManifestFile, line: number, prefix: string, object: PlainO
   return { object, name, placeOf };
 }
 
-/** Of the deepest part of the path that the document at `line` has. */
+/** Returns the line of the deepest part of `path` that exists in the document at `line`. */
 function lineOfField({ bytes }: ManifestFile, line: number, path: string): number {
   const document = eachYamlDocument(textOfBytes(bytes)).find((each) => each.lineOf(each.parsed.contents) === line);
   let node: unknown = document?.parsed.contents;

@@ -1,6 +1,6 @@
 /**
- * Fields that Kubernetes' OpenAPI requires, and that have a default here: a request may leave them out, and every answer
- * has them. The schemas cannot tell these from the fields that have a default in Kubernetes, too.
+ * Fields that Kubernetes' OpenAPI requires but that have a default here: optional in requests, present in every
+ * response. The schemas cannot distinguish them from fields that have a default in Kubernetes, too.
  */
 export const answeredFields: Readonly<Record<string, string>> = {
   "io.k8s.api.admissionregistration.v1.MutatingWebhook": "name clientConfig admissionReviewVersions",

@@ -107,12 +107,12 @@ function parameterOf({ type, uniqueItems, ...same }: OpenApiParameter): object {
 function definitionOf({ definitions }: OpenApiDocument, name: string): unknown {
   const definition = definitions[name] ?? {};
   const alternative = Object.hasOwn(alternatives, name) ? alternatives[name] : undefined;
-  if (alternative === undefined) return schemaOf(withAnsweredFields(definition, name));
+  if (alternative === undefined) return schemaOf(withRequiredResponseFields(definition, name));
   return { description: definition.description, ...alternative };
 }
 
-/** Only in v3, from which clients are generated. kubectl validates by v2, and would refuse manifests that work. */
-function withAnsweredFields(definition: OpenApiSchema, name: string): OpenApiSchema {
+/** Only for v3, the input of client generators. kubectl validates by v2, and would refuse valid manifests. */
+function withRequiredResponseFields(definition: OpenApiSchema, name: string): OpenApiSchema {
   const answered = ownValue(answeredFields, name)?.split(" ");
   return answered === undefined
     ? definition

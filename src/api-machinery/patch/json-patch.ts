@@ -25,9 +25,9 @@ const operationSchema = z.discriminatedUnion("op", [
 type Operation = z.infer<typeof operationSchema>;
 
 /**
- * Applies the operations in order and returns the patched document; the arguments stay as they are. Throws `ApiError`:
- * `BadRequest` for what is no patch, `Invalid` for an unknown operation, a path that does not exist or a test that fails, and
- * `RequestEntityTooLarge` for more than a patch may do: copies can double a document with every operation.
+ * Applies the operations in order and returns the patched document; the arguments are not changed. Throws `ApiError`:
+ * `BadRequest` for a malformed patch, `Invalid` for an unknown operation, a missing path or a failed test, and
+ * `RequestEntityTooLarge` beyond the size limits: each `copy` operation can double a document.
  */
 export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw ApiError.badRequest("not a JSON patch: it must be a list of operations");

@@ -2,7 +2,7 @@
 import { fieldNumbers } from "./field-numbers.ts";
 
 export interface NumberedField {
-  /** As in JSON; of an inlined message, the last part of its definition. */
+  /** The name in JSON. For an inlined message, the last part of its definition's name. */
   readonly name: string;
   readonly number: number;
   /** A message whose fields JSON shows as the outer message's own. */
@@ -10,7 +10,7 @@ export interface NumberedField {
   readonly isOmittedAtZero: boolean;
 }
 
-/** None for a definition that the table lacks. */
+/** Returns an empty list for a definition that is not in the table. */
 export function numberedFields(definition: string): readonly NumberedField[] {
   const numbers = Object.hasOwn(fieldNumbers, definition) ? (fieldNumbers[definition] ?? "") : "";
   return Array.from(numbers.matchAll(/(\+?)([^ =]+)=(\d+)(\??)/gu), ([, plus, name = "", number, zero]) => ({

@@ -29,10 +29,10 @@ export function parseYaml(text: string, { keepsLast = false }: { readonly keepsL
   return refusingDepth(() => [...parsedDocuments(text, keepsLast)]);
 }
 
-/** As the API server allows in one request. Each costs kilobytes and dozens of microseconds. */
+/** The same limit as for one API request. Each token costs kilobytes and dozens of microseconds. */
 const tokensMax = 25_000;
 
-/** As `parseYaml`, but one document of limited size at a time, so that the caller can do other work in between. */
+/** Like `parseYaml`, but yields one size-limited document at a time, so the caller can do other work in between. */
 export function* eachYamlDocument(text: string): Generator<YamlDocument> {
   const documents = parsedDocuments(text, false, limitedTokens);
   const next = () => refusingDepth(() => documents.next());
@@ -101,7 +101,7 @@ function* parsedDocuments(source: string, keepsLast: boolean, tokensOf = allToke
 /** The keys with which a manifest begins. */
 const objectKeys = ["apiVersion", "kind", "metadata"];
 
-/** Throws `UnreadableTextError` for the first key that its map already has. */
+/** Throws `UnreadableTextError` for the first duplicate key in a map. */
 function refuseRepeatedKey(document: Document.Parsed, lines: LineCounter): void {
   const keysOfMaps = new Map<unknown, Map<unknown, Scalar>>();
   const placeOf = (key: Scalar) => lines.linePos(key.range?.[0] ?? 0);

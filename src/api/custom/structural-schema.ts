@@ -78,7 +78,7 @@ export function parseStructuralSchema(value: unknown): StructuralSchema | undefi
   return structuralSchemaSchema.safeParse(value).data;
 }
 
-/** Why `value` is no schema. */
+/** Returns the reasons why `value` is not a structural schema. */
 export function structuralIssues(value: unknown): readonly z.core.$ZodIssue[] {
   return structuralSchemaSchema.safeParse(value, { reportInput: true }).error?.issues ?? [];
 }

@@ -1,4 +1,4 @@
-/** The newer rules for a version of a custom kind: what its author would otherwise notice only on Kubernetes. */
+/** Stricter validation for a version of a custom kind. Without it, these mistakes would show only on Kubernetes. */
 
 import { ownValue } from "../../lib/own-value.ts";
 import type { CustomVersion } from "../kinds/apiextensions/custom-resource-definition-spec.ts";
@@ -76,7 +76,7 @@ function validateNode(schema: StructuralSchema, path: string): Cause[] {
   ];
 }
 
-/** Only plain values: the default of an object or a list is completed by those of its members before it is judged. */
+/** Checks only scalars: the default of an object or list would first need the defaults of its members. */
 function validateDefault(schema: StructuralSchema, path: string): Cause[] {
   return schema.default === undefined || typeof schema.default === "object"
     ? []

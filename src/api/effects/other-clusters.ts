@@ -1,4 +1,4 @@
-/** What manifests for k3s, MetalLB, kube-vip and CoreDNS set in vain, and what to write here. */
+/** Settings for k3s, MetalLB, kube-vip and CoreDNS that have no effect here, and their replacements. */
 import { ownValue } from "../../lib/own-value.ts";
 import { isConfigMap, isService } from "../kinds/kind-guards.ts";
 import type { ApiObject } from "../meta/object-meta.ts";

@@ -1,4 +1,4 @@
-/** Warnings about pods that are valid but hardly meant so, or that name things as formerly. */
+/** Warnings about pods that are valid but probably mistaken, or that use deprecated names. */
 
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
@@ -31,7 +31,7 @@ const formerAnnotations: readonly (readonly [prefix: string, message: string])[]
   [appArmorAnnotation, `deprecated since v1.30; ${useField("appArmorProfile")}`],
 ];
 
-/** Further warnings about one container, without its path. */
+/** Returns additional warnings about one container, without its field path. */
 export type ContainerWarnings = (spec: PodSpec, container: Container) => readonly string[];
 
 /** `path` is that of the specification: `spec.template.spec`. `annotations` are those of the pod or its template. */
@@ -93,7 +93,7 @@ function containerWarnings(container: Container, path: string): string[] {
   return [...found, ...typingWarnings(container, path)];
 }
 
-/** Lists whose elements should differ, and names that should not be empty. */
+/** Warns about duplicate list elements and empty names. */
 function repetitionWarnings({ imagePullSecrets = [], hostAliases = [] }: PodSpec, path: string): string[] {
   const names = imagePullSecrets.map(({ name = "" }) => name);
   const repeated = [

@@ -9,7 +9,7 @@ import { labelValue } from "../validation/names.ts";
 const required = "requiredDuringSchedulingIgnoredDuringExecution";
 const preferred = "preferredDuringSchedulingIgnoredDuringExecution";
 
-/** `path` is that of the specification: `spec.template.spec`. */
+/** `path` is the field path of the pod spec: `spec.template.spec`. */
 export function placementWarnings({ affinity, topologySpreadConstraints }: PodSpec, path: string): string[] {
   const spread = each(topologySpreadConstraints, `${path}.topologySpreadConstraints`, podTermWarnings);
   if (affinity === undefined) return spread;

@@ -1,4 +1,4 @@
-/** Warnings about valid values that are almost surely mistyped: units, names of images, and a word processor's signs. */
+/** Warnings about valid values that are probably typing errors: units, image names, and typographic characters. */
 
 import { ownValue } from "../../lib/own-value.ts";
 import type { Container } from "../kinds/container.ts";
@@ -9,7 +9,7 @@ import { dnsLabel, dnsSubdomain } from "../validation/names.ts";
 /** `amount` is memory or disk space, in its canonical text. */
 export function byteWarnings(amount: string | undefined, path: string): string[] {
   if (amount === undefined) return [];
-  // Who writes `128m` means megabytes, and asks for an eighth of a byte. The words are Kubernetes'.
+  // `128m` is meant as megabytes, but is an eighth of a byte. The warning's text is Kubernetes'.
   if (amount.endsWith("m") && quantityMilliValue(amount) % 1_000 !== 0)
     return [`${path}: fractional byte value "${amount}" is invalid, must be an integer`];
   if (!/^[1-9]\d{0,4}$/.test(amount)) return [];
@@ -21,9 +21,9 @@ export function typingWarnings(container: Container, path: string): string[] {
   const imageFault = imageMistake(image);
   return [
     ...(imageFault === undefined ? [] : [`${path}.image: no board can pull this image, because ${imageFault}`]),
-    ...command.flatMap((word, index) => signWarnings(word, `${path}.command[${index}]`)),
-    ...args.flatMap((word, index) => signWarnings(word, `${path}.args[${index}]`)),
-    ...env.flatMap(({ value = "" }, index) => signWarnings(value, `${path}.env[${index}].value`)),
+    ...command.flatMap((word, index) => typographyWarnings(word, `${path}.command[${index}]`)),
+    ...args.flatMap((word, index) => typographyWarnings(word, `${path}.args[${index}]`)),
+    ...env.flatMap(({ value = "" }, index) => typographyWarnings(value, `${path}.env[${index}].value`)),
     ...(["limits", "requests"] as const).flatMap((list) => {
       const place = (name: string) => `${path}.resources.${list}[${name}]`;
       const cpu = ownValue(resources[list], "cpu") ?? "";
@@ -48,7 +48,7 @@ function imageMistake(image: string): string | undefined {
   return /[A-Z]/.test(repository) ? "its name must be in lower case" : undefined;
 }
 
-function signWarnings(text: string, path: string): string[] {
+function typographyWarnings(text: string, path: string): string[] {
   const curlyQuote = /[\u2018-\u201F]/;
   if (curlyQuote.test(text.charAt(0)) && curlyQuote.test(text.slice(-1)))
     return [`${path}: curly quotes do not quote, so they are a part of the value: use " or '`];

@@ -20,7 +20,7 @@ export const accessModeSchema = z.enum(["ReadWriteOnce", "ReadOnlyMany", "ReadWr
 export type AccessMode = z.infer<typeof accessModeSchema>;
 export const volumeModeSchema = z.enum(["Filesystem", "Block"]);
 
-/** Charts write `dataSource: {}` for none. */
+/** Helm charts write `dataSource: {}` to mean no data source. */
 function withoutEmpty(source: unknown): unknown {
   return isPlainObject(source) && Object.values(source).every((value) => value === "") ? undefined : source;
 }
@@ -73,7 +73,7 @@ export function validateClaimSpec(spec: ClaimSpec, path: string): Cause[] {
   return causes;
 }
 
-/** The newer rules, for the names of other objects. */
+/** Validates the names of the objects that a claim refers to. Earlier releases did not check them. */
 export function validateClaimSources(spec: ClaimSpec, path: string): Cause[] {
   return [
     ...validateText(spec.volumeAttributesClassName || undefined, dnsSubdomain, `${path}.volumeAttributesClassName`),

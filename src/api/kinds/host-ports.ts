@@ -2,7 +2,7 @@
 import type { Pod } from "./pod.ts";
 import { sidecarsOf } from "./pod-state.ts";
 
-/** A port of the board that routes to one of a pod's. */
+/** A port on the board that is forwarded to a pod's port. */
 export interface HostPort {
   readonly protocol: "TCP" | "UDP" | "SCTP";
   readonly port: number;

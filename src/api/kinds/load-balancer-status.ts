@@ -28,7 +28,7 @@ export const loadBalancerStatusSchema = define(`${prefix}.LoadBalancerStatus`, "
 });
 export type LoadBalancerStatus = z.infer<typeof loadBalancerStatusSchema>;
 
-/** Of a Service or an Ingress. */
+/** Validates the load balancer status of a Service or an Ingress. */
 export function validateBalancerAddresses({
   ingress,
 }: {

@@ -65,7 +65,7 @@ const resource = defineResource<Namespace>({
   },
 });
 
-/** No single request may delete them all. */
+/** A single request must not be able to delete all namespaces. */
 export const namespaceResource: Resource<Namespace> = {
   ...resource,
   verbs: resource.verbs.filter((verb) => verb !== "deletecollection"),

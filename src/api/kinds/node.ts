@@ -15,8 +15,8 @@ import { taintSchema } from "./taint.ts";
 
 const prefix = definitionPrefix.core;
 
-/** The two fields are one. Where they differ, `podCIDR` counts: older clients change only that. */
-function withBothRanges<S extends { podCIDR?: string | undefined; podCIDRs?: string[] | undefined }>(spec: S): S {
+/** Keeps `podCIDR` and `podCIDRs` in agreement. If they differ, `podCIDR` wins: older clients change only that. */
+function withSyncedPodCidrs<S extends { podCIDR?: string | undefined; podCIDRs?: string[] | undefined }>(spec: S): S {
   const { podCIDRs = [], podCIDR = podCIDRs[0] } = spec;
   return podCIDR === undefined ? spec : { ...spec, podCIDR, podCIDRs: podCIDRs[0] === podCIDR ? podCIDRs : [podCIDR] };
 }
@@ -53,7 +53,7 @@ export const nodeSchema = define(
         taints: "Keep pods away that do not tolerate them.",
       },
     )
-      .overwrite(withBothRanges)
+      .overwrite(withSyncedPodCidrs)
       .default({}),
     status: nodeStatusSchema.prefault({}),
   },

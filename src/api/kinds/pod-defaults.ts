@@ -25,8 +25,8 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
 }
 
 /**
- * Empty text and 0 stand for the default where they mean nothing themselves. Templates of earlier releases have
- * them, and keep them, so that their hashes do not change.
+ * Replaces `""` and 0 with the default where they have no meaning of their own. Templates of earlier releases keep
+ * these values, so that their hashes do not change.
  */
 export function withFilledDefaults(spec: PodSpec): PodSpec {
   const fill = (container: Container): Container => {

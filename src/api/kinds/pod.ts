@@ -175,7 +175,7 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
   validateUpdate: (next, current) => [...validatePodUpdate(next, current), ...validateQosClass(next, current)],
 });
 
-/** The class follows from the spec. Clients that do not know the field leave it out. */
+/** The QoS class follows from the spec. Older clients omit the field. */
 function validateQosClass({ status: { qosClass } }: Pod, { status: { qosClass: before } }: Pod): Cause[] {
   return qosClass === undefined || before === undefined ? [] : immutable("status.qosClass", qosClass, before);
 }

@@ -121,7 +121,7 @@ function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector }
   return causes;
 }
 
-/** A quota still limits those of its resources that fit the scope. Without any it limits nothing. */
+/** Unsuitable resources are tolerated if the quota still limits others that fit the scope. */
 function validateSelectedScopes({ spec: { hard = {}, scopeSelector } }: ResourceQuota): Cause[] {
   const names = Object.keys(hard);
   return (scopeSelector?.matchExpressions ?? []).flatMap(({ scopeName }) => {

@@ -82,7 +82,7 @@ function validateSecret({ data, type }: Secret): Cause[] {
   ];
 }
 
-/** Messages never show the content. */
+/** Error messages never include the Secret's content. */
 function validateContent({ data, type }: Secret): Cause[] {
   if (type === "kubernetes.io/basic-auth") {
     const keys = ["username", "password"];

@@ -12,7 +12,7 @@ export function needsAddress(spec: Pick<ServiceSpec, "type" | "clusterIP">): boo
   return spec.type !== "ExternalName" && !isHeadless(spec);
 }
 
-/** Whether every board routes to it. */
+/** Whether every board opens ports for the Service. */
 export function usesNodePorts({ type }: Typed): boolean {
   return type === "NodePort" || type === "LoadBalancer";
 }

@@ -104,7 +104,7 @@ export function validateServiceUpdate(next: WithStatus, current: WithStatus): Ca
   return [
     ...keptAddress(next.spec, current.spec),
     ...keptHealthPort(next.spec, current.spec),
-    ...keptClass(next.spec, current.spec),
+    ...validateClassUnchanged(next.spec, current.spec),
     ...validateNewAddresses(next, current),
   ];
 }
@@ -117,7 +117,7 @@ function validateNewAddresses({ spec, status }: WithStatus, current: WithStatus)
   return [forbidden("status.loadBalancer.ingress", "may only be used when `spec.type` is 'LoadBalancer'")];
 }
 
-function keptClass(next: ServiceSpec, current: ServiceSpec): Cause[] {
+function validateClassUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[] {
   const { loadBalancerClass } = next;
   const isKept =
     next.type !== "LoadBalancer" || current.type !== "LoadBalancer" || loadBalancerClass === current.loadBalancerClass;

@@ -20,12 +20,12 @@ import { validateContainerSecurity, validatePodSecurity } from "./submitted-pod/
 import { validateVariableSources } from "./submitted-pod/validate-sources.ts";
 import { validateMountOptions, validateVolumeContent } from "./submitted-pod/validate-volume-content.ts";
 
-/** Of a pod, a workload, a CronJob and a PodTemplate. */
+/** The paths of the pod spec in a pod, a workload, a CronJob and a PodTemplate. */
 const specPaths = ["spec", "spec.template.spec", "spec.jobTemplate.spec.template.spec", "template.spec"].map((path) =>
   path.split("."),
 );
 
-/** `object` is one that the schema of `resource` has parsed. Objects without a pod spec have no causes. */
+/** `object` must have been parsed by the schema of `resource`. Returns no causes for objects without a pod spec. */
 export function validateSubmittedPod(resource: AnyResource, object: ApiObject): Cause[] {
   if (resource.isCustom === true) return [];
   return specPaths.flatMap((steps) => {
@@ -48,7 +48,7 @@ function validateSpec(spec: PodSpec, path: string): Cause[] {
     ...validateContainerAmounts(container, spec, at),
     ...validateContainerSecurity(container, spec, at),
     ...validateMountOptions(container, at),
-    ...validateActions(container, spec, at),
+    ...validateProbesAndHooks(container, spec, at),
   ];
   return [
     ...lists.flatMap((list) => validateEach<Container>(spec[list], `${path}.${list}`, validateContainer)),
@@ -64,8 +64,8 @@ function validateSpec(spec: PodSpec, path: string): Cause[] {
   ];
 }
 
-/** Probes and hooks. */
-function validateActions(
+/** Validates probes and lifecycle hooks. */
+function validateProbesAndHooks(
   container: Container,
   { terminationGracePeriodSeconds: grace }: PodSpec,
   path: string,

@@ -29,7 +29,7 @@ export function base64OfBytes(bytes: Uint8Array): string {
   return parts.join("");
 }
 
-/** The bytes of valid base64 as UTF-8. */
+/** Decodes valid base64 as UTF-8 text. */
 export function textOfBase64(base64: string): string {
   return new TextDecoder().decode(bytesOfBase64(base64));
 }

@@ -3,7 +3,7 @@ import { z } from "zod";
 import { annotate, define, definitionPrefix, int64, requiredText, text } from "./schema.ts";
 import { time } from "./time.ts";
 
-/** Plain text in OpenAPI, as in Kubernetes: generated clients would get another type for the status of each condition. */
+/** A plain string in OpenAPI, as in Kubernetes. Otherwise generated clients would get one status type per condition. */
 export const conditionStatusSchema = annotate(z.enum(["True", "False", "Unknown"]), { openapi: { type: "string" } });
 export type ConditionStatus = z.infer<typeof conditionStatusSchema>;
 

@@ -137,12 +137,12 @@ export const text = z
   .string()
   .transform((value) => (value === "" ? undefined : value))
   .optional();
-/** Any string, with these values in OpenAPI. Validation checks them, so that an object with another one can still be changed. */
+/** Accepts any string; OpenAPI lists `choices`. Validation checks them, so objects with other values stay editable. */
 export function choice(choices: readonly string[], schema: z.ZodString = z.string()): z.ZodString {
   return annotate(schema, { openapi: { type: "string", enum: choices } });
 }
 
-/** As `text`, for a `choice`. */
+/** Like `text`, for a `choice`. */
 export function choiceText(choices: readonly string[]) {
   return choice(choices)
     .transform((value) => (value === "" ? undefined : value))

@@ -12,7 +12,7 @@ import { healthRowSchema } from "./health-row.ts";
 export const healthAnnotation = "bramble.io/health";
 const healthReport = defineBoardReport(healthAnnotation, z.array(z.unknown()).readonly());
 
-/** Rows that cannot be read are left out. */
+/** Skips unreadable rows. */
 export function healthOf(node: Pick<Node, "metadata">): readonly HealthRow[] {
   return healthReport.read(node).value?.flatMap((row) => healthRowSchema.safeParse(row).data ?? []) ?? [];
 }
@@ -46,7 +46,7 @@ export function healthConditions(
       return withCondition(before, conditionOf(type, rows), now);
     })
     .map((condition) => {
-      // `kubectl describe node` would show the year 1. A later time would be written at every heartbeat.
+      // Without a time, `kubectl describe node` shows the year 1. A current one would need a write at every heartbeat.
       return { ...condition, lastHeartbeatTime: condition.lastTransitionTime };
     });
 }

@@ -1,4 +1,4 @@
-/** A row of a board's health table, as Nodes, topics and the board's own record have it. */
+/** A row of a board's health table, as it appears on Nodes, in topics and in the board's own record. */
 import { z } from "zod";
 import { faultConditions, type HealthRow } from "../../lib/parts/fault.ts";
 
@@ -7,7 +7,7 @@ export const healthRowSchema = z.object({
   reason: z.string().meta({ description: "The kind of fault, such as TunnelBlocked; the same in every release." }),
   message: z.string().meta({ description: "What does not work, and why." }),
   remedy: z.string().meta({ description: "What to do." }),
-  // A later release may know further conditions.
+  // A later release may add conditions.
   condition: z.enum(faultConditions).catch("Degraded").meta({ description: "The Node's condition that shows it." }),
   isCritical: z.boolean().optional().meta({ description: "Whether the board loses data, or is about to." }),
   since: z.iso.datetime().meta({ description: "When the fault began, by the board's clock." }),

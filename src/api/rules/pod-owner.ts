@@ -11,14 +11,14 @@ export interface PodOwner {
 
 const plurals: ReadonlyMap<string, string> = new Map([
   ["DaemonSet", "daemonsets"],
-  // Of a pod that serves until its replacement is available: see `controllers/values-restart`.
+  // Owns an old pod that serves until its replacement is available: see `controllers/values-restart`.
   ["Deployment", "deployments"],
   ["StatefulSet", "statefulsets"],
   ["Job", "jobs"],
   ["ReplicaSet", "replicasets"],
 ]);
 
-/** The workload that a person made: a ReplicaSet that is a Deployment's stands for that one. */
+/** Returns the workload that the user created: for a Deployment's ReplicaSet, the Deployment. */
 export function podOwner(pod: ApiObject): PodOwner | undefined {
   const owner = controllerOf(pod);
   const resource = plurals.get(owner?.kind ?? "");

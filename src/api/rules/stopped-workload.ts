@@ -1,4 +1,4 @@
-/** How a workload is stopped without being deleted, in terms that Kubernetes understands too. */
+/** Marks for a workload that is stopped but not deleted. They work on Kubernetes, too. */
 
 /** On a Deployment or StatefulSet that was scaled to 0: the number of replicas to start it with. */
 export const stoppedReplicasAnnotation = "bramble.io/replicas-before-stop";

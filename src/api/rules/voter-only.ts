@@ -12,7 +12,7 @@ export interface VoterOnly {
   readonly node: string;
   /** The record counts only while this voter is a member: a board may take the name later. */
   readonly voterId: string;
-  /** Of its bramble. */
+  /** The machine's version of Bramble. */
   readonly version: string;
   readonly health: readonly HealthRow[];
 }

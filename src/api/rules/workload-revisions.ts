@@ -6,7 +6,7 @@ export interface WorkloadRevision {
   readonly revision: number;
   /** The change that made it, as its author described it. */
   readonly cause?: string;
-  /** Where and why it failed, then its log, if the fleet has undone it. */
+  /** Set if the revision was rolled back: where and why it failed, followed by its log. */
   readonly failure?: string;
   readonly images: readonly string[];
   /** A strategic merge patch of the workload. */
@@ -36,7 +36,7 @@ export function revisionResource(resource: string): "replicasets" | "controllerr
   return resource === "daemonsets" || resource === "statefulsets" ? "controllerrevisions" : undefined;
 }
 
-/** Whether `rollout undo` has a revision to return to, as far as the workload itself shows it. `resource` is a plural. */
+/** Whether `rollout undo` has a revision to return to, judged by the metadata alone. `resource` is a plural. */
 export function hasEarlierRevision(resource: string, { annotations, generation = 1 }: RevisedMetadata): boolean {
   // Scaling a Deployment changes its generation, too.
   return (resource === "deployments" ? Number(annotations?.[revisionKey]) : generation) > 1;

@@ -1,2 +1,2 @@
-/** On a Node: the ports at which the board serves Ingresses, `80,443`. */
+/** The Node annotation with the ports on which the board serves Ingresses: `80,443`. */
 export const ingressPortsAnnotation = "bramble.io/ingress-ports";

@@ -1,9 +1,9 @@
 const sshPort = 22;
 
-/** UDP. On it, boards agree which of them answers for a Service's address on the LAN. */
+/** The UDP port on which boards agree which of them answers for a Service's LAN address. */
 export const lanAdvertisementPort = 8885;
 
-/** No Service gets these at a board's own address. `fleetPorts`: those on which boards reach each other. */
+/** The ports that no Service gets on a board's own address. `fleetPorts` are the ports for traffic between boards. */
 export function keptPortsOf(fleetPorts: Readonly<Record<string, number>>): readonly number[] {
   return [sshPort, ...Object.values(fleetPorts)];
 }

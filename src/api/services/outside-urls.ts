@@ -8,7 +8,7 @@ interface BalancerStatus {
   };
 }
 
-/** The dashboard does not load the kinds' schemas, so these name only the fields that are read. */
+/** The dashboard does not load the kinds' schemas, so these types list only the fields that are read. */
 interface ReachedService {
   readonly spec: {
     readonly externalIPs?: readonly string[] | undefined;
@@ -59,7 +59,7 @@ export function serviceUrls({ spec, status }: ReachedService, board: string | un
   });
 }
 
-/** Of the routes to the Services that `isWanted`. None while no board serves the Ingress. */
+/** The URLs of the routes to Services that match `isWanted`. Empty while no board serves the Ingress. */
 export function ingressUrls(
   { spec, status }: ReachedIngress,
   isWanted: (service: string) => boolean,
@@ -77,13 +77,13 @@ export function ingressUrls(
     .map(({ host, path = "" }) => {
       const isSecure = spec.tls?.some(({ hosts = [] }) => hosts.some((name) => covers(name, host))) === true;
       const scheme = isSecure ? "https" : "http";
-      // Of a pattern, the literal beginning.
+      // If the path is a pattern, use its literal prefix.
       const [literal = ""] = /^\/[\w\-./~%]*?(?=$|\.?[^\w\-./~%])/.exec(path) ?? [];
       return urlOf(scheme, host ?? address, ports[scheme]) + (literal === "/" ? "" : literal);
     });
 }
 
-/** `port` is the one to connect to; `named` tells the protocol. */
+/** `port` is the port to connect to; `named` determines the protocol. */
 export function portUrl(host: string, port: number, named: NamedPort): string {
   return urlOf(schemeOf(named), host, port);
 }

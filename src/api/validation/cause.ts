@@ -21,18 +21,18 @@ export interface Cause extends StatusCause {
   readonly message: string;
   /** `spec.containers[0].image` */
   readonly field: string;
-  /** The path that Kubernetes gives to this mistake, where that is not its place in the manifest. */
+  /** The path that Kubernetes reports for this mistake, if it differs from the path in the manifest. */
   readonly reportedField?: string;
   /** See `tolerated`. */
   readonly isTolerated?: true;
 }
 
-/** For input that Kubernetes refuses, and with which an earlier release did something sensible: it gets a warning. */
+/** Marks causes as mere warnings. Use it for input that Kubernetes refuses but an earlier release handled sensibly. */
 export function tolerated(causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ ...cause, isTolerated: true }));
 }
 
-/** As a `Status` lists it: programs get Kubernetes' path. kubectl shows the causes alone, so the message has the exact place. */
+/** Formats a cause for a `Status`: Kubernetes' path in `field`, and the exact path in the message, for kubectl. */
 export function statusCause({ reason, message, field, reportedField = field }: Cause): StatusCause {
   return { reason, message: reportedField === field ? message : `${message} (at ${field})`, field: reportedField };
 }

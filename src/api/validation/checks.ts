@@ -11,7 +11,7 @@ export function validateChoice(value: string | undefined, choices: readonly stri
   return value === undefined || choices.includes(value) ? [] : [notSupported(path, value, choices)];
 }
 
-/** Names each value that has come before. */
+/** Reports each duplicate value. */
 export function validateUnique(values: readonly string[], pathOf: (index: number) => string): Cause[] {
   const causes: Cause[] = [];
   if (values.length < 2) return causes;
@@ -22,13 +22,13 @@ export function validateUnique(values: readonly string[], pathOf: (index: number
   return causes;
 }
 
-/** `path` is that of the list. */
+/** `path` is the field path of the list. */
 export function validateEach<Item>(
   items: readonly Item[] | undefined,
   path: string,
   validate: (item: Item, path: string) => readonly Cause[],
 ): Cause[] {
-  // Every write passes here many times, and V8's `flatMap` takes ten times as long as a loop.
+  // Every write calls this many times, and V8's `flatMap` is ten times slower than a loop.
   const causes: Cause[] = [];
   items?.forEach((item, index) => {
     for (const cause of validate(item, `${path}[${index}]`)) causes.push(cause);

@@ -91,14 +91,14 @@ export const portName: TextRule = (text) => {
   return undefined;
 };
 
-/** `example.com/ingress`: who does something. */
+/** A domain-prefixed path, such as the controller name `example.com/ingress`. */
 export const domainPath: TextRule = (text) => {
   const [domain = "", ...rest] = text.split("/");
   const isPath = dnsSubdomain(domain) === undefined && rest.join("/") !== "";
   return isPath ? undefined : 'must be a domain-prefixed path (such as "acme.io/foo")';
 };
 
-/** A path that stays within the directory that it begins in. */
+/** A relative path that cannot leave its base directory. */
 export const innerPath: TextRule = (text) => {
   if (text.startsWith("/")) return "must be a relative path";
   return text.split("/").includes("..") ? "must not contain '..'" : undefined;

@@ -17,8 +17,8 @@ export function validateIpAddress(text: string, path: string): Cause[] {
 }
 
 /**
- * As `validateIpAddress`, for the target of traffic. Link-local and loopback addresses are refused: they would reach
- * the client's own node, or to services that only the node may use.
+ * Like `validateIpAddress`, for the target of traffic. Refuses link-local and loopback addresses: they would reach the
+ * client's own node, or services that only the node may use.
  */
 export function validateTargetAddress(text: string, path: string): Cause[] {
   if (!isIpAddress(text)) return validateIpAddress(text, path);

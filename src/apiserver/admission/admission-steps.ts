@@ -12,7 +12,7 @@ import { defaultStorageClass } from "./default-storage-class.ts";
 import { defaultTolerations } from "./default-tolerations.ts";
 import { limitBounds, limitDefaults } from "./limit-ranger.ts";
 import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
-import { respectOlderReleases } from "./older-releases.ts";
+import { checkOlderReleases } from "./older-releases.ts";
 import { podSecurity } from "./pod-security.ts";
 import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
 import { runtimeOfPod } from "./runtime-class.ts";
@@ -28,7 +28,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       warnOfEffects(plugins.flatMap(({ containerWarnings }) => containerWarnings ?? [])),
       ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
       warnOfMissingNames,
-      respectOlderReleases(plugins.flatMap(({ features = [] }) => features)),
+      checkOlderReleases(plugins.flatMap(({ features = [] }) => features)),
       nameRequester,
       contentFinalizer,
       defaultStorageClass,

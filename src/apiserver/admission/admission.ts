@@ -42,7 +42,7 @@ export interface AdmissionContext {
 
 /** Admission webhooks. Each function throws `ApiError` where one of them refuses the request, or fails and must not. */
 export interface Webhooks {
-  /** Whether it is known that there are neither webhooks nor policies, as in most fleets. */
+  /** True if there are certainly no webhooks and no policies, as in most fleets. */
   readonly areNone: boolean;
   /**
    * The object as the mutating webhooks leave it. If one of them has changed it, `complete` adds what the server itself

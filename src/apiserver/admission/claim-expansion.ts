@@ -1,4 +1,4 @@
-/** Lets a claim ask for more only if its class allows volumes to grow. */
+/** Lets a claim request more storage only if its class allows volume expansion. */
 
 import { ApiError } from "../../api/api-error.ts";
 import { isClaim } from "../../api/kinds/kind-guards.ts";

@@ -1,4 +1,4 @@
-/** In a fleet of two releases, nothing is stored that a voter would get wrong, and boards that are too old are named. */
+/** In a fleet with mixed releases, refuses objects that an older voter would mishandle, and warns of older boards. */
 import { ApiError } from "../../api/api-error.ts";
 import { isNode } from "../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
@@ -12,7 +12,7 @@ import { addedFeatures, type Feature, formerTemplates, kubernetesFeatures } from
 
 const namesMax = 5;
 
-export function respectOlderReleases(ofPlugins: readonly Feature[]): MutatingStep {
+export function checkOlderReleases(ofPlugins: readonly Feature[]): MutatingStep {
   const all = [...ofPlugins, ...kubernetesFeatures];
   return (context, request) => {
     const { resource, subresource, object, oldObject } = request;
@@ -43,7 +43,7 @@ async function judge(
   return former !== undefined && olderThan(formerTemplates.before, voters) !== undefined ? former : object;
 }
 
-/** A machine that has not reported yet has no version, and holds nothing up. */
+/** A machine that has not reported yet has no version, and blocks nothing. */
 type Versions = readonly (readonly [name: string, version: string | undefined])[];
 
 /** Lists the machines that run an older release, for a message; undefined if there are none. */

@@ -1,7 +1,6 @@
 /**
- * What earlier releases would ignore or get wrong, in a fleet that still has them. A release adds a `Feature` to its
- * capability's `ApiPlugin` for each new kind, annotation or field that people write
- * (docs/design/releases-side-by-side.md).
+ * Features that earlier releases would ignore or mishandle. A release adds a `Feature` to its capability's `ApiPlugin`
+ * for each new kind, annotation or field that users write (docs/design/releases-side-by-side.md).
  */
 
 import type { PodSpec } from "../../api/kinds/pod-spec.ts";
@@ -10,15 +9,15 @@ import { type AnyResource, isOfKind } from "../../api/resource.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 export interface Feature {
-  /** The subject of a sentence, in the plural. */
+  /** A plural noun that messages use as their subject. */
   readonly name: string;
-  /** The first release that has it. Every voter must have it: any of them may lead, or serve a board. */
+  /** The first release with the feature. Every voter needs it, because any voter may lead or serve a board. */
   readonly since: string;
-  /** What a plain board of an earlier release does; undefined if it need not know the feature. */
+  /** How a non-voting board of an earlier release behaves; undefined if the feature does not affect it. */
   readonly onOlderBoards?: string;
   /** Every object of these kinds uses the feature. */
   readonly kinds?: readonly AnyResource[];
-  /** Whether another object uses it. */
+  /** Whether an object of another kind uses the feature. */
   isUsedBy?(object: ApiObject): boolean;
 }
 
@@ -46,8 +45,8 @@ function uses(object: ApiObject, { kinds = [], isUsedBy }: Feature): boolean {
 }
 
 /**
- * Up to 0.4.0, every template got `enableServiceLinks: true`. Such a leader does not recognize its own ReplicaSets if their
- * Deployment lacks the field, and makes new ones without end.
+ * Up to 0.4.0, every template got `enableServiceLinks: true`. A leader of such a release does not recognize its own
+ * ReplicaSets if their Deployment lacks the field, and creates new ones endlessly.
  */
 export const formerTemplates = {
   before: "0.5.0",
@@ -56,7 +55,7 @@ export const formerTemplates = {
     const spec = templateSpecOf(object);
     if (spec === undefined || spec.enableServiceLinks !== undefined) return undefined;
     if (isControlled(object)) return undefined;
-    // A template that is stored without it keeps its hash.
+    // A stored template without the field must keep its hash.
     if (before !== undefined && sameJson(spec, templateSpecOf(before))) return undefined;
     const { spec: own } = object as Workload;
     const template = { ...own?.template, spec: { ...spec, enableServiceLinks: true } };
@@ -65,7 +64,7 @@ export const formerTemplates = {
   },
 } as const;
 
-/** A controller's objects follow their owner, which has been judged. */
+/** Objects with a controller are not checked, because their owner was. */
 function isControlled({ metadata }: ApiObject): boolean {
   return metadata.ownerReferences?.some(({ controller }) => controller) === true;
 }
@@ -74,12 +73,12 @@ interface Workload {
   readonly spec?: { readonly template?: { readonly spec?: PodSpec } };
 }
 
-/** Of the kinds whose controllers compare templates. */
+/** Returns the pod spec only for kinds whose controllers compare templates. */
 function templateSpecOf(object: ApiObject): PodSpec | undefined {
   return object.apiVersion === "apps/v1" ? (object as Workload).spec?.template?.spec : undefined;
 }
 
-/** An older leader drops them from the copies that it makes, with the same result as above. */
+/** An older leader drops these fields when it copies a template, and then does not recognize its own ReplicaSets. */
 function hasFieldsOf134(spec: PodSpec | undefined): boolean {
   const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
   return (

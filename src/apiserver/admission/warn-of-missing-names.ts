@@ -1,4 +1,4 @@
-/** Warns when a new object names a StorageClass or a label of nodes that other clusters have, and this fleet has not. */
+/** Warns when a new object names a StorageClass or node label that other clusters have but this fleet lacks. */
 
 import { missingNodeLabels } from "../../api/effects/other-clusters.ts";
 import { isClaim, isVolume } from "../../api/kinds/kind-guards.ts";
@@ -14,7 +14,7 @@ import { readCollection } from "../storage/object-store.ts";
 import type { MutatingStep } from "./admission.ts";
 import { readStorageClasses } from "./read-storage-classes.ts";
 
-/** The built-in kinds that have a pod's specification or claims' templates hold them at these places. */
+/** The fields in which built-in kinds hold a pod spec or claim templates. */
 interface WorkloadSpec extends Partial<Pick<PodSpec, "nodeSelector" | "affinity">> {
   readonly template?: { readonly spec?: WorkloadSpec };
   readonly jobTemplate?: { readonly spec?: WorkloadSpec };
@@ -25,7 +25,7 @@ export const warnOfMissingNames: MutatingStep = ({ fleet }, { resource, subresou
   if (subresource !== undefined || resource.isCustom === true) return object;
   const added = (namesOf: (object: ApiObject) => readonly string[]) =>
     namesOf(object).filter((name) => oldObject === undefined || !namesOf(oldObject).includes(name));
-  const labels = added(knownLabels);
+  const labels = added(requiredMissingLabels);
   const classes = added(storageClasses);
   if (labels.length + classes.length === 0) return object;
   return warningsOf(fleet, labels, classes).then((warnings) => {
@@ -59,8 +59,8 @@ function specOf(object: ApiObject): WorkloadSpec {
   return (object as { readonly spec?: WorkloadSpec }).spec ?? {};
 }
 
-/** Those of `missingNodeLabels` that its pods require. */
-function knownLabels(object: ApiObject): readonly string[] {
+/** Returns the labels from `missingNodeLabels` that the object's pods require. */
+function requiredMissingLabels(object: ApiObject): readonly string[] {
   const own = specOf(object);
   const { nodeSelector, affinity } = (own.jobTemplate?.spec ?? own).template?.spec ?? own;
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];

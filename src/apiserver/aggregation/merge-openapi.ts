@@ -40,7 +40,7 @@ function complete(item: Readonly<Record<string, unknown>>, common: Named): objec
   );
 }
 
-/** `{"$ref": "#/parameters/limit"}` does not resolve in the fleet's document. */
+/** Inlines parameters, because `{"$ref": "#/parameters/limit"}` does not resolve in the fleet's document. */
 function withParameters(part: Readonly<Record<string, unknown>>, common: Named): object {
   const { parameters } = part;
   if (!Array.isArray(parameters)) return part;

@@ -1,4 +1,4 @@
-/** A client in this process that has only the rights of a ServiceAccount. Other clients in it are not authorized at all. */
+/** An in-process client with only the rights of a ServiceAccount. Other in-process clients skip authorization. */
 import type { ApiTransport, Identity } from "../../api/exchange.ts";
 import type { ApiServer } from "../api-server.ts";
 import {

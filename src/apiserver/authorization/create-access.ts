@@ -27,7 +27,7 @@ export interface Access {
   /** Tokens that people get from an OpenID Connect provider. */
   readonly providerTokens: ProviderTokens;
   readonly keys: ServiceAccountKeys;
-  /** Each of these names the rights that its paths need. */
+  /** Each stream declares the rights that its paths need. */
   readonly streams: readonly PluginStream[];
   /** Absent where nothing is noted. */
   readonly audit?: AuditLog;

@@ -1,4 +1,4 @@
-/** Exchanges the code of a sign-in link for the token that `bramble dashboard` has left with it. It makes no token itself. */
+/** Exchanges the code of a sign-in link for the token that `bramble dashboard` stored with it. Creates no token. */
 import { createHash } from "node:crypto";
 import { ApiError } from "../../api/api-error.ts";
 import { secretSchema } from "../../api/kinds/secret.ts";

@@ -1,7 +1,7 @@
 /**
- * The port to extensions: programs that the API server asks over HTTPS, such as admission webhooks and aggregated APIs.
- * The adapter opens connections, keeps them for later requests, and connects to no loopback, link-local or
- * metadata address unless told to.
+ * The port to extensions: programs that the API server calls over HTTPS, such as admission webhooks and aggregated
+ * APIs. The adapter reuses its connections. It refuses loopback, link-local and metadata addresses unless `isAnywhere`
+ * is set.
  */
 import type { ClientRequest, OutgoingHttpHeaders } from "node:http";
 

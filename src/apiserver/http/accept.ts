@@ -52,7 +52,7 @@ interface MediaType {
   readonly parameters: ReadonlyMap<string, string>;
 }
 
-/** A client sends the same headers with every request. */
+/** Cached, because a client sends the same headers with every request. */
 const mediaTypes = remembered((list): readonly MediaType[] => list.split(",").map((clause) => parseMediaType(clause)));
 
 export const parseMediaType = remembered((text): MediaType => {

@@ -1,32 +1,32 @@
-/** Limits the headers of requests, and refuses what is no HTTP with a `Status`. */
+/** Limits the size of request headers, and answers malformed HTTP with a `Status`. */
 import { STATUS_CODES } from "node:http";
 import type { Server } from "node:https";
 import type { Duplex } from "node:stream";
 import { ApiError } from "../../api/api-error.ts";
 
-/** As Kubernetes: `kubectl exec` puts the whole command into the URL. */
-const generousBytes = 1 << 20;
-/** For the many connections that anybody may open: each could fill its limit. */
-const plainBytes = 64 << 10;
-/** Of the connections without a certificate of the fleet, so many have the generous limit at a time. */
-const generousAnonymousMax = 32;
+/** The same limit as in Kubernetes: `kubectl exec` puts the whole command into the URL. */
+const largeLimitBytes = 1 << 20;
+/** A lower limit for the many connections that anybody may open, because each could use all of its limit. */
+const smallLimitBytes = 64 << 10;
+/** How many connections without a certificate of the fleet may have the higher limit at a time. */
+const largeAnonymousMax = 32;
 
-/** A client that is still sending would get a reset in place of the answer. */
+/** Delay before closing. Without it, a client that is still sending would get a TCP reset instead of the response. */
 const lingerMs = 2_000;
 
 export function limitHeaders(server: Server): void {
   const limits = new WeakMap<Duplex, number>();
   let anonymous = 0;
-  // Before Node's own listener, which gives the connection's parser the server's limit.
+  // Runs before Node's own listener, which passes the server's limit to the connection's parser.
   server.prependListener("secureConnection", (socket) => {
-    const isCounted = !socket.authorized && anonymous < generousAnonymousMax;
+    const isCounted = !socket.authorized && anonymous < largeAnonymousMax;
     if (isCounted) {
       anonymous += 1;
       socket.once("close", () => {
         anonymous -= 1;
       });
     }
-    const maxHeaderSize = socket.authorized || isCounted ? generousBytes : plainBytes;
+    const maxHeaderSize = socket.authorized || isCounted ? largeLimitBytes : smallLimitBytes;
     limits.set(socket, maxHeaderSize);
     Object.assign(server, { maxHeaderSize });
   });
@@ -35,7 +35,7 @@ export function limitHeaders(server: Server): void {
     const isAnswering = Boolean(
       (socket as { readonly _httpMessage?: { readonly headersSent: boolean } })._httpMessage?.headersSent,
     );
-    // The parser reports each further piece of the request.
+    // The parser reports an error again for each further chunk of the request.
     if (socket.writableEnded) return;
     if (bytesMax === undefined || !socket.writable || isAnswering) return void socket.destroy();
     socket.end(replyTo(code, bytesMax));

@@ -10,7 +10,7 @@ import { type HttpReply, replyHeaders } from "./send-reply.ts";
 const lingerMsMax = 5_000;
 const droppedBytesMax = 4 * bodyBytesMax;
 
-/** The whole answer is sent at once; only the end of the connection waits. */
+/** Sends the whole response at once, and delays only the closing of the connection. */
 export function refuseUpload(request: IncomingMessage, response: ServerResponse, reply: HttpReply, clock: Clock): void {
   response.writeHead(reply.status, {
     "content-length": reply.body.length,

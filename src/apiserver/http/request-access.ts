@@ -103,10 +103,10 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
 function rightsNeeded(line: RequestLine, { streams }: Access): Rights {
   const { target, method } = line;
   const asked = logRunsRight(line) ?? attributesOf({ method, path: target.path, query: target.query });
-  return streams.find(({ prefix }) => target.path.startsWith(prefix))?.rights(asked, target) ?? withRightToAct(asked);
+  return streams.find(({ prefix }) => target.path.startsWith(prefix))?.rights(asked, target) ?? withCreateRight(asked);
 }
 
-/** The log of a deleted pod needs the right that the pod's log needed. */
+/** Reading the log of a deleted pod needs the same right as reading a pod's log. */
 function logRunsRight({ target, method }: RequestLine): RequestAttributes | undefined {
   const namespace = method === "GET" ? namespaceOfLogRuns(target.path) : undefined;
   if (namespace === undefined) return undefined;
@@ -167,11 +167,11 @@ async function decide(identity: Identity, [first, ...more]: Rights, authorizer: 
 const actingSubresources = new Set(["exec", "attach", "portforward"]);
 
 /**
- * Commands and forwarded ports are a POST over SPDY and a GET over a WebSocket, which cannot be anything else. A user
- * who may only read must not run commands by choosing the protocol, so `create` is needed besides, as in Kubernetes since
- * 1.35 (AuthorizePodWebsocketUpgradeCreatePermission).
+ * Exec and port forwarding use POST over SPDY, but must use GET over a WebSocket. A read-only user must not be able to
+ * run commands by choosing the protocol, so `create` is also required, as in Kubernetes since 1.35
+ * (AuthorizePodWebsocketUpgradeCreatePermission).
  */
-function withRightToAct(attributes: RequestAttributes): Rights {
+function withCreateRight(attributes: RequestAttributes): Rights {
   if (attributes.type !== "resource" || attributes.verb === "create") return [attributes];
   const { group, resource, subresource } = attributes;
   const acts = group === "" && resource === "pods" && actingSubresources.has(subresource);

@@ -17,7 +17,7 @@ const requestsMax = 200;
 const streamsMax = 1000;
 /** Lists wait for one another, and must leave capacity for requests that are answered at once. */
 const listsMax = 100;
-/** Anybody may ask to join, as slowly as they like, and must leave capacity for clients with rights. */
+/** Anybody may send join requests, however slowly. They must leave capacity for authorized clients. */
 const joinsMax = 20;
 
 /** Shared: an error with its own stack would cost every request a fortieth of its time. */
@@ -60,7 +60,7 @@ export function createRequestHandler(options: HttpServices) {
     const trail = options.apiServer.access.audit?.trailOf(request);
     let isAnswered = false;
     response.on("close", () => {
-      // A route that has sent its own answer has nothing left to end, and the event would cost a fiftieth of a write.
+      // No abort if the route has sent its whole response: nothing is left to cancel, and it costs 2 % of a write.
       if (!isAnswered || !response.writableFinished) gone.abort(clientGone);
       end(response.headersSent ? response.statusCode : 0);
       trail?.complete(response.headersSent ? response.statusCode : undefined);
@@ -86,7 +86,7 @@ export function createRequestHandler(options: HttpServices) {
   };
 }
 
-/** Returns the route's answer. A reply is sent here; a function is left to the caller, to count as a stream instead. */
+/** Returns the route's result. A reply is sent here; a function is returned to the caller, and counts as a stream. */
 async function answer(route: Route, exchange: HttpExchange, { apiServer, isOwnHost }: HttpServices): Promise<Answer> {
   const { request, response } = exchange;
   refuseForeignPages(request, isOwnHost);

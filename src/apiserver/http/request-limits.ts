@@ -82,8 +82,8 @@ export class LargeBodies {
   }
 
   /**
-   * Runs `action` on a large body that has arrived completely, one at a time: a slow sender must not delay the
-   * others. The next one begins when the action ends, or calls `endTurn` because it only waits from then on.
+   * Runs `action` on a large body that has arrived completely, one at a time: a slow sender must not delay the others.
+   * The next action begins when this one ends or calls `endTurn`, which it does if it only has to wait from then on.
    */
   async workOn<T>(action: (endTurn: () => void) => Promise<T>): Promise<T> {
     const work = Promise.withResolvers<T>();

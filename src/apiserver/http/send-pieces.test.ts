@@ -117,15 +117,15 @@ it("has room again as soon as what it holds is released, and no more of it for b
   const second = budget.hold(read);
   const third = budget.hold(read);
   await new Promise(setImmediate);
-  expect(budget.isCrowded).toBe(true);
+  expect(budget.hasWaitingReads).toBe(true);
   budget.release(first);
   budget.release(first);
   const one = await Promise.race([second, third]);
   await new Promise(setImmediate);
-  expect(budget.isCrowded).toBe(true);
+  expect(budget.hasWaitingReads).toBe(true);
   budget.release(one);
   await Promise.all([second, third]);
-  expect(budget.isCrowded).toBe(false);
+  expect(budget.hasWaitingReads).toBe(false);
 });
 
 it("has room again when a long answer is refused before it is sent", async () => {

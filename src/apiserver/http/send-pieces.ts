@@ -22,8 +22,8 @@ interface Held {
 }
 
 /**
- * Limits the bytes of responses that clients have not taken yet: at the limit, reading from the store pauses. Slow
- * clients delay nobody while there is space, and are disconnected only when others wait for that space.
+ * Limits the response bytes that clients have not received yet: at the limit, reading from the store pauses. Slow
+ * clients are disconnected only when other requests wait for that space.
  */
 export class ResponseBudget {
   readonly #reads: Semaphore;
@@ -37,7 +37,7 @@ export class ResponseBudget {
   }
 
   /** Whether a read waits for space. */
-  get isCrowded(): boolean {
+  get hasWaitingReads(): boolean {
     return this.#waiting.length > 0;
   }
 
@@ -125,7 +125,7 @@ async function sendLong(first: Piece, reading: AsyncIterator<Piece>, isPacked: b
 async function taken(sink: Writable, { budget, clock }: Outgoing): Promise<void> {
   for (let times = 1; sink.writableLength > writeBytesMax && !sink.destroyed; times += 1) {
     const isMoving = await movesWithin(sink, timeoutMs, clock);
-    if (!isMoving && (budget.isCrowded || times === timeoutTimes)) sink.destroy();
+    if (!isMoving && (budget.hasWaitingReads || times === timeoutTimes)) sink.destroy();
   }
 }
 

@@ -15,7 +15,7 @@ const stallMsMax = 30_000;
 
 export const jsonType = "application/json";
 
-/** Maximum length of all warnings together, and of one if they are too long: a header has limited space. */
+/** Header space is limited. If all warnings together exceed the first limit, each is cut to the second. */
 const warningsLengthMax = 4096;
 const warningLengthMax = 256;
 

@@ -55,7 +55,7 @@ async function serveRequest(
   const document = method === "GET" ? await documents.reply(target, request.headers) : undefined;
   if (document !== undefined) return sendOrStream(request, response, document);
   apiServer.access.audit?.trailOf(request).submitted(submission.body);
-  const resource = await shownResource(apiServer.kinds, target.path);
+  const resource = await tableResource(apiServer.kinds, target.path);
   const isWatch = method === "GET" && booleanOption(target.query, "watch");
   const isYaml = !isWatch && prefersYaml(request.headers.accept);
   const rendering = isYaml ? asItself : negotiateRendering(exchange, resource);
@@ -105,8 +105,8 @@ export function asksForList(method: ApiRequest["method"], { path, query }: Reque
   return route?.type === "resource" && route.path.name === undefined;
 }
 
-/** The kind whose objects can be shown as rows. */
-async function shownResource(kinds: ServedKinds, path: string): Promise<AnyResource | undefined> {
+/** Returns the kind to use for table output, if the path has one. */
+async function tableResource(kinds: ServedKinds, path: string): Promise<AnyResource | undefined> {
   const route = parseRoute(path);
   if (route?.type !== "resource") return undefined;
   const { subresource = "status" } = route.path;

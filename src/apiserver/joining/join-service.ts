@@ -61,7 +61,7 @@ export function createJoinService(options: JoinServiceOptions): JoinService {
       await requireToken(objects, request, clock.nowMs());
       const authority = await options.openAuthority();
       const certificatePem = await certify(authority, fleet, request);
-      await spareVoterOnly(store, request);
+      await protectVoterOnlyName(store, request);
       await claimName(objects, request.node, certificatePem);
       const { node, role, address } = request;
       if (role === "voter") await becomeMember(store, request, `${address}:${options.brokerPort}`);
@@ -116,10 +116,10 @@ async function certify(authority: CertificateAuthority, fleet: string, request: 
 }
 
 /**
- * The name of a voter-only machine has no Node that would keep it. Only the machine itself may join under it again, after the
- * loss of its data: as a voter, at its address. Throws `ApiError` (409) for any other.
+ * Protects the name of a voter-only machine, which has no Node to reserve it. Only the machine itself may join under
+ * that name again, after losing its data: as a voter, from its address. Throws `ApiError` (409) otherwise.
  */
-async function spareVoterOnly({ members, reader }: ReplicatedStore, { node, role, address }: JoinRequest) {
+async function protectVoterOnlyName({ members, reader }: ReplicatedStore, { node, role, address }: JoinRequest) {
   const member = members.find((each) => each.node === node);
   if (member === undefined || (role === "voter" && hostOf(member.address) === address)) return;
   if ((await readVoterOnly(reader, member)) === undefined) return;

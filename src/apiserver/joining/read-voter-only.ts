@@ -5,7 +5,7 @@ import type { StoreReader } from "../../store/types.ts";
 import { decodeObject } from "../storage/object-codec.ts";
 import { objectKey } from "../storage/object-key.ts";
 
-/** What a voter-only machine says of itself; undefined for a board. */
+/** Reads the record of a voter-only machine; undefined for a board. */
 export async function readVoterOnly(reader: StoreReader, { id, node }: Member): Promise<VoterOnly | undefined> {
   const stored = await reader.get(objectKey(configMapResource, voterOnlyPlace(node)));
   const record = stored && voterOnlyOf(configMapResource.schema.parse(decodeObject(stored.value, stored.modRevision)));

@@ -33,9 +33,9 @@ export interface RejoinOptions extends JoinServiceOptions {
 const forbiddenTo = { group: "", plural: "voters" };
 
 /**
- * Answers a board's request to become a voter. The certificate that it showed is its credential: no token is needed, and the
- * new certificate is for the same key. The new voter is added before its old self is taken out, so that the board has
- * its membership all the while and may ask again after any failure. Throws `ApiError`.
+ * Handles a board's request to become a voter. The board's certificate is its credential, so no token is needed; the
+ * new certificate is for the same key. The new voter is added before the board's old entry is removed, so the board
+ * never loses its membership and may retry after any failure. Throws `ApiError`.
  */
 export async function rejoin(options: RejoinOptions, caller: BoardCaller, body: unknown): Promise<JoinAnswer> {
   const { store, fleet, log } = options;

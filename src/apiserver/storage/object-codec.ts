@@ -26,7 +26,7 @@ export function decodeObject(value: string, revision: Revision): ApiObject {
   return object;
 }
 
-/** `object` in any version of its kind. Of the built-in kinds, only Kubernetes' have several versions. */
+/** `object` may be in any version of its kind. Among the built-in kinds, only Kubernetes' own have several versions. */
 export function encodeObject(object: ApiObject): string {
   const stored = kubernetesKinds.findKind(object.apiVersion, object.kind)?.conversion?.toStored(object) ?? object;
   const { kind, apiVersion, metadata, ...rest } = stored;
@@ -112,7 +112,7 @@ function unpackManagers(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEn
   });
 }
 
-/** The second line's managers in both forms that readers need, each made when it is first asked for. */
+/** The managers from a stored value's second line, in both forms that readers need, each computed on first use. */
 class StoredManagers {
   readonly #packed: readonly ManagedFieldsEntry[];
   #entries: readonly ManagedFieldsEntry[] | undefined;
@@ -135,12 +135,12 @@ class StoredManagers {
 }
 
 const recentManagers = remembered((packed) => new StoredManagers(packed), { keptMax: 16 });
-/** A part of a text keeps all of it in memory. */
+/** Limits the cache, because a substring keeps its whole string in memory. */
 const rememberedLengthMax = 16_384;
 
 /**
- * The answer to a write and its watchers read the same managers, and so do objects that were made alike within a
- * second, such as the pods of a rollout. `packed` is a part of `value`.
+ * Cached: a write's response and its watchers read the same managers, as do similar objects that were created within
+ * one second, such as the pods of a rollout. `packed` is a substring of `value`.
  */
 function readManagers(packed: string, value: string): StoredManagers {
   return value.length <= rememberedLengthMax ? recentManagers(packed) : new StoredManagers(packed);

@@ -10,7 +10,7 @@ import { collectionPrefix } from "./object-key.ts";
 import { SharedJson } from "./shared-json.ts";
 import { withDeadline } from "./with-deadline.ts";
 
-/** Longer than an election takes, shorter than a person waits. */
+/** Longer than an election, but short enough for a waiting user. */
 const fleetDeadlineMs = 10_000;
 
 export interface StoredObject {
@@ -24,7 +24,7 @@ export interface ObjectStore {
   readonly shared: Pick<SharedObjects, "at">;
   /** An object as its clients see it: JSON and a line break. Shared: never to be changed. */
   json(key: StoreKey, revision: Revision, value: string): Buffer;
-  /** As `json`, if that version was read lately. Absent where JSON is not kept. */
+  /** Like `json`, but only if that version is cached. Absent if the backend has no JSON cache. */
   keptJson?(key: StoreKey, revision: Revision): Buffer | undefined;
   /** An object that is not shared: the state before a change. */
   decode(value: string, revision: Revision): ApiObject;

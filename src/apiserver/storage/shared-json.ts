@@ -8,7 +8,7 @@ import { objectText } from "./object-codec.ts";
 
 /** Over a thousand pods. */
 const keptBytesMax = 4 * 1024 * 1024;
-/** Objects that nobody has read for so long make space for others, and an idle voter keeps none. */
+/** Objects leave the cache after this time without a read, so an idle voter caches none. */
 const keptMs = 10_000;
 
 interface Encoded {
@@ -38,7 +38,7 @@ export class SharedJson {
     return json;
   }
 
-  /** As `at`, if that version was read lately. */
+  /** Like `at`, but only if that version is cached. */
   kept(key: StoreKey, revision: Revision): Buffer | undefined {
     const known = this.#kept.get(key);
     if (known?.revision !== revision) return undefined;

@@ -6,8 +6,8 @@ export class DeadlineError extends Error {
 }
 
 /**
- * The outcome of `action`, or `DeadlineError` after `deadlineMs`, or the caller's own reason as soon as it aborts. The
- * action learns of it through its signal, and is not awaited. `whyLate` may know a better error than `DeadlineError`.
+ * Returns the result of `action`. Throws `DeadlineError` after `deadlineMs`, or the caller's reason if the caller
+ * aborts. The action is then aborted and not awaited. `whyLate` may return a more specific error than `DeadlineError`.
  */
 export function withDeadline<T>(
   clock: Clock,

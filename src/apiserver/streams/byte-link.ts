@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 
 export interface ByteLink {
-  /** Takes the parts in order, at once; resolves when there is space for more. Rejects when the link is closed. */
+  /** Queues the parts at once, in order; resolves when there is space for more. Rejects when the link is closed. */
   write(parts: readonly Uint8Array[]): Promise<void>;
   /** The bytes of the other end, until it finishes. Unread bytes hold it back. Read it once. */
   read(): AsyncIterable<Uint8Array>;

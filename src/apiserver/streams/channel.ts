@@ -14,8 +14,8 @@ export interface Channel {
   readonly gone: AbortSignal;
 }
 
-/** Passes a client's bytes to channel 0 of a board's stream. Never rejects: the end of the stream has the reason. */
-export async function passToBoard(stream: BoardStream, channel: Channel): Promise<void> {
+/** Forwards a client's bytes to channel 0 of a board's stream. Never rejects: the stream's end reports any error. */
+export async function forwardToBoard(stream: BoardStream, channel: Channel): Promise<void> {
   try {
     for await (const bytes of channel.read()) await stream.write(0, bytes);
     stream.finish(0);

@@ -5,7 +5,7 @@ import type { StreamSources, Upgrade } from "./upgrade.ts";
 
 export interface PluginStream {
   readonly prefix: string;
-  /** The rights that a request below `prefix` needs. `asked` is the right to its method and path. */
+  /** The rights that a request below `prefix` needs. `asked` is the right for the request's method and path. */
   rights(asked: RequestAttributes, target: RequestTarget): Rights;
   /** Returns the function that serves the connection to its end. Throws `ApiError`. */
   open(sources: StreamSources, name: string, upgrade: Upgrade): Promise<() => Promise<void>>;

@@ -1,10 +1,10 @@
-/** Asks a board for something that it answers with one text. */
+/** Sends a request to a board and reads its single text response. */
 import type { BoardStreams, StreamRequest } from "../../protocol/board-stream.ts";
 import { asRefusal, boardRefusal, refusal } from "./board-refusal.ts";
 
 const answerBytesMax = 1024 * 1024;
 
-/** Throws `ApiError`: 503 for a board that is away, 504 for one that does not answer in time. */
+/** Throws `ApiError`: 503 if the board is offline, 504 if it does not answer in time. */
 export async function readAnswer(
   boards: BoardStreams,
   node: string,

@@ -82,7 +82,7 @@ export class StreamServer {
     }
   }
 
-  /** The logs of all runs in a namespace, for a request that was let in. Throws `ApiError`. */
+  /** Serves the logs of all runs in a namespace. The request must already be authorized. Throws `ApiError`. */
   async logRuns(namespace: string, query: RequestTarget["query"], exchange: StreamExchange) {
     return (await import("./log/serve-log-runs.ts")).serveLogRuns(this.#sources, namespace, query, exchange);
   }

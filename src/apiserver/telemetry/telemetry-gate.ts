@@ -1,6 +1,6 @@
 /** Judges readers of the public topics by the tokens and roles that hold for the API. */
 import type { TelemetryGate } from "../../protocol/telemetry/gate.ts";
-import { rightsToHear, type TopicRight } from "../../protocol/telemetry/topic-rights.ts";
+import { rightsToSubscribe, type TopicRight } from "../../protocol/telemetry/topic-rights.ts";
 import type { Access } from "../authorization/create-access.ts";
 import type { ResourceAttributes } from "../authorization/request-attributes.ts";
 
@@ -11,7 +11,7 @@ export function telemetryGate({ readToken, authorizer }: Pick<Access, "readToken
   return {
     ofToken: readToken,
     async mayHear(identity, filter) {
-      const rights = rightsToHear(fleet, filter);
+      const rights = rightsToSubscribe(fleet, filter);
       if (rights === undefined) return false;
       for (const right of rights) {
         const decision = await authorizer.authorize(identity, attributesOf(right));

@@ -10,7 +10,7 @@ const answerMsMax = 5_000;
 
 type Health = { readonly message: string } | { readonly error: string };
 
-/** `answers` tells of a voter whether it answers. */
+/** `answers` returns whether a voter is reachable. */
 export async function componentStatuses(
   store: ReplicatedStore,
   answers: (voter: Member) => Promise<boolean>,

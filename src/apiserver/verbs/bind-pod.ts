@@ -38,7 +38,7 @@ export async function bindPod(context: ServerContext, request: ObjectRequest): P
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
 }
 
-/** POST to `bindings`, the older path. Throws as `bindPod`. */
+/** Handles a POST to `bindings`, the older path. Throws like `bindPod`. */
 export function createBinding(context: ServerContext, request: VerbRequest): Promise<ApiStatus> {
   const { name } = parseBinding(request.body).metadata;
   if (name === "" || pathSegment(name) !== undefined)

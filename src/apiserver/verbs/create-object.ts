@@ -23,7 +23,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { fencedError, fenceOf, type WriteOptions } from "../storage/object-store.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { recordCreation } from "./record-managers.ts";
-import { newerCauses, parseSubmitted, refuseCauses, withoutClientZeros } from "./submitted-object.ts";
+import { validateByNewerRules, parseSubmitted, refuseCauses, withoutClientZeros } from "./submitted-object.ts";
 import { admissionOf, type ServerContext, type VerbRequest, writeOptions } from "./verb-context.ts";
 
 const attemptsMax = 20;
@@ -105,8 +105,8 @@ function newObject(
     resource.prepareForCreate(withoutClientZeros(request, { ...next, metadata: { ...next.metadata, ...given } }));
   const object = settle({ ...submitted, metadata: { ...submitted.metadata, name } });
   return admitUncharged(context, admissionOf(request, { operation: "CREATE", object, settle }), async (object) => {
-    // Boards copy static pods that already run.
-    const newer = isMirrorPod(object) ? [] : newerCauses(request, object);
+    // Mirror pods describe static pods that already run, so the newer rules do not apply.
+    const newer = isMirrorPod(object) ? [] : validateByNewerRules(request, object);
     refuseCauses(request, object, [...resource.validate(object), ...causesAtBirth(object), ...newer]);
     await requireRules(request, object);
   });

@@ -22,7 +22,7 @@ import { admissionOf, type ObjectRequest, type ServerContext, type VerbRequest, 
 /** The number of objects of a collection that are deleted at a time. */
 const deletionsMax = 16;
 
-/** The object while it waits to vanish, for most kinds a `Status` once it is gone. Throws `ApiError`. */
+/** Returns the object if its deletion is pending; otherwise, for most kinds, a `Status`. Throws `ApiError`. */
 export async function deleteObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject | ApiStatus> {
   const options = parseDeleteOptions(request);
   warnOfOrphans(request, options);

@@ -65,7 +65,7 @@ const comma = 0x2c;
 
 /** Lines of JSON between `before` and `after`, each but the first item of the list behind a comma. */
 function joinItems(before: string, isFirstItem: boolean, items: readonly Buffer[], after: string): Buffer {
-  // An item's line break leaves the space for its comma.
+  // Each item ends with a line break, which is overwritten by its comma.
   const itemBytes = items.reduce((sum, { length }) => sum + length, 0);
   const joined = Buffer.allocUnsafeSlow(Buffer.byteLength(before) + itemBytes + Buffer.byteLength(after));
   let at = joined.write(before);
@@ -88,10 +88,10 @@ function listEnd({ revision, next, remaining = 0 }: PageEnd): ListEnd {
   };
 }
 
-/** What the items of a list are. */
+/** The representation of a list's items. */
 interface Form<Item> {
   take(found: KeyValue): Item;
-  /** Of an object that was taken lately, without its value. */
+  /** Returns a cached item without reading the stored value. */
   readonly kept?: ((key: StoreKey, revision: Revision) => (Item & { readonly length: number }) | undefined) | undefined;
 }
 
@@ -239,7 +239,7 @@ async function* readPages<Item>(reading: Reading<Item>, start: ListStart): Async
       ...(isEverything && left <= pageItems && { counts: true }),
     };
     const { page, items, length, passed } =
-      (await keptPage(reading, request)) ?? (await readPage(reading, request, left));
+      (await cachedPage(reading, request)) ?? (await readPage(reading, request, left));
     const isCut = passed < page.items.length;
     revision = page.revision;
     after = page.items[passed - 1]?.key ?? after;
@@ -262,9 +262,9 @@ async function* readPages<Item>(reading: Reading<Item>, start: ListStart): Async
 interface TakenPage<Item> {
   readonly page: RangeResult;
   readonly items: readonly Item[];
-  /** The size of the page's objects together. */
+  /** The total size of the page's objects. */
   readonly length: number;
-  /** How many of them were looked at. */
+  /** How many of the page's objects were examined. */
   readonly passed: number;
 }
 
@@ -287,8 +287,8 @@ async function readPage<Item>(
   return { page, items, length: page.items.reduce((sum, { value }) => sum + value.length, 0), passed };
 }
 
-/** A page whose items are all kept. Reading their values again from the disk would be half of a repeated list's cost. */
-async function keptPage<Item>(
+/** Builds a page if all its items are cached. Reading their values from disk would double a repeated list's cost. */
+async function cachedPage<Item>(
   { objects, selection, form: { kept } }: Reading<Item>,
   request: RangeRequest,
 ): Promise<TakenPage<Item> | undefined> {

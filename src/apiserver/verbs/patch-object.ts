@@ -33,7 +33,7 @@ export async function patchObject(context: ServerContext, request: ObjectRequest
   return { status: 200, body: await updateObject(context, request, submit, merge) };
 }
 
-/** The request itself is well formed, so a result that cannot be read is invalid (422), and no bad request. */
+/** The request itself is well formed, so an unparsable result is `Invalid` (422), not `BadRequest`. */
 function parsePatched(request: ObjectRequest, patched: unknown): ApiObject {
   try {
     return parseSubmitted(request, patched);

@@ -83,7 +83,7 @@ export function checkPreconditions(
   }
 }
 
-/** Controllers, whose writes are fenced, copy stored templates, and later compare their copies with these. Statuses are compared, too. */
+/** Skips controllers' (fenced) writes and statuses: controllers compare their copies with the stored originals. */
 export function withoutClientZeros(
   { resource, fence, subresource }: VerbRequest,
   object: ApiObject,
@@ -93,8 +93,8 @@ export function withoutClientZeros(
   return isLeft ? object : withoutZeros(resource.schema, object, current);
 }
 
-/** Mistakes by rules that earlier releases did not have. What controllers make of stored objects is not judged by them. */
-export function newerCauses({ resource, fence, subresource }: VerbRequest, object: ApiObject): readonly Cause[] {
+/** Validates by the rules that earlier releases did not have. Objects that controllers write are exempt. */
+export function validateByNewerRules({ resource, fence, subresource }: VerbRequest, object: ApiObject): readonly Cause[] {
   if (fence !== undefined) return [];
   const ofPod = subresource === "status" ? [] : validateSubmittedPod(resource, object);
   return [...ofPod, ...(resource.validateSubmitted?.(object) ?? [])];

@@ -18,7 +18,7 @@ import { type Recorder, updateRecorder } from "./record-managers.ts";
 import {
   checkIdentity,
   checkPreconditions,
-  newerCauses,
+  validateByNewerRules,
   parseSubmitted,
   refuseCauses,
   withoutClientZeros,
@@ -110,7 +110,7 @@ function admitUpdate(
 
 /** Mistakes that the stored object does not have: a rule may be newer than it, and must not prevent other changes. */
 function newCauses(request: ObjectRequest, next: ApiObject, current: ApiObject): readonly Cause[] {
-  const validate = (object: ApiObject) => [...request.resource.validate(object), ...newerCauses(request, object)];
+  const validate = (object: ApiObject) => [...request.resource.validate(object), ...validateByNewerRules(request, object)];
   const causes = validate(next);
   if (causes.length === 0) return causes;
   const known = validate(current);

@@ -83,7 +83,7 @@ async function* watchEvents(
     const progress = plan.wantsBookmarks ? { progress: { clock, everyMs: silentMsMax } } : {};
     const request = { prefix: plan.prefix, after: told, signal: ending.signal, ...progress };
     for await (const batch of objects.reader.watch(request)) {
-      // The writers of these changes get their answers first: they take only promises, which all run before this.
+      // Lets the writers of these changes respond first: they need only promises, which all run before this tick.
       await new Promise((resolve) => process.nextTick(resolve));
       if (ending.signal.aborted) return;
       for (const event of batch.events) {

@@ -1,6 +1,6 @@
 /**
- * Reduces Services and EndpointSlices to the fields from which boards derive rules and names. Their versions depend only on
- * these fields.
+ * Reduces Services and EndpointSlices to the fields from which boards derive rules and names. The versions of the
+ * reduced objects depend only on these fields.
  */
 
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";

@@ -26,7 +26,7 @@ import {
 export interface ItemContext {
   readonly client: ApiClient;
   readonly board: string;
-  /** The pod as this voter last saw it, which saves a read. */
+  /** Returns the pod from this voter's cache, which saves a read. */
   readonly cachedPod: (namespace: string, name: string) => Pod | undefined;
   readonly nodesWithKey: (key: string) => readonly Node[];
   readonly hooks: readonly SliceHooks[];

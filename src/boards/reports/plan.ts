@@ -59,13 +59,13 @@ export function planNodeReport(
   const labels = { ...current.metadata.labels, ...ownLabels };
   const annotations = { ...current.metadata.annotations, ...metadata.annotations };
   const nextMetadata = { ...current.metadata, labels, annotations };
-  // Many scripts take the last condition for Ready.
+  // Many scripts assume that the last condition is Ready.
   const conditions = mergedConditions(current.status.conditions, status.conditions)?.toSorted(
     (one, other) => Number(one.type === "Ready") - Number(other.type === "Ready"),
   );
   const nextStatus = {
     ...current.status,
-    ...withAdvertised(status, current.status.capacity, hooks),
+    ...withAdvertisedResources(status, current.status.capacity, hooks),
     ...(conditions && { conditions }),
   };
   const known = {
@@ -80,7 +80,7 @@ export function planNodeReport(
 }
 
 /** Keeps resources that people advertise on the board, such as `example.com/camera`, and makes them allocatable. */
-function withAdvertised(
+function withAdvertisedResources(
   reported: Node["status"],
   known: Node["status"]["capacity"],
   hooks: readonly SliceHooks[],
@@ -230,7 +230,7 @@ export function planEventReport(board: string, reported: unknown): EventDecision
   };
 }
 
-/** The reported conditions, and those that others have set. A board removes the `passing` types by not reporting them. */
+/** Merges the reported conditions with those that others set. A board removes a `passing` type by not reporting it. */
 function mergedConditions<C extends { type: string }>(
   current: readonly C[] | undefined,
   reported: readonly C[] | undefined,

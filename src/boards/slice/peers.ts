@@ -15,10 +15,10 @@ export interface SliceChange {
 
 type Around = readonly [before: Uint8Array, after: Uint8Array];
 
-/** Texts that follow one another, one for each Node. */
+/** One text for each Node, concatenated. */
 interface Joined {
   readonly bytes: Uint8Array;
-  /** Where each text begins, and last where they all end. */
+  /** The start offset of each text, followed by the total length. */
   readonly starts: readonly number[];
 }
 
@@ -49,7 +49,7 @@ export class Peers {
     return this.#around(this.#json, key);
   }
 
-  /** There need not be a Node with the key. */
+  /** Works even if no Node has the key. */
   #around({ bytes, starts }: Joined, key: string): Around {
     const found = this.#keys.findIndex((other) => other >= key);
     const at = found < 0 ? this.#keys.length : found;

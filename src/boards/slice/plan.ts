@@ -51,7 +51,7 @@ export interface Slice {
   readonly peers: Peers;
 }
 
-/** With `held`, the peers that the board has already, the slice keeps these: that costs the same in a fleet of any size. */
+/** If `held` (the board's current peers) is given, the slice reuses it, so the cost does not grow with the fleet. */
 export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
@@ -78,7 +78,7 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
     }
   }
   for (const object of planPolicies(source.podsOn(board), source)) add(object);
-  // The board's deleted Node would return as one of the earlier peers.
+  // If the board's Node was deleted, `held` would bring it back as a peer.
   return { own, peers: held === undefined || node === undefined ? source.peers() : held };
 }
 

@@ -48,7 +48,7 @@ export function podForBoard(pod: Pod): SliceObject {
   return remember(pod, () => versioned(pod, contentVersion(versionedOfPod(pod))));
 }
 
-/** Whether both have the same version in `podForBoard`, which takes much longer to compute. */
+/** Whether `podForBoard` would give both pods the same version. Much faster than calling it. */
 export function isSameForBoard(one: Pod, other: Pod): boolean {
   return sameJson(versionedOfPod(one), versionedOfPod(other));
 }

@@ -1,6 +1,6 @@
 /**
- * The digest of one board's slice: SHA-256 of its `sliceInventory`. The Nodes of all boards precede the pods there, so the
- * hash is kept as it stands behind the Nodes, and a change of pods costs the same in a fleet of any size.
+ * The digest of one board's slice: SHA-256 of its `sliceInventory`. The inventory lists all Nodes before the pods, so
+ * the hash state after the Nodes is cached. The cost of a pod change then does not grow with the fleet.
  */
 import { createHash, type Hash } from "node:crypto";
 import { lineOf, type Peers } from "./peers.ts";
@@ -19,7 +19,7 @@ export class SliceDigest {
     const node = linesOf((key) => key === nodeKey);
     if (this.#head?.peers !== peers || this.#head.own !== before + node) {
       const [first, last] = peers.inventoryAround(nodeKey);
-      // `before` has the voters at least. The inventory begins without a line break.
+      // `before` is never empty: it contains the voters. The inventory begins without a line break.
       const hash = createHash("sha256").update(before.slice(1)).update(first).update(node).update(last);
       this.#head = { own: before + node, peers, hash };
     }

@@ -13,7 +13,7 @@ const end = "]}";
 
 /** The Nodes of the other boards are encoded once, and their bytes are shared: a thousand boards may return at once. */
 export function encodeWhole(head: Omit<Whole, "type" | "objects">, { own, peers }: Slice): Pieces {
-  // `own` has the voters at least, and so ends with an object that the peers' first comma can follow.
+  // `own` is never empty: it contains the voters. So the peers' first comma always follows an object.
   const message: Whole = { type: "whole", ...head, objects: Array.from(own.values()) };
   const text = JSON.stringify(message).slice(0, -end.length);
   return [Buffer.from(text), ...peers.jsonAround(ownNodeKey(own)), Buffer.from(end)];

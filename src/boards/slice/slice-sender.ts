@@ -23,7 +23,7 @@ interface Session {
   readonly takesParts: boolean;
   /** Undefined until the board's `hello` is answered. */
   sent: SentSlice | undefined;
-  /** Changes of other boards wait for the turn of all boards, so that a joining board costs one round and not many. */
+  /** Changes of other boards go to all boards in one batch, so that a joining board causes one round, not many. */
   arePeersDue: boolean;
   readonly digest: SliceDigest;
   sequence: number;

@@ -38,7 +38,7 @@ const customPriorities = { groupPriorityMinimum: 1_000, versionPriority: 100 };
  */
 const unlisted = new Set(["apiregistration.k8s.io", "metrics.k8s.io"]);
 
-/** Has one entry for each kind, so it repeats APIs. */
+/** Returns one entry for each kind, so an API may appear several times. */
 function builtInApiServices({ resources }: KindTable): readonly ApiService[] {
   return resources
     .filter(({ group, isHidden }) => !isHidden && !unlisted.has(group))

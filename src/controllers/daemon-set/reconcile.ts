@@ -32,8 +32,8 @@ import { podForBoard } from "./pod-for-board.ts";
 /** How long a board keeps its failed pod before the next try. */
 const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
 /**
- * Delay after changes of pods and Nodes. Each reconcile goes through all boards, so the delay grows with them: planning takes
- * the same share of the time in a fleet of any size.
+ * Delay after changes of pods and Nodes. Each reconcile visits all boards, so the delay grows with their number.
+ * Planning then takes the same share of the time in a fleet of any size.
  */
 const gatherMsOf = (boardCount: number) => Math.max(20, boardCount / 5);
 

@@ -25,8 +25,8 @@ export interface Rollout {
 }
 
 /**
- * Boards that were away before their update do not count and are not waited for: they get the new pod when they return.
- * A board that vanished during its update counts as unavailable for as long as `rolloutTimeoutMs` says.
+ * Boards that were offline before their update are skipped: they get the new pod when they return. A board that went
+ * offline during its update counts as unavailable for `rolloutTimeoutMs`.
  */
 export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: DaemonSetRules | undefined): Rollout {
   const wanted = boards.filter((board) => board.placement === "run");

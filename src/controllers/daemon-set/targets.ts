@@ -1,4 +1,4 @@
-/** Chooses the version that each board is to run. Without a gate it is the current one everywhere. Pure. */
+/** Chooses the version that each board should run. Without a gate, all boards get the current version. Pure. */
 
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { Node } from "../../api/kinds/node.ts";
@@ -7,7 +7,7 @@ import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 
 export interface VersionRule {
-  /** The version that the board is to run. `live` are its pods that have not ended. */
+  /** The version that the board should run. `live` are the board's pods that have not ended. */
   versionFor(node: Node, live: readonly Pod[]): string;
 }
 

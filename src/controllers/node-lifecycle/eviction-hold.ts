@@ -1,7 +1,7 @@
 /**
- * Decides when the pods of a lost board may be evicted. Not while most boards are lost: then the leader is cut off or a
- * switch has failed, and the other boards lack capacity for all pods. And the wait is longer if the board was lost several
- * times recently, so that a loose plug does not move its pods again and again.
+ * Decides when the pods of a lost board may be evicted. Nothing is evicted while most boards are lost: then the leader
+ * is cut off or a network switch has failed, and the other boards lack capacity for all pods. The wait is longer for a
+ * board that was lost several times recently, so that a loose plug does not move its pods repeatedly.
  */
 import { doublingMs } from "../../lib/backoff.ts";
 
@@ -10,7 +10,7 @@ import { doublingMs } from "../../lib/backoff.ts";
  * restarts it after 5 s. Other boards detect an unreachable board themselves, and sooner.
  */
 const restartMs = 20_000;
-/** The same for a slow restart. If a new version of the program hangs, the old one is back within 90 s. */
+/** The wait for a slow restart. If a new version of the program hangs, the old one is back within 90 s. */
 const slowRestartMs = 120_000;
 /** Only losses within this time count. */
 const memoryMs = 600_000;

@@ -51,7 +51,7 @@ export interface PodsOfLostBoard {
 }
 
 interface RestOfFleet {
-  /** Whether any board `isUsable`. If none is, a broken network keeps no pods away: they could run nowhere else. */
+  /** Whether any board `isUsable`. If none is, a broken network does not block pods: they could run nowhere else. */
   readonly hasUsableBoard?: boolean;
 }
 

@@ -137,7 +137,7 @@ export function nodeLifecycleController(
     });
   };
 
-  /** Wakes all nodes when the last usable board goes, or the first one comes. */
+  /** Reconciles all Nodes when the fleet loses its last usable board, or gains its first one. */
   const watchUsable: Watch = (wake) => {
     nodes.onChange(({ type, key, object }) => {
       const before = usable.size > 0;

@@ -1,9 +1,9 @@
-/** Reads which address a LoadBalancer Service asks for, and with whom it would share it. */
+/** Reads the address that a LoadBalancer Service requests, and the Services that may share it. */
 import type { Service } from "../../api/kinds/service.ts";
 import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "../../api/services/balancer-annotations.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
-/** Of a list for IPv4 and IPv6, the first IPv4 address. */
+/** If the request lists IPv4 and IPv6 addresses, returns the first IPv4 address. */
 export function requestedAddress({ metadata, spec }: Service): string | undefined {
   const text =
     requestAnnotations.map((name) => metadata.annotations?.[name]).find((each) => each) ?? spec.loadBalancerIP;
@@ -19,21 +19,21 @@ export function sharingKey({ metadata: { annotations = {} } }: Service): string 
   return key ?? annotations[kubeVipAnnotation];
 }
 
-/** Why the Service cannot have the address of `holder`, too; undefined if it can. */
-export function sharingObstacle(service: Service, holder: Service): string | undefined {
+/** Returns why the Service cannot share the address of `holder`; undefined if it can. */
+export function sharingConflict(service: Service, holder: Service): string | undefined {
   const has = `the Service ${holder.metadata.namespace}/${holder.metadata.name} has it`;
   const key = sharingKey(service);
   if (key === undefined || key !== sharingKey(holder))
     return `${has} (to share it, give both the same annotation ${sharingAnnotations[0]})`;
   const port = portsOf(service).find((each) => portsOf(holder).includes(each));
   if (port !== undefined) return `${has} with port ${port}`;
-  return sameJson(localPods(service), localPods(holder))
+  return sameJson(localTrafficKey(service), localTrafficKey(holder))
     ? undefined
     : `${has}, and with externalTrafficPolicy Local both must have that policy and the same pods`;
 }
 
-/** One board answers for an address, and with this policy it must run a pod of the Service. */
-function localPods({ metadata, spec }: Service): unknown {
+/** Only one board answers for an address. With the policy `Local`, that board must run a pod of the Service. */
+function localTrafficKey({ metadata, spec }: Service): unknown {
   return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
 }
 

@@ -4,7 +4,7 @@ import type { Service } from "../../api/kinds/service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
-import { compareAge, requestedAddress, sharingKey, sharingObstacle } from "./address-wishes.ts";
+import { compareAge, requestedAddress, sharingKey, sharingConflict } from "./address-wishes.ts";
 
 export type Assignment = { readonly kind: "assigned"; readonly address: string } | Refusal;
 export interface Refusal {
@@ -14,9 +14,9 @@ export interface Refusal {
 }
 
 /**
- * By the Services' uids. A Service keeps its address while it may. Of several that ask for the same one, the holder has
- * it, or else the oldest. Those of Ingresses get a free one last, since the boards' own addresses route to the sites, too.
- * `boards` are the boards' own addresses, which no Service gets.
+ * Returns the assignments by Service uid. A Service keeps its address as long as it is allowed to. If several request
+ * the same address, the current holder gets it, or else the oldest. Services of Ingresses get a free address last,
+ * since the boards' own addresses also reach their sites. `boards` are those addresses, which no Service gets.
  */
 export function assignAddresses(
   services: readonly Service[],
@@ -33,7 +33,7 @@ export function assignAddresses(
   const obstacle = (service: Service, address: string) => {
     if (boards.has(address)) return "it is a board's own address";
     if (!includesAddress(ranges, parseAddress(address) ?? -1)) return `it is not in the range ${formatRanges(ranges)}`;
-    return holders.get(address)?.flatMap((holder) => sharingObstacle(service, holder) ?? [])[0];
+    return holders.get(address)?.flatMap((holder) => sharingConflict(service, holder) ?? [])[0];
   };
   const byAge = services.toSorted(compareAge);
   for (const service of byAge) {

@@ -1,25 +1,25 @@
-/** Decides which LoadBalancer Services are served at the boards' own addresses. Each port there leads to one of them. Pure. */
+/** Decides which LoadBalancer Services are served on the boards' own addresses: one Service for each port. Pure. */
 import type { Service } from "../../api/kinds/service.ts";
 import { compareAge, portsOf } from "./address-wishes.ts";
 
 export interface HeldPorts {
-  /** The boards' proxies listen on these. */
+  /** The ports on which the boards' Ingress proxies listen. */
   readonly ingress: ReadonlySet<number>;
-  /** Boards never forward these, so that no Service locks people and other boards out. */
+  /** Boards never forward these ports, so that no Service can lock out users and other boards. */
   readonly kept: ReadonlySet<number>;
 }
 
 export interface PortConflict {
-  /** For an event. */
+  /** The reason for the Event. */
   readonly reason: string;
-  /** Whether the Service goes on with its other ports. */
+  /** Whether the Service is still served on its other ports. */
   readonly isServed: boolean;
 }
 
 const remedy =
   "choose another port, or give the fleet a range of addresses for Services in the ConfigMap kube-system/load-balancer";
 
-/** By the Services' uids. A Service that is served stays so; of the others the oldest comes first. */
+/** Returns the conflicts by Service uid. A Service that is already served wins; among the others, the oldest. */
 export function portConflicts(services: readonly Service[], held: HeldPorts): ReadonlyMap<string, PortConflict> {
   const conflicts = new Map<string, PortConflict>();
   const holders = new Map<string, string>();

@@ -1,4 +1,4 @@
-/** Computes the addresses of LoadBalancer Services: one of the LAN for each, or those of every board that can serve. */
+/** Computes the addresses of LoadBalancer Services: one LAN address each, or the addresses of all suitable boards. */
 import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
@@ -39,7 +39,7 @@ export function planLoadBalancer(
   if (spec.type === "LoadBalancer" && !isBalanced(service)) return status;
   const isTyped = spec.type === "LoadBalancer";
   const own = isTyped && assignment?.kind === "assigned" ? assignment.address : undefined;
-  // At the boards' own addresses, the Service of the Ingresses would take the ports from the proxies that it routes to.
+  // On the boards' own addresses, the Ingress proxies' Service would take the ports away from those proxies.
   const mayUseBoards = isTyped && assignment === undefined && !isProxyService(service);
   const addresses = own !== undefined ? [own] : mayUseBoards ? boards : [];
   const { conditions: _, ...others } = status;

@@ -33,7 +33,7 @@ const settingsKey = "kube-system/load-balancer";
 const leftToHolderMs = 60_000;
 const adviceWithoutRange = `the fleet has no addresses for Services, so the boards' own are used: create the ConfigMap ${settingsKey}, with a range of your LAN under the key addresses`;
 
-/** `keptPorts`: those that the boards do not forward at their own addresses. */
+/** `keptPorts` are the ports that boards do not forward on their own addresses. */
 export function serviceLoadBalancerController(
   context: ControllerContext,
   keptPorts: readonly number[] = [],

@@ -11,10 +11,10 @@ import { claimOwner } from "./claim-owners.ts";
 /** Label of a pod: the name of the ControllerRevision from which it was created. */
 export const revisionLabel = "controller-revision-hash";
 
-/** A template, and the name of the ControllerRevision that stores it. */
 /** The label of a ControllerRevision that has its template's hash. */
 export const revisionHashLabel = "controller.kubernetes.io/hash";
 
+/** A template, and the name of the ControllerRevision that stores it. */
 export interface Revision {
   readonly name: string;
   readonly template: PodTemplateSpec;

@@ -15,7 +15,7 @@ import { isBelowPartition, isDue, planRollout, type Staging, withoutStages } fro
 export interface StatefulSetSnapshot extends MembersSnapshot {
   /** The templates before and after the current update. */
   readonly revisions: { readonly current: Revision; readonly update: Revision };
-  /** Absent if every number is to get `revisions.update` at once. */
+  /** Absent if every ordinal should get `revisions.update` at once. */
   readonly staging?: Staging | undefined;
   /** Finds a claim in the set's namespace. */
   claim(name: string): PersistentVolumeClaim | undefined;

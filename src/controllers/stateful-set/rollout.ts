@@ -7,12 +7,12 @@ import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { type Revision, revisionLabel } from "./identity.ts";
 import { blocksOthers, type Member, type Members } from "./members.ts";
 
-/** The revision that each number is to have, and when its pod may be replaced. */
+/** The revision that each ordinal should have, and when its pod may be replaced. */
 export interface Staging {
-  /** `pod` is the number's present one. */
+  /** `pod` is the current pod with this ordinal. */
   revisionOf(ordinal: number, pod: Pod | undefined): Revision;
   mayReplace(pod: Pod): boolean;
-  /** Whether the pod's version has been given up, so that nothing waits for it to work. */
+  /** Whether the pod's version was abandoned, so that the rollout does not wait for the pod to work. */
   isGivenUp(pod: Pod): boolean;
 }
 
@@ -35,7 +35,7 @@ export function isBelowPartition({ spec }: StatefulSet, ordinal: number, partiti
   return ordinal < (spec.ordinals?.start ?? 0) + partition;
 }
 
-/** Whether the pod is to be replaced as soon as the limits allow. */
+/** Whether the pod should be replaced as soon as the limits allow. */
 export function isDue(set: StatefulSet, staging: Staging, member: Member): boolean {
   return isOutdated(set, staging.revisionOf(member.ordinal, member.pod).name, member) && staging.mayReplace(member.pod);
 }

@@ -28,7 +28,7 @@ export type Outcome =
       readonly changes: readonly Change[];
       readonly warnings: readonly string[];
     }
-  /** It belongs to a service that has left its Compose file. */
+  /** The object belongs to a service that was removed from its Compose file. */
   | { readonly type: "removed" }
   /** Another object of the same text must be created first. */
   | { readonly type: "later"; readonly needs: string }

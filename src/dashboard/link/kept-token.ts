@@ -1,6 +1,6 @@
 /**
- * Where the browser keeps a token: in the tab's storage, which survives a reload but not the end of the tab, or for a
- * remembered device in the storage of all tabs.
+ * Stores the token in the browser: in session storage, which lasts until the tab closes, or for a remembered device in
+ * local storage, which all tabs share.
  */
 import { z } from "zod";
 import { codeIn, tokenIn } from "../routes.ts";
@@ -9,7 +9,7 @@ const tabKey = "bramble.token";
 const deviceKey = "bramble.device";
 
 const deviceSchema = z.object({ token: z.string(), namespace: z.string(), name: z.string() });
-/** With the Secret that its token is bound to. */
+/** A device's token, and the Secret that the token is bound to. */
 export type KeptDevice = z.infer<typeof deviceSchema>;
 
 export function keptToken(): string | undefined {
@@ -38,7 +38,7 @@ export function keepDevice(device: KeptDevice): void {
   localStorage.setItem(deviceKey, JSON.stringify(device));
 }
 
-/** Moves the token of a link from the address, where others could read it, to the storage. Returns whether there was one. */
+/** Moves a link's token from the URL, where others could read it, to the storage. Returns whether there was a token. */
 export function takeLinkToken(): boolean {
   const token = takeFromAddress(tokenIn);
   if (token !== undefined) keepToken(token);

@@ -1,10 +1,10 @@
-/** Kinds that have no topics, read from the API while a view shows them. Each function throws `RefusedError`. */
+/** Lists the kinds that have no MQTT topics, through the API. Each function throws `RefusedError`. */
 import { z } from "zod";
 import { ingressUrls, serviceUrls } from "../../api/services/outside-urls.ts";
 import type { ConfigKind } from "../routes.ts";
 import { type KubeApi, rootOf } from "./kube-api.ts";
 
-/** Undefined for all. */
+/** Undefined means all namespaces. */
 type Namespaces = readonly string[] | undefined;
 
 const metadata = z.object({ namespace: z.string(), name: z.string(), creationTimestamp: z.string().default("") });
@@ -56,11 +56,11 @@ export interface ListedObject {
 
 export interface ListedService extends ListedObject {
   readonly type: string;
-  /** Within the fleet. */
+  /** The address inside the fleet. */
   readonly address: string;
   readonly urls: readonly string[];
   readonly selector: string;
-  /** Undefined if it needs none, or if the user may not see them. */
+  /** Undefined if the Service needs no pods, or if the user may not see them. */
   readonly pods: { readonly ready: number; readonly all: number } | undefined;
 }
 
@@ -147,7 +147,7 @@ export async function listConfigs(api: KubeApi, resource: ConfigKind, namespaces
   }));
 }
 
-/** As a Table, so that no value reaches the browser before somebody asks for it. */
+/** Requests a Table, so that no value reaches the browser before the user asks for it. */
 export async function listRows<T>(
   api: KubeApi,
   resource: ConfigKind,

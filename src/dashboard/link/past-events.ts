@@ -1,4 +1,4 @@
-/** Events from the API, which has those of the last hour. */
+/** Reads events from the API, which keeps them for one hour. */
 import { z } from "zod";
 import type { KubeApi } from "./kube-api.ts";
 import { listAll } from "./list-objects.ts";
@@ -26,7 +26,7 @@ export interface PastEvent {
   readonly timeMs?: number;
 }
 
-/** The newest first: of one object, or of all in these namespaces. Throws `RefusedError`. */
+/** Returns the events of one object or of these namespaces, newest first. Throws `RefusedError`. */
 export async function pastEvents(
   api: KubeApi,
   namespaces: readonly string[] | undefined,

@@ -18,7 +18,7 @@ const wholeLogMsMax = 5 * 60_000;
 /** Longer lines are shown in pieces. */
 const lineLengthMax = 16 * 1024;
 
-/** Begins with no lines when the log is open, and ends with the container. Throws `RefusedError`, or the error that broke the connection. */
+/** Yields no lines first, once the log is open. Ends with the container. Throws `RefusedError` or a network error. */
 export async function* readLog(
   api: KubeApi,
   source: LogSource,
@@ -61,7 +61,7 @@ export async function readWholeLog(api: KubeApi, source: LogSource): Promise<Blo
   return new Response(await api.stream(pathOf(source, {}), AbortSignal.timeout(wholeLogMsMax))).blob();
 }
 
-/** The runs that the boards have logs of. Throws `RefusedError`. */
+/** Lists the runs for which boards have logs. Throws `RefusedError`. */
 export async function readRuns(
   api: KubeApi,
   namespace: string,

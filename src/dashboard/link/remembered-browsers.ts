@@ -62,7 +62,7 @@ export async function rememberDevice(token: string): Promise<string> {
   }
 }
 
-/** Ends `token` in the fleet, too, if it is this device's. */
+/** Also revokes `token` in the fleet, if it is this device's token. */
 export async function forgetDevice(api: KubeApi, token: string): Promise<void> {
   const device = keptDevice();
   if (device?.token === token) await revokeDevice(api, device).catch(() => {});
@@ -80,7 +80,7 @@ export async function revokeDevice(
   await api.ask({ method: "DELETE", path: objectPath({ namespace, resource: "secrets", name }) });
 }
 
-/** `Firefox on Android`. Each browser also names those that it resembles, so the order matters. */
+/** Returns a name such as `Firefox on Android`. A user agent also names similar browsers, so the order matters. */
 function deviceName(): string {
   const first = (words: Readonly<Record<string, string>>) =>
     Object.entries(words).find(([word]) => navigator.userAgent.includes(word))?.[1];

@@ -1,4 +1,4 @@
-/** Stops, starts and deletes workloads, and brings a deleted one back. Each function throws `RefusedError`. */
+/** Stops, starts and deletes workloads, and restores a deleted one. Each function throws `RefusedError`. */
 import { z } from "zod";
 import { stoppedLabel, stoppedReplicasAnnotation } from "../../api/rules/stopped-workload.ts";
 import type { ObjectPlace } from "../routes.ts";
@@ -18,7 +18,7 @@ export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: bo
     });
   const { metadata, spec } = await read(api, place);
   const before = Number(metadata.annotations?.[stoppedReplicasAnnotation]);
-  // Another page may have done it already.
+  // Another page may have made this change already.
   if (isStopped === (spec.replicas === 0)) return;
   await api.merge(path, {
     metadata: { annotations: { [stoppedReplicasAnnotation]: isStopped ? String(spec.replicas) : null } },

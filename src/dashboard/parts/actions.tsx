@@ -39,7 +39,7 @@ function dismiss(notice: Notice): void {
   notices.value = notices.value.filter((each) => each !== notice);
 }
 
-/** The offer stays after a failure. */
+/** The Undo button stays if undoing fails. */
 async function undoAction(notice: Notice): Promise<void> {
   try {
     await notice.undo?.();

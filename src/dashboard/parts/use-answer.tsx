@@ -1,4 +1,4 @@
-/** An answer of the API for a view, asked for again while the view is open. */
+/** Fetches data from the API for a view, and refreshes it while the view is open. */
 import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { KubeApi } from "../link/kube-api.ts";
@@ -6,13 +6,13 @@ import { session } from "../store.ts";
 import { wordsOf } from "./actions.tsx";
 
 export interface Answer<T> {
-  /** The last one that arrived. */
+  /** The most recent response. */
   readonly value?: T;
-  /** Why the last request has failed. */
+  /** The error message of the last request, if it failed. */
   readonly trouble?: string;
 }
 
-/** Asks again whenever `key` changes, and every `everyMs` while the page is visible. */
+/** Fetches again whenever `key` changes, and every `everyMs` while the page is visible. */
 export function useAnswer<T>(ask: (api: KubeApi) => Promise<T>, key: string, everyMs?: number): Answer<T> {
   const [answer, setAnswer] = useState<Answer<T>>({});
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** Whether an application works, and where it answers. */
+/** Shows an application's verdict and addresses. */
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
 import { verdictTone } from "../state/workload-progress.ts";
 import { connection } from "../store.ts";

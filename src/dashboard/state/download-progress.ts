@@ -1,4 +1,4 @@
-/** The download that a pod waits for, as a bar with words. */
+/** Shows a pod's image download as a progress bar with text. */
 import { byteText } from "../../lib/byte-text.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 import type { Progress } from "./workload-progress.ts";

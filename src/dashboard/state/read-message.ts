@@ -34,7 +34,7 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   switch (topic.about) {
     case "fleet":
       return withContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
-    // The state of its own connection tells the page more.
+    // The state of the page's own connection is more informative.
     case "fleetAvailability":
       return { about: "nothing" };
     case "node":

@@ -25,7 +25,7 @@ export function verdictTone({ state }: Verdict): Tone {
   return verdictTones[state];
 }
 
-/** How far a Job or a rollout is. Whether the application works is the verdict's business, which gives the colour. */
+/** The progress of a Job or a rollout. The colour comes from the verdict, which shows whether the application works. */
 export function progressOf(workload: WorkloadState): Progress {
   const tone = verdictTone(workload.verdict);
   return { ...(workload.resource === "jobs" ? jobProgress(workload) : rolloutProgress(workload)), tone };

@@ -28,7 +28,7 @@ export function App() {
   return <SignIn facts={facts} trouble={trouble} />;
 }
 
-/** A sign-in link comes before what the browser has kept. */
+/** A sign-in link takes precedence over a stored token. */
 function resumedToken(): string | undefined {
   return linkCode.peek() === undefined ? keptToken() : undefined;
 }

@@ -84,7 +84,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
         isForced,
         ...(version.value !== undefined && { editedVersion: version.value }),
       };
-      // Editing goes on with the object's new version. The result waits for it, or it would replace what is typed next.
+      // The editor reloads the new version. Show the result only after that, or the reload would overwrite new typing.
       const reloads = !isDryRun && edited !== undefined;
       let told: Round | undefined;
       await inTurn(new Applier(value.api), manifests, options, (results) => {

@@ -1,4 +1,4 @@
-/** A node's hardware, which the node reads when this view asks for it. */
+/** A node's hardware, read from the node on demand. */
 import { type BoardHardware, boardHardwareSchema, wifiText } from "../../protocol/board-hardware.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { useMay } from "../parts/actions.tsx";
@@ -8,7 +8,7 @@ import { formatBytes } from "../state/format-values.ts";
 
 const answerMsMax = 35_000;
 
-/** Nothing for users who may not ask nodes. */
+/** Renders nothing for users who may not query nodes. */
 export function Hardware({ node }: { readonly node: string }) {
   const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;

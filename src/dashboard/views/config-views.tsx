@@ -1,4 +1,4 @@
-/** The lists of ConfigMaps and Secrets, and the page of one. */
+/** The list pages and the detail page for ConfigMaps and Secrets. */
 
 import { Sections } from "../extension.tsx";
 import { type ListedConfig, listConfigs } from "../link/list-objects.ts";

@@ -1,4 +1,4 @@
-/** The logs that the boards have of a workload or a pod, also of deleted ones: a list of runs, and the chosen run's log. */
+/** The logs of a workload or pod that boards still have, including deleted pods: a list of runs, and one run's log. */
 import { useSignal } from "@preact/signals";
 import type { LogRun, LogRuns } from "../../protocol/log-runs.ts";
 import { readRuns } from "../link/read-log.ts";
@@ -10,7 +10,7 @@ export interface EarlierLogsProps {
   readonly namespace: string;
   /** `{ pod }`, or `{ resource, name }`. */
   readonly of: Readonly<Record<string, string>>;
-  /** Asking every board takes a moment, so by default it waits for a click. */
+  /** Querying all boards is slow, so by default the view waits for a click. */
   readonly isOpen?: boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The first page: what is wrong, the applications, and the nodes with their faults and load. */
+/** The first page: problems, applications, and the nodes with their faults and load. */
 import { useSignal } from "@preact/signals";
 import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
 import { Sections, useAddedPages } from "../extension.tsx";

@@ -19,7 +19,7 @@ export interface ListedTableProps<T> {
   /** In the plural: `Services`. */
   readonly kinds: string;
   readonly list: (api: KubeApi, namespaces: readonly string[] | undefined) => Promise<readonly T[]>;
-  /** Between the namespace and the age. */
+  /** The columns between the namespace and the age. */
   readonly columns: readonly ListedColumn<T>[];
   readonly hrefOf?: (item: T) => string;
 }

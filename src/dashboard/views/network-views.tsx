@@ -1,4 +1,4 @@
-/** Services and Ingresses: where they answer, and whether anything is behind them. */
+/** Services and Ingresses, with their addresses and backends. */
 import type { ComponentChildren } from "preact";
 import { type ListedIngress, type ListedService, listIngresses, listServices } from "../link/list-objects.ts";
 import { Badge } from "../parts/figures.tsx";
@@ -30,13 +30,13 @@ export function NetworkPage({
 
 const serviceColumns: readonly ListedColumn<ListedService>[] = [
   { key: "type", words: "Type", sortBy: ({ type }) => type, cell: ({ type }) => type },
-  { key: "pods", words: "Pods", sortBy: ({ pods }) => pods?.ready, cell: (service) => <Behind service={service} /> },
+  { key: "pods", words: "Pods", sortBy: ({ pods }) => pods?.ready, cell: (service) => <BackendPods service={service} /> },
   { key: "inside", words: "In the fleet", cell: ({ address }) => address },
   { key: "urls", words: "From outside", cell: ({ urls }) => <Addresses urls={urls} /> },
 ];
 
 export function ServicesView() {
-  // The page's own voter is a board too, and known to users who may not see nodes.
+  // Falls back to the voter that serves the page, whose address is known even to users who may not see nodes.
   const board = () => boardsByName.peek().find(({ status }) => status?.ready)?.status?.address ?? location.hostname;
   return (
     <NetworkPage tab="Services">
@@ -49,7 +49,7 @@ export function ServicesView() {
   );
 }
 
-function Behind({ service: { pods, selector } }: { readonly service: ListedService }) {
+function BackendPods({ service: { pods, selector } }: { readonly service: ListedService }) {
   if (pods === undefined) return <span class="nothing">–</span>;
   if (pods.all > 0)
     return (
@@ -67,7 +67,7 @@ function Behind({ service: { pods, selector } }: { readonly service: ListedServi
 
 const ingressColumns: readonly ListedColumn<ListedIngress>[] = [
   { key: "services", words: "Services", cell: ({ services }) => services.join(", ") },
-  { key: "urls", words: "Addresses", cell: (ingress) => <Served ingress={ingress} /> },
+  { key: "urls", words: "Addresses", cell: (ingress) => <IngressAddresses ingress={ingress} /> },
 ];
 
 export function IngressesView() {
@@ -78,7 +78,7 @@ export function IngressesView() {
   );
 }
 
-function Served({ ingress: { namespace, name, isServed, urls, hosts } }: { readonly ingress: ListedIngress }) {
+function IngressAddresses({ ingress: { namespace, name, isServed, urls, hosts } }: { readonly ingress: ListedIngress }) {
   if (isServed) return <Addresses urls={[...urls, ...hosts.filter((host) => host.startsWith("*"))]} />;
   return (
     <>

@@ -15,14 +15,14 @@ export interface PodLogProps {
   readonly pod: string;
   readonly container: string;
   readonly hasRestarted: boolean;
-  /** From the boards' history; such a log is not followed. */
+  /** A run from the boards' history. Its log is not followed. */
   readonly run?: LogRun;
 }
 
 const retryMs = 2_000;
 
 /** A connection breaks whenever the browser's machine changes its network, and a board may be away for a moment. */
-const mayPass = (error: unknown) => !(error instanceof RefusedError) || error.code >= 500;
+const isTransient = (error: unknown) => !(error instanceof RefusedError) || error.code >= 500;
 
 export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogProps) {
   const place = useRef<HTMLPreElement>(null);
@@ -44,7 +44,7 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
     const read = async () => {
       let isFirst = true;
       for await (const lines of readLog(api, source, stop.signal)) {
-        // After a broken connection the last lines come again.
+        // After a reconnect, the last lines are sent again.
         if (isFirst) written.clear();
         if (isFirst) setWords(isPrevious || run ? "" : "Following");
         isFirst = false;
@@ -58,7 +58,7 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
           return await read();
         } catch (error) {
           if (stop.signal.aborted) return;
-          if (!mayPass(error)) return setWords(wordsOf(error));
+          if (!isTransient(error)) return setWords(wordsOf(error));
           setWords(`${error instanceof RefusedError ? error.message : "The connection broke."} Trying again…`);
           await pause(retryMs);
         }

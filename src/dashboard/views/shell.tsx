@@ -111,9 +111,9 @@ interface Entry {
   readonly to: Route;
   readonly icon: IconName;
   readonly words: string;
-  /** The entry is marked on these views, too. Pages of extensions go by their names. */
+  /** The entry is also highlighted on these views. Pages of extensions are listed by name. */
   readonly also?: readonly string[];
-  /** The entry is left out for users who may not see these. */
+  /** The entry is hidden from users who may not see this resource. */
   readonly shows?: string;
 }
 

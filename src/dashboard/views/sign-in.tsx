@@ -1,4 +1,4 @@
-/** Signing in with a token or a link, until the tab is closed or for good. A link waits for a click, so that no preview uses it up. */
+/** Signs in with a token or link, for this tab or permanently. A link needs a click, so no preview can use it up. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { RefusedError, unauthorized } from "../link/kube-api.ts";
@@ -31,7 +31,7 @@ export function SignIn({ facts, trouble }: SignInProps) {
     try {
       const known = facts ?? (await readFleetFacts());
       const given = code === undefined ? token.trim() : await redeemLink(code);
-      await signIn(isKept ? await lastingToken(given) : given, known);
+      await signIn(isKept ? await persistentToken(given) : given, known);
       linkCode.value = undefined;
     } catch (error) {
       const isSpent = code !== undefined && error instanceof RefusedError && error.code === unauthorized;
@@ -97,8 +97,8 @@ export function SignIn({ facts, trouble }: SignInProps) {
   );
 }
 
-/** The token itself if the user's roles do not allow another one. */
-async function lastingToken(token: string): Promise<string> {
+/** Returns a device token, or `token` itself if the user's roles do not allow creating one. */
+async function persistentToken(token: string): Promise<string> {
   try {
     return await rememberDevice(token);
   } catch (error) {

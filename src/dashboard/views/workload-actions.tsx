@@ -1,4 +1,4 @@
-/** What a user can do with a workload: open, scale, restart, stop, suspend, run, edit and delete it. */
+/** The actions on a workload: open, scale, restart, stop, suspend, run, edit and delete. */
 import { useSignal } from "@preact/signals";
 import { groupOf } from "../link/kube-api.ts";
 import { deleteWorkload, setStopped } from "../link/stop-workload.ts";

@@ -1,6 +1,6 @@
 /** The transport for frames of streams. It keeps their order, and loses them with the connection. */
 
-/** A board's end, which connects to whichever voter is its home. */
+/** The board's end of a stream, which connects to the board's current home voter. */
 export interface HomeStreamCarrier {
   /** Sends at once or not at all. */
   sendStream(message: Uint8Array): void;

@@ -10,7 +10,7 @@ const volumeUseSchema = z.object({
   /** The PersistentVolume's name. */
   volume: z.string().max(253),
   usedBytes: z.number().nonnegative(),
-  /** Of the file system that holds it. */
+  /** The free space of the volume's file system. */
   freeBytes: z.number().nonnegative(),
 });
 export type VolumeUse = z.infer<typeof volumeUseSchema>;
@@ -22,7 +22,7 @@ const copyAgeSchema = z.object({
   volume: z.string().max(253),
   /** The copy has everything up to this time, by the clock of the volume's board. */
   time: z.number(),
-  /** By the keeper's monotonic clock. Absent if there was no pass since its start: the copy may be newer than `time` then. */
+  /** By the keeper's monotonic clock. Absent if no pass ran since its start: the copy may be newer than `time`. */
   ageMs: z.number().nonnegative().optional(),
 });
 export type CopyAge = z.infer<typeof copyAgeSchema>;
@@ -31,7 +31,7 @@ export type CopyAge = z.infer<typeof copyAgeSchema>;
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
-  /** With `metrics`; absent on a board without volumes. */
+  /** Sent with `metrics`; absent on a board without volumes. */
   volumes: z.array(volumeUseSchema).max(10_000).optional(),
   uplink: uplinkUseSchema.optional(),
   /** Sent alone, while pods wait for images; the last such message is empty. */

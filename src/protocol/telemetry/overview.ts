@@ -6,7 +6,7 @@ import { attentionSchema } from "./news.ts";
 import { verdictSchema } from "./verdict.ts";
 import { claimCopySchema } from "./workload-telemetry.ts";
 
-/** GET: administrators and voters get everything; another board gets the applications that it runs pods of. */
+/** GET: administrators and voters get everything; any other board gets only the applications with pods on it. */
 export const overviewPath = "/bramble/v1/overview";
 
 const claimSchema = z.object({
@@ -19,14 +19,14 @@ const claimSchema = z.object({
   /** The board no longer has the volume's directory, or cannot reach it. */
   isMissing: z.boolean().optional(),
   copies: z.array(claimCopySchema.omit({ time: true }).extend({ ageMs: z.number().optional(), isOnline: z.boolean() })),
-  /** Of its newest backup that would outlive the board. */
+  /** The age of the newest backup that would survive the loss of the board. */
   backupAgeMs: z.number().optional(),
 });
 export type ClaimOverview = z.infer<typeof claimSchema>;
 
 /** A writable `hostPath` on one board. */
 const pathSchema = claimSchema.pick({ offlineMs: true, backupAgeMs: true }).extend({
-  /** Of the pods that write to it. */
+  /** The namespaces of the pods that write to the path. */
   namespaces: z.array(z.string()),
   path: z.string(),
   node: z.string(),
@@ -46,9 +46,9 @@ export const overviewSchema = z.object({
     }),
   ),
   attention: z.array(attentionSchema.extend({ id: z.string() })),
-  /** Those with a volume on a board's disk. Absent from a voter of an earlier release. */
+  /** The claims with a volume on a board's disk. Voters of earlier releases omit this field. */
   claims: z.array(claimSchema).optional(),
-  /** Absent from a voter of 0.6.0. */
+  /** Voters of 0.6.0 omit this field. */
   paths: z.array(pathSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
-import { rightsToHear } from "./topic-rights.ts";
+import { rightsToSubscribe } from "./topic-rights.ts";
 
 const root = "bramble/home/telemetry/v1";
 const shown = (filter: string) =>
-  rightsToHear("home", filter)?.map(({ group, resource, namespace }) =>
+  rightsToSubscribe("home", filter)?.map(({ group, resource, namespace }) =>
     [group === "" ? resource : `${resource}.${group}`, namespace].filter((part) => part !== "").join(" in "),
   );
 
@@ -70,6 +70,6 @@ describe("the rights that a filter takes", () => {
     `${root}/__proto__`,
     `${root}/constructor/+/+`,
   ])("are nobody's to have where the filter is %j", (filter) => {
-    expect(rightsToHear("home", filter)).toBeUndefined();
+    expect(rightsToSubscribe("home", filter)).toBeUndefined();
   });
 });

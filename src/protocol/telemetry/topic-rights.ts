@@ -41,7 +41,7 @@ const families: readonly Family[] = [
 ];
 
 /** The rights that a subscription to this filter requires. Undefined if it matches none of the fleet's public topics. */
-export function rightsToHear(fleet: string, filter: string): readonly TopicRight[] | undefined {
+export function rightsToSubscribe(fleet: string, filter: string): readonly TopicRight[] | undefined {
   const levels = parseTopicFilter(filter);
   if (levels === undefined) return undefined;
   if (levels[0] === discoveryRoot) return [{ group: "", resource: "nodes", namespace: "" }];

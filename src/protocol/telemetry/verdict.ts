@@ -1,4 +1,4 @@
-/** The one judgement of an application that the dashboard, the topics, alerts and `bramble status` show. */
+/** The verdict on an application. The dashboard, the topics, alerts and `bramble status` all show the same one. */
 import { z } from "zod";
 
 /** The worst first. */

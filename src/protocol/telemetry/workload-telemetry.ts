@@ -37,7 +37,7 @@ export const podTelemetrySchema = z.object({
 });
 export type PodTelemetry = z.infer<typeof podTelemetrySchema>;
 
-/** The steps of a rollout on one board. `owed`: the board is away, and gets the version that is current when it returns. */
+/** The steps of a rollout on one board. `owed`: the board is offline, and gets the current version when it returns. */
 const boardStepNames = ["gone back", "switching", "fetching", "waiting", "owed", "done"] as const;
 export type BoardStep = (typeof boardStepNames)[number];
 
@@ -113,7 +113,7 @@ export const workloadTelemetrySchema = z.object({
 });
 export type WorkloadTelemetry = z.infer<typeof workloadTelemetrySchema>;
 
-/** What follows from the workload's own object. */
+/** The fields that are derived from the workload object alone. */
 export type RolloutTelemetry = Omit<WorkloadTelemetry, "verdict" | "addresses">;
 
 export const claimCopySchema = z.object({

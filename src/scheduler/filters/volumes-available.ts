@@ -20,7 +20,7 @@ function obstacle({ unbound }: Placement, { node }: Candidate): readonly string[
   return bytesToCreate(toCreate) > diskBytes(node) ? ["node(s) did not have enough free storage"] : undefined;
 }
 
-/** Only directories are created. */
+/** Bramble provisions only directories. */
 function isProvisioned({ claim, storageClass }: NewVolume, node: Node): boolean {
   if (storageClass.provisioner !== localProvisioner || claim.spec.volumeMode === "Block") return false;
   return allowsNode(storageClass, node);

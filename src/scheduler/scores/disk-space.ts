@@ -1,6 +1,6 @@
 /**
- * Prefers boards on whose disk all claims fit together with those of the pod. The sizes of claims are not enforced, so a
- * board without that space may serve as well.
+ * Prefers boards whose disk has space for all their claims plus the pod's. Claim sizes are not enforced, so other
+ * boards are not excluded.
  */
 import { diskBytes } from "../../api/rules/volumes/matching-volume.ts";
 import type { Score } from "../candidate.ts";

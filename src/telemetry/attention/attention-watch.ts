@@ -1,4 +1,4 @@
-/** Keeps the problems that need a person's attention up to date, while somebody wants to know them. */
+/** Keeps the list of problems that need a person's attention up to date, while it has listeners. */
 import type { Clock } from "../../lib/clock.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import { planAttention, type TroubleSource, type TroubleView } from "./plan.ts";
@@ -8,24 +8,24 @@ const gatherMs = 1_000;
 /** A clock may be wrong by years, which is more than a timer can wait. */
 const recheckMsMax = 10 * 60_000;
 
-/** By the id of their topic. */
+/** The problems, by the id of their topic. */
 export type Attentions = ReadonlyMap<string, Attention>;
 
-/** Gets all current problems, and the fleet in which they were found. */
+/** Receives all current problems, and the view of the fleet in which they were found. */
 export type AttentionListener = (attentions: Attentions, view: TroubleView) => void;
 
 export interface AttentionWatchOptions {
   readonly clock: Clock;
   readonly view: () => TroubleView;
   readonly sources: readonly TroubleSource[];
-  /** Called after each look, with what was looked at and the problems of the look before. */
+  /** Called after each check, with the checked view and the problems of the previous check. */
   readonly onCheck: (view: TroubleView, before: Attentions) => void;
 }
 
 export class AttentionWatch {
   readonly #options: AttentionWatchOptions;
   #attentions: Attentions = new Map();
-  /** While stopped, problems may end and begin again unseen. */
+  /** False while the watch is stopped: problems may then end and begin again unnoticed. */
   #isCurrent = false;
   #cancel: (() => void) | undefined;
   #cancelRecheck = () => {};

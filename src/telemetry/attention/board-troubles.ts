@@ -110,7 +110,7 @@ const hardwareKinds: Readonly<
 
 type BoardFault = Fault & { readonly part?: string };
 
-/** The rows of the board's health table. A board of an earlier release has none, and its measurements are judged here. */
+/** The rows of the board's health table. Earlier releases have none, so their faults are derived from metrics. */
 function faultsOf({ node, metrics, lasts }: BoardUnderView): readonly BoardFault[] {
   if (findCondition(node.status.conditions, "Degraded") !== undefined)
     return healthOf(node).filter(({ condition }) => condition !== "Ready");
@@ -130,7 +130,7 @@ function faultTrouble({ node: { metadata }, metrics }: BoardUnderView, fault: Bo
   return [kind ?? faultKind(fault), trouble];
 }
 
-/** It becomes part of a topic, where other characters have a meaning. */
+/** The result becomes part of an MQTT topic, so special characters must not appear in it. */
 export function faultKind({ part = "", reason }: BoardFault): string {
   return `${part}-${reason}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, "");
 }

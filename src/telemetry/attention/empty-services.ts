@@ -9,12 +9,12 @@ import type { Trouble } from "./trouble.ts";
 
 type Labels = Application["podLabels"];
 
-/** A manifest may have its Service first, and its workload later. */
+/** A manifest may create its Service before its workload. */
 const graceMs = 10_000;
 
 /**
- * A workload counts even without pods: it is stopped, or its own verdict tells what is wrong. `fromMs` is the time from
- * which the problem counts.
+ * A matching workload counts even without pods: it is stopped, or its own verdict reports the problem. `fromMs` is the
+ * time from which the problem counts.
  */
 export function emptyServices(
   services: readonly Service[],

@@ -22,7 +22,7 @@ export interface MeasuredClaim extends Pick<ClaimTelemetry, "capacityBytes" | "n
   readonly namespace: string;
   readonly name: string;
   readonly usedBytes: number;
-  /** Of the file system that holds its volume. */
+  /** The free space of the volume's file system. */
   readonly freeBytes: number;
 }
 
@@ -37,7 +37,7 @@ export interface TroubleView {
   readonly services: readonly Service[];
   readonly volumes: readonly PersistentVolume[];
   readonly claims: readonly MeasuredClaim[];
-  /** Also those that no board has measured. */
+  /** All claims, including those that no board has measured. */
   readonly allClaims?: readonly PersistentVolumeClaim[];
   readonly nowMs: number;
 }
@@ -89,7 +89,7 @@ export function planAttention(
     const concerned = isLost
       ? failing.filter(({ offline }) => offline.includes(trouble.node ?? ""))
       : [application ?? []].flat();
-    // Pods and runs come and go while their problem lasts. A board's presence has a date of its own.
+    // Keep the earlier date: pods and runs are replaced while their problem lasts. A lost board has its own date.
     const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
     return [id, { ...rest, ...(application && named(application)), ...impactOf(concerned), since: began }];
   });

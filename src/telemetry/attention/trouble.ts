@@ -1,10 +1,10 @@
-/** A problem, and the collection of problems that one search fills. Pure. */
+/** A problem, and the collection of problems that one check finds. Pure. */
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 
 /** A problem that has been found. The plan adds the verdicts of the applications concerned. */
 export interface Trouble extends Omit<Attention, "since" | "application" | "impact"> {
-  /** Set only if an object records when it began; otherwise the plan dates it. */
+  /** Set only if an object records when the problem began; otherwise the plan sets the date. */
   readonly since?: string | undefined;
   /** The workload in `namespace` that has the problem. */
   readonly workload?: PodOwner | undefined;
@@ -12,7 +12,7 @@ export interface Trouble extends Omit<Attention, "since" | "application" | "impa
   readonly isPast?: boolean;
 }
 
-/** The problems found so far, and the next moment at which time alone changes something. */
+/** The problems found so far, and the next time at which the result may change without any event. */
 export class Findings {
   /** By the id of their topic. */
   readonly troubles = new Map<string, Trouble>();
@@ -25,7 +25,7 @@ export class Findings {
     this.#nowMs = nowMs;
   }
 
-  /** Whether the previous search has found this problem. */
+  /** Whether the previous check found this problem. */
   lasts(id: string): boolean {
     return this.#before.has(id);
   }

@@ -5,12 +5,12 @@ import { type BoardFindings, faultAdvice, faultKind, voterAwayMs } from "./board
 import type { Trouble } from "./trouble.ts";
 
 export interface VoterOnlyView extends VoterOnly {
-  /** The time of its last message, in milliseconds since 1970; undefined while it is heard. */
+  /** The time of the machine's last message, in milliseconds since 1970; undefined while it is reachable. */
   readonly silentSinceMs: number | undefined;
 }
 
 export function voterOnlyTroubles({ node, health, silentSinceMs }: VoterOnlyView, nowMs: number): BoardFindings {
-  // No object changes when it falls silent, or when it returns.
+  // Polling is needed: no object changes when the machine goes offline or returns.
   const recheckMs = repeatEveryMs;
   if (silentSinceMs === undefined) {
     const troubles = health.map((row): [string, Trouble] => {

@@ -61,7 +61,7 @@ export function scheduleTrouble({ namespace, resource, kind, name, failedRun }: 
   };
 }
 
-/** For an application that is Down or Degraded although no other problem tells why. */
+/** The problem for an application that is Down or Degraded when no other problem explains why. */
 export function verdictTrouble({ namespace, resource, kind, name, verdict }: Application): Trouble {
   const command = `bramble describe -n ${namespace} ${resource}/${name}`;
   return {

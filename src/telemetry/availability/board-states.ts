@@ -57,7 +57,7 @@ export class BoardStates {
   readonly #options: BoardStatesOptions;
   readonly #signal: AbortSignal;
   readonly #telemetry = new Map<string, HeardTelemetry>();
-  /** By board, with the monotonic time at which they were heard. */
+  /** The ages of copies by board, with the monotonic time at which they were received. */
   readonly #copies = new Map<string, { readonly ages: readonly CopyAge[]; readonly heardMs: number }>();
   readonly #known = new Map<string, Known>();
   #view: AvailabilityView = { voters: new Map(), leftMs: new Map() };
@@ -127,7 +127,7 @@ export class BoardStates {
     return this.#telemetry.get(board);
   }
 
-  /** The ages of the copies that the board keeps. They go on growing while it is not heard. */
+  /** The ages of the copies that the board keeps. They keep growing while the board sends no reports. */
   copyAges(board: string): readonly CopyAge[] {
     const { ages = [], heardMs = 0 } = this.#copies.get(board) ?? {};
     const sinceMs = this.#options.clock.monotonicMs() - heardMs;
@@ -148,7 +148,7 @@ export class BoardStates {
       ...(mesh && { mesh }),
       ...(uplink && { uplink }),
       ...(downloads && { downloads }),
-      // It says how old the measurements are.
+      // `heardMs` dates the measurements, so a message about downloads does not renew it.
       heardMs: downloads === undefined ? heardMs : (before?.heardMs ?? heardMs),
     });
     if (downloads === undefined) this.#options.onTelemetry(board);

@@ -1,4 +1,4 @@
-/** Where an application answers outside the fleet: through Ingresses, Services and ports of its boards. Pure. */
+/** Computes an application's addresses outside the fleet, from Ingresses, Services and host ports. Pure. */
 import type { Ingress } from "../../api/kinds/networking/ingress.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -9,9 +9,9 @@ import { ingressUrls, portUrl, serviceUrls } from "../../api/services/outside-ur
 export interface AddressContext {
   /** The Services that select the application's pods. */
   readonly services: readonly Service[];
-  /** Those of its namespace. */
+  /** The Ingresses in the application's namespace. */
   readonly ingresses: readonly Ingress[];
-  /** Its pods that are known to run. */
+  /** The application's pods that are known to run. */
   readonly pods: readonly Pod[];
   /** The boards that are online. */
   readonly boards: readonly Node[];
@@ -19,11 +19,11 @@ export interface AddressContext {
 
 const addressesMax = 8;
 
-/** The best address for a browser first. */
+/** Returns the best address for a browser first. */
 export function applicationAddresses({ services, ingresses, pods, boards }: AddressContext): string[] {
   const names = new Set(services.map(({ metadata }) => metadata.name));
   const [hostOfPod] = pods.flatMap(({ status }) => status.hostIP ?? []).sort();
-  // A board with a pod answers also for a Service that keeps traffic local.
+  // Prefer a board with a pod: it answers even if the Service's traffic policy is `Local`.
   const board = hostOfPod ?? boards.flatMap((node) => addressOf(node) ?? [])[0];
   const all = new Set([
     ...ingresses.flatMap((ingress) => ingressUrls(ingress, (name) => names.has(name), proxyPorts(ingress, boards))),

@@ -14,12 +14,12 @@ import { imagesOf } from "./workload.ts";
 export interface DaemonSetView {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
-  /** Those that the set controls. */
+  /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[];
   isAway(node: Node): boolean;
 }
 
-/** The boards that are to run the pod, sorted by name. */
+/** The boards that should run the pod, sorted by name. */
 export type TargetBoards = readonly Omit<BoardProgress, "state">[];
 
 export function daemonSetTelemetry(view: DaemonSetView, targets: TargetBoards = targetBoards(view)): RolloutTelemetry {

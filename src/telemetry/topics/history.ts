@@ -4,7 +4,7 @@ import type { NodeHistory, NodeMetrics } from "../../protocol/telemetry/node-tel
 type Sample = NodeHistory["samples"][number];
 
 const stepMs = 55_000;
-/** For so long each sample is kept; after that, the average of each period. */
+/** Samples are kept individually for this long. Older ones are averaged for each period. */
 const recentSeconds = 60 * 60;
 const periodSeconds = 15 * 60;
 const keptSeconds = 24 * 60 * 60;
@@ -27,7 +27,7 @@ export function withMeasurement(
   return { samples: [...thinned(history?.samples ?? [], sample[0]), sample] };
 }
 
-/** A period is averaged once, when all of it has left the recent time. */
+/** A period is averaged once, when all of it is older than `recentSeconds`. */
 function thinned(samples: readonly Sample[], nowSeconds: number): Sample[] {
   const kept = samples.filter(([seconds]) => seconds > nowSeconds - keptSeconds && seconds < nowSeconds);
   const periods = Map.groupBy(kept, ([seconds]) => Math.floor(seconds / periodSeconds));

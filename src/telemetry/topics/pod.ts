@@ -26,7 +26,7 @@ export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): 
   };
 }
 
-/** The message that ends a download may be lost, so a pod that no longer waits has none. */
+/** The final message of a download may be lost, so ignore the downloads of a pod that no longer waits. */
 function downloadOf({ metadata, status }: Pod, downloads: readonly PodDownload[]): PodTelemetry["download"] {
   const found = downloads.find(({ namespace, pod }) => namespace === metadata.namespace && pod === metadata.name);
   const isWaiting = status.phase === "Pending" || status.containerStatuses?.some(({ state }) => !state.running);

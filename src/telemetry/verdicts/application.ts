@@ -1,4 +1,4 @@
-/** A workload with its verdict, and with what explains that. */
+/** A workload with its verdict, and the facts behind the verdict. */
 
 import type { Pod } from "../../api/kinds/pod.ts";
 import type { Service } from "../../api/kinds/service.ts";
@@ -16,11 +16,11 @@ export interface Application extends Judgement {
   readonly metadata: ApiObject["metadata"];
   readonly rollout: RolloutTelemetry;
   readonly pods: readonly Pod[];
-  /** The labels of its template. */
+  /** The labels of the workload's pod template. */
   readonly podLabels: Readonly<Record<string, string>>;
   /** Whether there is an earlier revision to return to. */
   readonly canUndo: boolean;
-  /** That of Deployments says when a rollout makes no progress. */
+  /** A Deployment's conditions show when its rollout makes no progress. */
   readonly conditions: readonly {
     readonly type: string;
     readonly status: string;
@@ -29,7 +29,7 @@ export interface Application extends Judgement {
   readonly failedRun?: FailedRun | undefined;
 }
 
-/** The Job of a CronJob is one run of an application, and none itself. */
+/** A CronJob's Job is one run of an application, not an application itself. */
 export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boolean {
   return rollout.owner === undefined;
 }

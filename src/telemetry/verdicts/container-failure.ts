@@ -1,4 +1,4 @@
-/** Containers that fail, judged so that the answer does not flicker while they restart. Pure. */
+/** Detects failing containers, with a result that stays stable while they restart. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
@@ -8,13 +8,13 @@ import { failureOf } from "../topics/pod-trouble.ts";
 export interface ContainerFailure {
   /** `OOMKilled`, or why the container waits, such as `CrashLoopBackOff`. */
   readonly reason: string;
-  /** When it is over if nothing else happens, in milliseconds since 1970. */
+  /** When the failure ends if nothing else happens, in milliseconds since 1970. */
   readonly untilMs?: number;
 }
 
-/** A container may well fail once while what it needs comes up. */
+/** One failure is normal while a container's dependencies start. */
 export const restartsMin = 2;
-/** A container that was restarted has recovered when it has run for so long. */
+/** A restarted container counts as recovered after running for this long. */
 const steadyMs = 45_000;
 
 type ContainerStatus = NonNullable<Pod["status"]["containerStatuses"]>[number];
@@ -22,7 +22,7 @@ type ContainerStatus = NonNullable<Pod["status"]["containerStatuses"]>[number];
 export function containerFailure(pod: Pod, nowMs: number): ContainerFailure | undefined {
   if (isTerminating(pod) || pod.status.phase === "Succeeded") return undefined;
   const containers = [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])];
-  // A controller replaces a pod that has failed, or fails itself.
+  // Ignore a finished pod that has a controller: the controller replaces the pod, or reports its own failure.
   if (isPodFinished(pod))
     return controllerOf(pod) === undefined && containers.some(wasKilled) ? { reason: "OOMKilled" } : undefined;
   const waiting = failureOf(pod);
@@ -56,9 +56,9 @@ function wasKilled(container: ContainerStatus): boolean {
 function endedEarly(container: ContainerStatus): boolean {
   const end = lastEnd(container);
   const { terminated } = container.state;
-  // After its back-off a container shows as terminated, until its next run counts.
+  // After its back-off a container shows as terminated, and `restartCount` does not yet include that end.
   const ends = container.restartCount + (terminated === undefined ? 0 : 1);
-  // An init container that has done its work at last has not failed.
+  // An init container that finally succeeded has not failed.
   if (end === undefined || ends < restartsMin || terminated?.exitCode === 0) return false;
   return momentOf(end.finishedAt) - momentOf(end.startedAt) < steadyMs;
 }

@@ -6,14 +6,11 @@ import { parseTime } from "../../api/meta/time.ts";
 
 export interface FailedRun {
   readonly job: Job;
-  /** `failing`: pods of it have failed, and it still tries. */
+  /** `failing`: some of the Job's pods have failed, and the Job is still retrying. */
   readonly state: "failed" | "failing";
 }
 
-/**
- * `jobs` are those of the CronJob. Only few failed ones are kept, so the CronJob's status says whether a later run has
- * succeeded.
- */
+/** `jobs` are the CronJob's Jobs. Only a few are kept, so a later success is read from the CronJob's status. */
 export function failedRun({ spec, status }: CronJob, jobs: readonly Job[]): FailedRun | undefined {
   if (spec.suspend) return undefined;
   const createdMs = (job: Job) => parseTime(job.metadata.creationTimestamp ?? "") ?? 0;

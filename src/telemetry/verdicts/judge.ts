@@ -1,4 +1,4 @@
-/** Judges whether an application works. Everything that shows a verdict gets it from here. Pure. */
+/** Decides whether an application works. All verdicts come from this module. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { Verdict } from "../../protocol/telemetry/verdict.ts";
@@ -8,19 +8,19 @@ import { type Obstacle, obstacleKinds, podObstacle } from "./pod-obstacle.ts";
 export interface JudgedWorkload {
   readonly resource: string;
   readonly rollout: RolloutTelemetry;
-  /** For a CronJob, those of its Jobs. */
+  /** The workload's pods; for a CronJob, the pods of its Jobs. */
   readonly pods: readonly Pod[];
   /** A person has stopped this DaemonSet. */
   readonly isStopped?: boolean;
-  /** Of a CronJob: its last run has `failed`, or one that is in progress is `failing`. */
+  /** Only for a CronJob: its last run has `failed`, or a run in progress is `failing`. */
   readonly lastRun?: "failed" | "failing" | undefined;
 }
 
 export interface Judgement {
   readonly verdict: Verdict;
-  /** Its pods that are ready on boards that are online. */
+  /** The number of ready pods on online boards. */
   readonly running: number;
-  /** The offline boards that the verdict is due to. */
+  /** The offline boards that cause the verdict. */
   readonly offline: readonly string[];
   /** When the verdict may change although nothing happens, in milliseconds since 1970. */
   readonly untilMs: number | undefined;
@@ -30,7 +30,7 @@ export function judge(workload: JudgedWorkload, isOffline: (node: string) => boo
   const { resource, rollout, pods } = workload;
   const running = pods.filter((pod) => isKnownToRun(pod, isOffline)).length;
   const boards = rollout.boards?.map(({ node }) => node) ?? [];
-  // Pods of an offline board that others have replaced are no loss, except for a DaemonSet, which wants that board.
+  // Ignore an offline board once its pods are replaced, except for a DaemonSet, which needs a pod on that board.
   const isReplaced = rollout.boards === undefined && running >= rollout.desired && resource !== "cronjobs";
   const offline = isReplaced
     ? []
@@ -39,7 +39,7 @@ export function judge(workload: JudgedWorkload, isOffline: (node: string) => boo
         .sort();
   const obstacles = [
     ...pods.flatMap((pod) => podObstacle(pod, isOffline, nowMs) ?? []).filter(({ kind }) => kind !== "offline"),
-    ...(offline.length === 0 ? [] : [{ kind: "offline", words: offlineWords(offline) } as const]),
+    ...(offline.length === 0 ? [] : [{ kind: "offline", words: offlineText(offline) } as const]),
   ].sort((one, other) => obstacleKinds.indexOf(one.kind) - obstacleKinds.indexOf(other.kind));
   const trouble = obstacles.find(({ kind }) => kind !== "starting");
   const moments = obstacles.flatMap(({ untilMs }: Obstacle) => untilMs ?? []);
@@ -65,12 +65,12 @@ function offlineBoardOf(pod: Pod, isOffline: (node: string) => boolean, nowMs: n
   return podObstacle(pod, isOffline, nowMs)?.kind === "offline" ? [pod.spec.nodeName ?? ""] : [];
 }
 
-function offlineWords([first, second, ...more]: readonly string[]): string {
+function offlineText([first, second, ...more]: readonly string[]): string {
   if (second === undefined) return `${first} is offline`;
   return more.length === 0 ? `${first} and ${second} are offline` : `${more.length + 2} boards are offline`;
 }
 
-/** Of a workload whose pods are to keep running. */
+/** The verdict for a workload whose pods should keep running. */
 function serviceVerdict({ rollout, isStopped }: JudgedWorkload, running: number, trouble: string | undefined): Verdict {
   const desired = rollout.boards?.length ?? rollout.desired;
   if (isStopped === true) return { state: "Stopped" };

@@ -7,7 +7,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import { containerFailure } from "./container-failure.ts";
 
 export interface Obstacle {
-  /** The worst first. A pod that is `starting` needs only time. */
+  /** Ordered from worst to best. A `starting` pod only needs time. */
   readonly kind: (typeof obstacleKinds)[number];
   readonly words: string;
   /** When the obstacle changes if nothing else happens, in milliseconds since 1970. */
@@ -28,12 +28,12 @@ const failureWords: Readonly<Record<string, string>> = {
 
 /** A claim may still be waiting for its volume. */
 const unscheduledMs = 10_000;
-/** For a program that has started to become ready; a startup probe allows more. */
+/** The time for a started program to become ready. A startup probe allows more. */
 const warmUpMs = 2 * 60_000;
 /** A large image over a slow link takes a while. */
 const startingMs = 10 * 60_000;
 
-/** Undefined for a pod that serves, and for one that has ended or is ending as it should. */
+/** Returns undefined for a pod that serves, and for one that has ended or is ending normally. */
 export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowMs: number): Obstacle | undefined {
   const { nodeName } = pod.spec;
   if (isPodFinished(pod)) return undefined;
@@ -45,12 +45,12 @@ export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowM
     return { kind: "failure", words, untilMs: failure.untilMs };
   }
   if (isPodReady(pod)) return undefined;
-  const { obstacle, fromMs } = delayOf(pod);
+  const { obstacle, fromMs } = pendingObstacleOf(pod);
   return nowMs >= fromMs ? obstacle : { kind: "starting", words: "starting", untilMs: fromMs };
 }
 
-/** What a pod that is not ready is taken for, and from when. */
-function delayOf({ metadata, spec, status }: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
+/** Returns the obstacle of a pod that is not ready, and the time from which that obstacle counts. */
+function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
   const createdMs = momentOf(metadata.creationTimestamp);
   if (spec.nodeName === undefined)
     return { obstacle: { kind: "unscheduled", words: "no board can take it" }, fromMs: createdMs + unscheduledMs };

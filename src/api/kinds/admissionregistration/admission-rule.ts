@@ -28,7 +28,7 @@ export const admissionRuleSchema = define(
 );
 export type AdmissionRule = z.infer<typeof admissionRuleSchema>;
 
-/** In Kubernetes' words; `path` is the field path of the rule. */
+/** Uses Kubernetes' messages. `path` is the field path of the rule. */
 export function validateAdmissionRule(rule: AdmissionRule, path: string): Cause[] {
   const { operations: asked = [], apiGroups = [], apiVersions = [], resources = [] } = rule;
   const causes: Cause[] = [

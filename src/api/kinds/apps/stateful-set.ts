@@ -80,7 +80,7 @@ export const statefulSetResource: Resource<StatefulSet> = defineResource<Statefu
   validateUpdate: validateStatefulSetUpdate,
 });
 
-/** With such values no pod or claim could be made. */
+/** Refuses values from which no pod or claim could be created. */
 function validateSubmittedSet({ metadata, spec }: StatefulSet): Cause[] {
   return [
     ...(dnsSubdomain(metadata.name) === undefined ? validateText(metadata.name, dnsLabel, "metadata.name") : []),

@@ -1,4 +1,4 @@
-/** Validates the figures in the status of a workload. */
+/** Validates the replica counts in the status of a workload. */
 import type { Cause } from "../../validation/cause.ts";
 import { validateAtMost } from "../../validation/checks.ts";
 import { validateNonnegative } from "../../validation/share.ts";

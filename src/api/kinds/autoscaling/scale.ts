@@ -40,7 +40,7 @@ export function scaleOf(access: ScaleAccess<ApiObject>, object: ApiObject): Scal
   };
 }
 
-/** For its table alone: scales have no collection. */
+/** Used only for table output: scales cannot be listed. */
 export const scaleResource: Resource<Scale> = defineResource<Scale>({
   group: "autoscaling",
   version: "v1",

@@ -95,7 +95,7 @@ function statusText({ metadata, status }: Job): string {
   );
 }
 
-/** A Job without labels has those of its pods, so that one selector finds both. */
+/** A Job without labels gets those of its pod template, so that one selector finds the Job and its pods. */
 function withTemplateLabels(job: Job): Job {
   const { labels = job.spec.template.metadata.labels } = job.metadata;
   return labels === undefined ? job : { ...job, metadata: { ...job.metadata, labels } };

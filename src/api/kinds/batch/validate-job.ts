@@ -109,7 +109,7 @@ export function validateSubmittedJobSpec(spec: JobSpec, path: string): Cause[] {
   ];
 }
 
-/** How many numbers `1,3-5` names. Undefined unless they increase, and stay below `end`. */
+/** Counts the indexes in a text such as `1,3-5`. Undefined unless they increase and stay below `end`. */
 function countIndexes(text: string, end: number): number | undefined {
   let count = 0;
   let previous = -1;

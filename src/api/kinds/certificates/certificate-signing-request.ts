@@ -138,7 +138,7 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
     ],
     fields: { "spec.signerName": ({ spec }) => spec.signerName },
     initialStatus: () => ({}),
-    // The server has added who asks, so that the original manifest differs from it.
+    // The server added the requester to the spec, so the original manifest differs from the stored spec.
     restore: (next, { spec }) => ({ ...next, spec }),
     validate: validateSigningRequest,
     validateUpdate: validateSigningRequestUpdate,

@@ -24,7 +24,7 @@ export function validateContainerAmounts(
   const path = `${at}.resources`;
   const isClaimed = (name: string) => spec.resourceClaims?.some((claim) => claim.name === name) === true;
   return [
-    ...validateWholeThings(resources, path),
+    ...validateNoOvercommit(resources, path),
     ...validateUnique(
       resizePolicy.map(({ resourceName }) => resourceName),
       (index) => `${at}.resizePolicy[${index}]`,
@@ -35,8 +35,8 @@ export function validateContainerAmounts(
   ];
 }
 
-/** Devices and huge pages cannot be shared, so that a request is its limit. */
-function validateWholeThings({ limits = {}, requests = {} }: ResourceRequirements, path: string): Cause[] {
+/** Devices and huge pages cannot be overcommitted, so the request must equal the limit. */
+function validateNoOvercommit({ limits = {}, requests = {} }: ResourceRequirements, path: string): Cause[] {
   const causes: Cause[] = [];
   for (const [list, amounts] of Object.entries({ limits, requests }))
     for (const [name, amount] of Object.entries(amounts)) {

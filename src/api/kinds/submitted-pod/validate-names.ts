@@ -1,4 +1,4 @@
-/** Validates how a pod resolves names. */
+/** Validates a pod's name resolution settings. */
 
 import type { Cause } from "../../validation/cause.ts";
 import { invalid, required } from "../../validation/cause.ts";

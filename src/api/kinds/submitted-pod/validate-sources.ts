@@ -55,7 +55,7 @@ function validateResourceField({ resourceFieldRef }: PodValue, path: string): Ca
 }
 
 const fileField = /^metadata\.(?:name|namespace|uid|(?:labels|annotations)(?:\['[^']+'\])?)$/;
-/** Boards write these, too. */
+/** Fields for environment variables. Boards can write them to files, too, so they are tolerated there. */
 const variableField = /^(?:spec\.(?:nodeName|serviceAccountName)|status\.(?:host|pod)IPs?)$/;
 
 export function validateDownwardFile(file: DownwardApiFile, path: string): Cause[] {

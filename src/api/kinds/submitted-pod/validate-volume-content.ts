@@ -1,4 +1,4 @@
-/** Validates what is in a pod's volumes, and how containers mount them. */
+/** Validates the content of a pod's volumes, and their mounts. */
 
 import { compareQuantities } from "../../meta/quantity.ts";
 import type { Cause } from "../../validation/cause.ts";

@@ -1,4 +1,4 @@
-/** Time zones, and those from the tables of the JavaScript runtime. */
+/** The type of time zones, and an implementation that uses the JavaScript runtime's tables. */
 import { remembered } from "../../../lib/remembered.ts";
 
 /** How far the zone is ahead of UTC at that moment, in milliseconds. */
@@ -9,7 +9,7 @@ export type TimeZones = (name: string) => TimeZone;
 
 const formatOf = remembered(makeFormat, { keptMax: 100 });
 
-/** The zone throws a `RangeError` if its name is unknown. */
+/** The returned function throws a `RangeError` if the name is unknown. */
 export function runtimeTimeZone(name: string): TimeZone {
   return (atMs) => zoneOffsetMs(name, atMs);
 }

@@ -41,7 +41,7 @@ function parse(bytes: Uint8Array): TimeZone | undefined {
       : (changes.findLast((change) => change.atMs <= atMs)?.offsetMs ?? firstOffsetMs);
 }
 
-/** Where the data behind the header at `at` starts and ends. */
+/** Returns the start and end of the data that follows the header at `at`. */
 function blockAt(view: DataView, at: number, timeBytes: number) {
   if (view.getUint32(at) !== magic) return undefined;
   const [utFlags = 0, standardFlags = 0, leaps = 0, timeCount = 0, types = 0, letters = 0] = [0, 1, 2, 3, 4, 5].map(

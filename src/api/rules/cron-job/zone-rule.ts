@@ -9,7 +9,7 @@ const time = String.raw`([+-]?\d+(?::\d+){0,2})`;
 const change = String.raw`,(M\d+\.\d\.\d|J?\d+)(?:/${time})?`;
 const rule = new RegExp(`^${name}${time}(?:${name}${time}?${change}${change})?$`);
 
-/** Undefined for a text that is no such rule. */
+/** Returns undefined if the text is not such a rule. */
 export function parseZoneRule(text: string): TimeZone | undefined {
   const [, standard, summer, startDay, startTime = "2", endDay, endTime = "2"] = rule.exec(text) ?? [];
   if (standard === undefined) return undefined;

@@ -27,7 +27,7 @@ export function placementOn(set: DaemonSet, node: Node): Placement {
   return toleratesTaints(tolerations, taints, ["NoSchedule"]) ? "run" : "keep";
 }
 
-/** Whether this change of a Node can change which pods it should run, or whether it can be reached. */
+/** Whether this change of a Node can affect its DaemonSet pods or its reachability. */
 export function affectsPlacement(old: Node, node: Node): boolean {
   return !(
     sameJson(old.metadata.labels, node.metadata.labels) &&

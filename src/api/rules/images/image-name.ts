@@ -1,10 +1,10 @@
-/** The names of images, and the names under which a board's engine has the builds that the agent has brought. */
+/** Parses image names, and makes the tags under which the agent stores builds in the container engine. */
 
 const registryDefault = "docker.io";
 
 /** The full name of an image, however it is written: `docker.io/library/nginx:latest` for `nginx`. */
 export function fullImageName(reference: string): string {
-  // A digest alone decides.
+  // If there is a digest, the tag is ignored.
   const [first = "", ...rest] = reference.replace(/:[^:@/]*@/, "@").split("/");
   const hasRegistry = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
   const named = hasRegistry && first !== "index.docker.io" ? first : registryDefault;
@@ -14,7 +14,7 @@ export function fullImageName(reference: string): string {
   return `${named}/${path}${hasVersion ? "" : ":latest"}`;
 }
 
-/** As people write it: `nginx:1` for `docker.io/library/nginx:1`. */
+/** The usual short form: `nginx:1` for `docker.io/library/nginx:1`. */
 export function shortImageName(reference: string): string {
   return reference.replace(/^docker\.io\/(library\/(?=[^/]*$))?/, "");
 }
@@ -42,7 +42,7 @@ export function repositoryOf(reference: string): string {
 export const digestPattern = /^sha256:[0-9a-f]{64}$/;
 const nameLengthMax = 255;
 
-/** By the grammar of the OCI Distribution Specification. */
+/** Checks the name against the grammar of the OCI Distribution Specification. */
 export function isImageName(reference: string): boolean {
   const { registry, path, version } = splitImageName(reference);
   return (
@@ -62,14 +62,14 @@ export function buildTag(reference: string, origin: ImageOrigin, digest: string)
   return `${shortImageName(repositoryOf(reference))}:bramble-${origin}-${digest.slice("sha256:".length)}`;
 }
 
-/** Undefined for any other name than a `buildTag`. */
+/** Returns undefined if the name is not a `buildTag`. */
 export function readBuildTag(name: string): { readonly origin: ImageOrigin; readonly digest: string } | undefined {
   const [, word, hex] = /:bramble-([a-z]+)-([0-9a-f]{64})$/.exec(name) ?? [];
   const origin = imageOrigins.find((each) => each === word);
   return origin === undefined ? undefined : { origin, digest: `sha256:${hex}` };
 }
 
-/** Images have such names until they are whole and on the disk. */
+/** An image is tagged in this repository until it is complete and flushed to disk. */
 export const unfinishedRepository = "bramble/unfinished";
 
 export function isUnfinished(name: string): boolean {
@@ -81,7 +81,7 @@ export function withDigest(reference: string, digest: string): string {
   return `${shortImageName(repositoryOf(reference))}@${digest}`;
 }
 
-/** The twelve digits by which people tell builds apart. */
+/** The first twelve digits of the digest, for display. */
 export function shortDigest(digest: string): string {
   return digest.replace(/^sha256:/, "").slice(0, 12);
 }

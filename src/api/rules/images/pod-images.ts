@@ -1,4 +1,4 @@
-/** The images that a pod names, and the names of the objects that say which build of each it runs. */
+/** The images of a pod, and the names of the objects that pin each image to a build. */
 import { contentVersion } from "../../../lib/content-version.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { containersOf } from "../../kinds/pod-state.ts";
@@ -6,7 +6,7 @@ import { controllerOf } from "../../meta/owner.ts";
 import { fullImageName, type ImageOrigin, shortImageName } from "./image-name.ts";
 
 export interface ImageUse {
-  /** As the pod writes it. */
+  /** The image name exactly as in the pod spec. */
   readonly image: string;
   readonly policy: string;
 }
@@ -27,8 +27,8 @@ export function loadedImageName(image: string): string {
 }
 
 /**
- * The name of the ImagePin for this use, in the pod's namespace. A pulled image that is not to be pulled `Always` has one pin
- * for all pods: the fleet keeps the build that it has, as a single board does. Others have one for each rollout.
+ * The name of the ImagePin for this use, in the pod's namespace. A pulled image without the policy `Always` has one pin
+ * for all pods: the fleet keeps its build, as a single board does. Other images have one pin for each rollout.
  */
 export function imagePinName(pod: Pod, use: ImageUse, origin: ImageOrigin): string {
   const isOfRollout = origin === "loaded" || use.policy === "Always";
@@ -39,7 +39,7 @@ export function namespacePinName(image: string): string {
   return objectName(image, ["pulled"]);
 }
 
-/** The same for all pods that one controller makes from one template. */
+/** Returns the same key for all pods that one controller creates from one template. */
 function rolloutOf(pod: Pod): string {
   const owner = controllerOf(pod);
   if (owner === undefined || owner.kind === "Node") return pod.metadata.uid ?? "";

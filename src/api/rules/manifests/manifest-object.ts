@@ -1,4 +1,4 @@
-/** Objects of any kind as manifests and answers hold them: the fields that all kinds have are read, the rest is kept. */
+/** Objects of any kind in manifests and responses. Only the common fields are parsed; the rest is kept unchanged. */
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
 import { isPlainObject } from "../../meta/schema.ts";
@@ -31,7 +31,7 @@ export const plainObjectSchema = z.looseObject({
 });
 export type PlainObject = z.infer<typeof plainObjectSchema>;
 
-/** Whether a file in a folder of manifests is one of them. */
+/** Whether a file in a folder of manifests counts as a manifest. */
 export function isManifestName(name: string): boolean {
   return /\.(ya?ml|json)$/i.test(name);
 }
@@ -46,8 +46,8 @@ export function manifestObjects(document: unknown, where: string): PlainObject[]
 }
 
 /**
- * Fields of the metadata with nothing behind them count as absent, as `creationTimestamp` in
- * what kubectl writes. Throws `UsageError` that says where it is and what it lacks.
+ * Metadata fields that are null count as absent, such as `creationTimestamp` in kubectl's output. Throws `UsageError`
+ * that names the location and the missing field.
  */
 function manifestObject(document: unknown, where: string): PlainObject {
   if (!isPlainObject(document))

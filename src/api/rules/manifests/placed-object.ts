@@ -1,9 +1,9 @@
 import type { PlainObject } from "./manifest-object.ts";
 
-/** An object of a manifest, with its place for messages. */
+/** An object of a manifest, with its location for messages. */
 export interface PlacedObject {
   readonly object: PlainObject;
   readonly name: string;
-  /** `web.yaml:12`: where `field`, such as `spec.ports[0].port`, or else the object begins. */
+  /** Returns the location (`web.yaml:12`) of `field`, such as `spec.ports[0].port`, or else of the object. */
   placeOf(field?: string): string;
 }

@@ -1,7 +1,7 @@
-/** Decides which objects go when they have left their manifests, for ManifestSources, `apply --prune` and `diff`. */
+/** Decides which objects to delete after their removal from the manifests: ManifestSources, `apply --prune`, `diff`. */
 import type { PlainObject } from "./manifest-object.ts";
 
-/** On an object that a ManifestSource keeps: that source's `namespace/name`. */
+/** The `namespace/name` of the ManifestSource that manages the object. */
 export const sourceAnnotation = "bramble.io/source";
 /** On a workload of a source: a hash of the pod template that the source applied last. */
 export const templateAnnotation = "bramble.io/source-template";
@@ -33,7 +33,7 @@ export function rankOf({ kind }: { readonly kind: string }): number {
 export interface PrunePlan<T> {
   /** In the order of deletion. */
   readonly remove: readonly T[];
-  /** They have left the manifests, too, but only a person may delete them. */
+  /** Objects that were also removed from the manifests, but that only a person may delete. */
   readonly spare: readonly T[];
 }
 

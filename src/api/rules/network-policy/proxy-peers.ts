@@ -6,7 +6,7 @@ import type { NetworkPolicyPeer } from "../../kinds/networking/network-policy.ts
 import { matchesLabelSelector } from "../../selectors/label-selector.ts";
 import type { NamedPeers } from "./policy-peers.ts";
 
-/** The namespaces in which the proxies count as pods: Bramble's own name, and those in most manifests. */
+/** The namespaces in which the proxies count as pods: Bramble's own, and the two that most manifests name. */
 export const proxyNamespaces = ["bramble-ingress", "ingress-nginx", "traefik"] as const;
 
 /** The ids of the groups that the proxies are in, sorted. */
@@ -35,7 +35,7 @@ function namesTraefik({ matchLabels = {}, matchExpressions = [] }: NetworkPolicy
   return [...Object.values(matchLabels), ...values].some((value) => value.startsWith("traefik"));
 }
 
-/** With the labels that the charts of ingress-nginx and Traefik give to namespace and pods. */
+/** Matches against the labels that the charts of ingress-nginx and Traefik give to their namespace and pods. */
 function isSelected(namespace: string, name: string, { namespaceSelector, podSelector }: NetworkPolicyPeer): boolean {
   const own = { "app.kubernetes.io/name": name, "app.kubernetes.io/instance": name };
   const pod = { ...own, app: name, "app.kubernetes.io/component": "controller" };

@@ -33,7 +33,7 @@ export function usageOf(resource: AnyResource, object: ApiObject): Amounts {
   return usage;
 }
 
-/** A pod that has ended takes up space in the store alone. */
+/** A finished pod counts only as a stored object. */
 function podUsage(usage: Map<string, Quantity>, pod: Pod): Amounts {
   if (isPodFinished(pod)) {
     usage.delete("pods");

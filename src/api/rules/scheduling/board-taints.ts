@@ -21,7 +21,7 @@ export const networkUnavailableTaint = "node.kubernetes.io/network-unavailable";
 /** The reason of that condition while the fleet has no pod addresses left for the board. */
 export const noPodAddresses = "CIDRNotAvailable";
 
-/** By the taint, which a fault that all boards share does not get. */
+/** Checks the taint, not the condition: a fault that all boards share causes no taint. */
 export function lacksNetwork({ spec }: { readonly spec: { readonly taints?: readonly Taint[] | undefined } }): boolean {
   return spec.taints?.some(({ key }) => key === networkUnavailableTaint) === true;
 }

@@ -86,7 +86,7 @@ function withAddress(planning: Planning, spec: ServiceSpec): ServiceSpec {
   return spec;
 }
 
-/** The certificates of the API are good for one address: it is kept for the Service that routes there. */
+/** The API's certificates are valid for the first address only, so it is reserved for the `kubernetes` Service. */
 function isAddressTaken({ next, taken, range }: Planning, address: number): boolean {
   if (address !== range.first) return taken.hasAddress(address);
   const { name, namespace } = next.metadata;

@@ -3,7 +3,7 @@ import type { StorageClass } from "../../kinds/storage/storage-class.ts";
 
 /** The class that every fleet has. */
 export const localClassName = "local";
-/** k3s's name for the same thing. It means `local` while no class has this name. */
+/** k3s's name for the same class. It means `local` unless a class has this name. */
 const otherName = "local-path";
 
 export function storageClassNamed(name: string, classes: readonly StorageClass[]): StorageClass | undefined {

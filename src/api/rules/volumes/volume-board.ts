@@ -1,4 +1,4 @@
-/** Which board has a volume, and which ones may. */
+/** Finds the board that has a volume, and the boards that a StorageClass allows. */
 import { ownValue } from "../../../lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
@@ -10,7 +10,7 @@ export function affinityTo(board: string): NonNullable<PersistentVolume["spec"][
   return { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } };
 }
 
-/** Any one of the class's topologies must hold. */
+/** The Node must match at least one of the class's topologies. */
 export function allowsNode({ allowedTopologies = [] }: StorageClass, { metadata }: Node): boolean {
   if (allowedTopologies.length === 0) return true;
   return allowedTopologies.some(({ matchLabelExpressions = [] }) =>

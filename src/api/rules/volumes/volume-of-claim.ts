@@ -4,8 +4,8 @@ import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.
 import { isReservedFor } from "./matching-volume.ts";
 
 /**
- * The volume that the claim names, provided that its `claimRef` names this very claim. Never look a volume up by
- * `spec.volumeName` alone: the claim's author may write any name there, also that of another namespace's volume.
+ * Returns the volume that the claim names, if the volume's `claimRef` names this claim. Never look a volume up by
+ * `spec.volumeName` alone: the claim's author may write any name there, even that of another namespace's volume.
  */
 export function volumeOfClaim(
   claim: PersistentVolumeClaim | undefined,
@@ -16,7 +16,7 @@ export function volumeOfClaim(
   return volume !== undefined && isReservedFor(volume, claim) ? volume : undefined;
 }
 
-/** Why a volume that exists does not serve the claim that names it. The other claim's name is not for this reader. */
+/** Explains why an existing volume does not serve the claim. The text must not reveal the other claim's name. */
 export function notServedText({ metadata, spec }: PersistentVolumeClaim, volume: PersistentVolume): string {
   const { claimRef } = volume.spec;
   const subject = `persistentvolume "${spec.volumeName}"`;

@@ -1,4 +1,4 @@
-/** `/bramble/v1/namespaces/<namespace>/logs`: asks the boards which logs they have, also of deleted pods, and reads one. */
+/** `/bramble/v1/namespaces/<namespace>/logs`: lists the logs on the boards, including deleted pods', or reads one. */
 import type { ServerResponse } from "node:http";
 import { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
@@ -19,7 +19,7 @@ import { type LogSources, openBoardLog } from "./serve-log.ts";
 
 /** A voter has 128 streams for all of its clients. */
 const boardsAtOnce = 16;
-/** A card may have ten thousand files to list. */
+/** A board may have to list ten thousand files on an SD card. */
 const listMsMax = 10_000;
 
 const nodesSchema = z.object({ items: z.array(z.object({ metadata: z.object({ name: z.string() }) })) });

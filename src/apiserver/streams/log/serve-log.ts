@@ -46,7 +46,7 @@ export async function openLog(
   return openBoardLog(boards, board, { type: "log", namespace, pod: name, uid, container, ...options }, signal);
 }
 
-/** The same, for a log that has been found. */
+/** Opens a log whose board is already known. */
 export async function openBoardLog(
   boards: BoardStreams,
   board: string,

@@ -6,7 +6,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import type { BoardStream, StreamRequest } from "../../../protocol/board-stream.ts";
 import { failureOf } from "../board-refusal.ts";
 import { LinkClosedError } from "../byte-link.ts";
-import { type Channel, passToBoard } from "../channel.ts";
+import { type Channel, forwardToBoard } from "../channel.ts";
 
 export interface ForwardedPod {
   readonly namespace: string;
@@ -53,7 +53,7 @@ async function joinStreams(
   data.gone.addEventListener("abort", abandon, { once: true });
   if (data.gone.aborted) abandon();
   try {
-    void passToBoard(stream, data);
+    void forwardToBoard(stream, data);
     for await (const bytes of stream.read(0)) await data.write(bytes);
     data.finish();
     const failure = await failureOf(stream);

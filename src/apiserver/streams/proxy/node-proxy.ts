@@ -35,7 +35,7 @@ interface NodeSources {
 const agentPort = "10250";
 
 const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
-  // A small board starts a process for it, and that starts a dozen more.
+  // Slow on a small board: it starts a process, which starts a dozen more.
   ["/hardware", { request: { type: "hardware" }, answer: boardHardwareSchema, answerMsMax: 30_000 }],
   ["/uplink", { request: { type: "uplink" }, answer: uplinkUseSchema, answerMsMax: 5_000 }],
 ]);

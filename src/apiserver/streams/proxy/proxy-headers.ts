@@ -41,7 +41,7 @@ export function forwardedHeaders(
   };
 }
 
-/** A backend's redirect to itself goes through the proxy again; we follow none. */
+/** A backend's redirect to itself is rewritten to go through the proxy. The proxy follows no redirects. */
 export function returnedHeaders(response: IncomingMessage, backend: Address, prefix: string): OutgoingHttpHeaders {
   const { location } = response.headers;
   const kept = Object.fromEntries(endToEnd(response.headers));

@@ -1,4 +1,4 @@
-/** The addresses that the API server sends nothing to, whoever asks: they reach a board's own programs or its secrets. */
+/** The addresses that the API server never connects to for any user: they reach a board's own programs or secrets. */
 import { BlockList, isIP } from "node:net";
 import { ApiError } from "../../../api/api-error.ts";
 

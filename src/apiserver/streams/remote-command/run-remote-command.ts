@@ -3,7 +3,7 @@
  */
 import type { BoardStream, StreamChannel } from "../../../protocol/board-stream.ts";
 import { LinkClosedError } from "../byte-link.ts";
-import { type Channel, passToBoard } from "../channel.ts";
+import { type Channel, forwardToBoard } from "../channel.ts";
 import { commandEnd, type EndForm } from "./command-end.ts";
 import { terminalSizes } from "./terminal-sizes.ts";
 
@@ -27,7 +27,7 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
   gone.addEventListener("abort", abandon, { once: true });
   if (gone.aborted) abandon();
   try {
-    if (stdin !== undefined) void passToBoard(stream, stdin);
+    if (stdin !== undefined) void forwardToBoard(stream, stdin);
     if (resize !== undefined) void followSize(stream, resize);
     error.ignore();
     await Promise.all([tell(stream, 1, stdout), tell(stream, 2, stderr)]);

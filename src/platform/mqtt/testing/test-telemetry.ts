@@ -5,7 +5,7 @@ import { clientIdentity } from "../../../apiserver/authentication/authenticate.t
 import { silentLogger } from "../../../lib/logger.ts";
 import { eventually } from "../../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
-import { rightsToHear } from "../../../protocol/telemetry/topic-rights.ts";
+import { rightsToSubscribe } from "../../../protocol/telemetry/topic-rights.ts";
 import { TelemetryBroker } from "../telemetry/telemetry-broker.ts";
 import { address, type TestFleet, type TestVoter } from "./test-fleet.ts";
 
@@ -33,7 +33,7 @@ export async function startTelemetry(fleet: TestFleet, voter: TestVoter) {
       },
       async mayHear({ groups }, filter) {
         if (hasFailed) throw new Error("no leader");
-        const rights = rightsToHear("home", filter);
+        const rights = rightsToSubscribe("home", filter);
         if (rights === undefined) return false;
         if (groups.includes("system:masters")) return true;
         return rights.every(({ resource, namespace }) => resource === "pods" && namespace === "shop");
