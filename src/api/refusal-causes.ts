@@ -9,7 +9,8 @@ export function refusalCauses(resource: AnyResource, object: unknown, causes: re
   const tolerated = causes
     .filter(({ isTolerated }) => isTolerated === true)
     .map((cause) => ({ ...cause, message: `${cause.message} (only a warning here)` }));
-  const following = resource.isCustom === true ? uncheckedRulesCauses(resource, refused) : selectorCauses(resource, refused);
+  const following =
+    resource.isCustom === true ? uncheckedRulesCauses(resource, refused) : selectorCauses(resource, refused);
   return withReportedFields(resource, object, [...refused, ...following, ...tolerated]);
 }
 

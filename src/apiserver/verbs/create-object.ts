@@ -23,7 +23,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { fencedError, fenceOf, type WriteOptions } from "../storage/object-store.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { recordCreation } from "./record-managers.ts";
-import { validateByNewerRules, parseSubmitted, refuseCauses, withoutClientZeros } from "./submitted-object.ts";
+import { parseSubmitted, refuseCauses, validateByNewerRules, withoutClientZeros } from "./submitted-object.ts";
 import { admissionOf, type ServerContext, type VerbRequest, writeOptions } from "./verb-context.ts";
 
 const attemptsMax = 20;

@@ -94,7 +94,10 @@ export function withoutClientZeros(
 }
 
 /** Validates by the rules that earlier releases did not have. Objects that controllers write are exempt. */
-export function validateByNewerRules({ resource, fence, subresource }: VerbRequest, object: ApiObject): readonly Cause[] {
+export function validateByNewerRules(
+  { resource, fence, subresource }: VerbRequest,
+  object: ApiObject,
+): readonly Cause[] {
   if (fence !== undefined) return [];
   const ofPod = subresource === "status" ? [] : validateSubmittedPod(resource, object);
   return [...ofPod, ...(resource.validateSubmitted?.(object) ?? [])];

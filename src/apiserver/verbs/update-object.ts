@@ -18,9 +18,9 @@ import { type Recorder, updateRecorder } from "./record-managers.ts";
 import {
   checkIdentity,
   checkPreconditions,
-  validateByNewerRules,
   parseSubmitted,
   refuseCauses,
+  validateByNewerRules,
   withoutClientZeros,
 } from "./submitted-object.ts";
 import { admissionOf, type ObjectRequest, type ServerContext, writeOptions } from "./verb-context.ts";
@@ -110,7 +110,10 @@ function admitUpdate(
 
 /** Mistakes that the stored object does not have: a rule may be newer than it, and must not prevent other changes. */
 function newCauses(request: ObjectRequest, next: ApiObject, current: ApiObject): readonly Cause[] {
-  const validate = (object: ApiObject) => [...request.resource.validate(object), ...validateByNewerRules(request, object)];
+  const validate = (object: ApiObject) => [
+    ...request.resource.validate(object),
+    ...validateByNewerRules(request, object),
+  ];
   const causes = validate(next);
   if (causes.length === 0) return causes;
   const known = validate(current);

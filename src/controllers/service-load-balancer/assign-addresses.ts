@@ -4,7 +4,7 @@ import type { Service } from "../../api/kinds/service.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { formatAddress, parseAddress } from "../../lib/ipv4.ts";
 import { type AddressRange, formatRanges, includesAddress } from "./address-ranges.ts";
-import { compareAge, requestedAddress, sharingKey, sharingConflict } from "./address-wishes.ts";
+import { compareAge, requestedAddress, sharingConflict, sharingKey } from "./address-wishes.ts";
 
 export type Assignment = { readonly kind: "assigned"; readonly address: string } | Refusal;
 export interface Refusal {

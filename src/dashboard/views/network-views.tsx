@@ -30,7 +30,12 @@ export function NetworkPage({
 
 const serviceColumns: readonly ListedColumn<ListedService>[] = [
   { key: "type", words: "Type", sortBy: ({ type }) => type, cell: ({ type }) => type },
-  { key: "pods", words: "Pods", sortBy: ({ pods }) => pods?.ready, cell: (service) => <BackendPods service={service} /> },
+  {
+    key: "pods",
+    words: "Pods",
+    sortBy: ({ pods }) => pods?.ready,
+    cell: (service) => <BackendPods service={service} />,
+  },
   { key: "inside", words: "In the fleet", cell: ({ address }) => address },
   { key: "urls", words: "From outside", cell: ({ urls }) => <Addresses urls={urls} /> },
 ];
@@ -78,7 +83,11 @@ export function IngressesView() {
   );
 }
 
-function IngressAddresses({ ingress: { namespace, name, isServed, urls, hosts } }: { readonly ingress: ListedIngress }) {
+function IngressAddresses({
+  ingress: { namespace, name, isServed, urls, hosts },
+}: {
+  readonly ingress: ListedIngress;
+}) {
   if (isServed) return <Addresses urls={[...urls, ...hosts.filter((host) => host.startsWith("*"))]} />;
   return (
     <>
