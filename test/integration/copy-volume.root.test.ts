@@ -24,7 +24,7 @@ import { administrator } from "../../src/apiserver/testing/test-api.ts";
 import { TestHttps } from "../../src/apiserver/testing/test-https.ts";
 import { archiveServers } from "../../src/capabilities/volumes/board/archives/serve-archive.ts";
 import { testDirectories } from "../../src/capabilities/volumes/board/testing/test-directories.ts";
-import { checkVolumeFile, copyVolume } from "../../src/capabilities/volumes/linux/copy-volume.ts";
+import { checkVolumeFile, transferArchive } from "../../src/capabilities/volumes/linux/copy-volume.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
 import { MetricRegistry } from "../../src/lib/metrics.ts";
 import { VirtualClock } from "../../src/lib/testing/virtual-clock.ts";
@@ -176,8 +176,8 @@ function bramble(words: readonly string[], meanwhile = async () => {}) {
     actions: {
       connect,
       checkVolumeFile,
-      copyVolume: (_, request, progress, signal) =>
-        copyVolume({ dataDir: home, kubeconfig: at("kubeconfig") }, request, progress, signal),
+      transferArchive: (_, request, progress, signal) =>
+        transferArchive({ dataDir: home, kubeconfig: at("kubeconfig") }, request, progress, signal),
     },
   });
 }

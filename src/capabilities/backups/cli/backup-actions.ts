@@ -2,7 +2,7 @@
 import type { RestoredFleet, RestoreOptions } from "../../../cli/cli-actions.ts";
 import type { Backup, BackupList } from "../contract/backup-catalogue.ts";
 
-/** A repository of backups, and the files with its credentials. Others are taken from restic's own variables. */
+/** A backup repository, and its credential files. Other credentials come from restic's environment variables. */
 export interface RepositoryOptions {
   /** In restic's notation. */
   readonly repository: string;
@@ -24,7 +24,7 @@ export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOpt
 export interface FleetFromBackup extends RestoredFleet {
   readonly backup: Backup;
   readonly lostBoards: readonly string[];
-  /** The claims of lost boards, with the times of their data; without one if no backup has the claim. */
+  /** The claims of lost boards, with the times of their data. The time is undefined if no backup has the claim. */
   readonly claims: readonly { readonly claim: string; readonly timeMs: number | undefined }[];
   /** Claims of lost boards that have a copy on a kept one. */
   readonly copied: readonly string[];

@@ -20,7 +20,7 @@ import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
 import { backupsText, restoredFleetText } from "./backup-texts.ts";
 import type { RestoreSession } from "./replace-data.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
-import { backUpNow, listBackups, releaseBackup, scheduleCalled, warnedOfGaps } from "./schedule-requests.ts";
+import { backUpNow, findSchedule, listBackups, releaseBackup, warnOfUnreadable } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
 type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
@@ -49,12 +49,12 @@ export function addBackupCommands(
     .action(async (flags: ListFlags) => {
       const { repository } = flags;
       const ofSchedule = async (session: ObjectSession) =>
-        listBackups(session, await scheduleCalled(session, flags.schedule));
+        listBackups(session, await findSchedule(session, flags.schedule));
       const backups = await (repository === undefined
         ? ofSchedule(await open(flags))
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
-            .then((list) => warnedOfGaps(io, list)));
+            .then((list) => warnOfUnreadable(io, list)));
       io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : backupsText(backups));
     });
 

@@ -1,4 +1,4 @@
-/** What `bramble backup` prints. */
+/** The output of `bramble backup`. */
 
 import { formatTime } from "../../../api/meta/time.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";

@@ -1,4 +1,4 @@
-/** Has the leader replace the data of claims by that of a backup, and waits for it. */
+/** Asks the leader to replace the data of claims from a backup, and waits for the result. */
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
@@ -34,7 +34,7 @@ export interface ReplaceFlags extends VolumeFlags {
 /** A claim whose pod exists gets its volume within this time. */
 const bindingMsMax = 5_000;
 
-/** The value of `copyingAnnotation` until the pods of all claims have stopped, and the paths are back. */
+/** The value of `copyingAnnotation` until the pods of all claims have stopped, and the paths are restored. */
 const preparing = "preparing a restore";
 const noOutcome = { [restoredAnnotation]: null, [restoreFailureAnnotation]: null };
 
@@ -46,16 +46,16 @@ export interface ClaimRequest {
 interface Replacement extends ClaimRequest {
   /** The board that gets the data; undefined for a claim without a volume. */
   readonly to?: string;
-  /** Its board is lost. */
+  /** The claim's volume, if its board is lost. */
   readonly lostVolume?: PersistentVolume;
-  /** It has no data that its pods could go on with. */
+  /** The claim has no data with which its pods could continue. */
   readonly mustWait: boolean;
 }
 
 /**
- * Restores claims that belong together. `others` brings back the rest of their group while their pods are stopped. Throws
- * `UsageError`. If nothing was restored, pods go on with the present data, or wait if that is lost. If only a part was,
- * they wait for the rest, which the leader goes on trying.
+ * Restores claims that belong together. `others` restores the rest of their group while their pods are stopped. Throws
+ * `UsageError`. If nothing was restored, pods continue with the present data, or wait if that is lost. After a partial
+ * restore, the pods wait while the leader retries the rest.
  */
 export async function replaceData(
   session: RestoreSession,
@@ -126,7 +126,7 @@ export async function replaceData(
   } catch (thrown) {
     for (const { claim, mustWait } of mayBeMixed ? [] : held) {
       const earlier = restoreRequestOf(claim);
-      // The leader does nothing for a claim that is only being prepared, so none stays like that.
+      // The leader ignores a claim in the `preparing` state, so no claim may be left in that state.
       if (isPreparing && earlier !== undefined)
         await insist(session, () => annotate(session, claim, restoreAnnotations(earlier)));
       else if (isPreparing || !mustWait) await session.claims.release(claim);

@@ -1,4 +1,4 @@
-/** Has the leader bring paths of a board back from a backup, and waits for it. */
+/** Asks the leader to restore paths of a board from a backup, and waits for the result. */
 
 import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -18,10 +18,10 @@ import {
 } from "../contract/path-restore.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 
-/** Resolves when the paths are back. Throws `UsageError`, having changed nothing. */
+/** Resolves when the paths are restored. Throws `UsageError`, having changed nothing. */
 export type ReplacePaths = (signal: AbortSignal) => Promise<void>;
 
-/** `places` are of one board; `to` is another one that gets them. Changes nothing yet. Throws `UsageError`. */
+/** `places` are on one board; `to` is another board that gets them. Changes nothing yet. Throws `UsageError`. */
 export async function preparePaths(
   session: ObjectSession,
   [first, ...others]: readonly [BoardPath, ...BoardPath[]],
@@ -31,7 +31,7 @@ export async function preparePaths(
   const { board } = first;
   const to = flags.to ?? board;
   const all = [first, ...others].map(({ path }) => path);
-  // A directory brings those below it along.
+  // Restoring a directory includes the paths below it.
   const paths = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
   await requireReady(session, to);
   if (pathRestoreOrder.read(await read(session, backupScheduleResource, schedule)).value !== undefined)

@@ -18,8 +18,8 @@ import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
-import { backupObjectsPath, backupsUpTo, chooseBackup, momentAsOf } from "../contract/backup-catalogue.ts";
-import { handMadePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
+import { backupObjectsPath, backupsUpTo, chooseBackup, groupBackupAsOf } from "../contract/backup-catalogue.ts";
+import { manualVolumePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { entriesOf, sourceText } from "../contract/source-entries.ts";
 import {
@@ -32,12 +32,12 @@ import {
 } from "./replace-data.ts";
 import { preparePaths } from "./replace-paths.ts";
 import { restoredTogether } from "./restored-together.ts";
-import { listBackups, scheduleCalled } from "./schedule-requests.ts";
+import { findSchedule, listBackups } from "./schedule-requests.ts";
 
 export interface ClaimFlags extends ReplaceFlags {
   readonly schedule?: string;
   readonly backup?: string;
-  /** Without the claims and paths that pods use together with it. */
+  /** Leaves out the other claims and paths of the same pods. */
   readonly only?: boolean;
 }
 
@@ -46,7 +46,7 @@ export async function restoreClaim(session: RestoreSession, name: string, flags:
   const present = await findClaim(session, name);
   const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${session.namespace}` });
   const volume = present?.spec.volumeName === undefined ? undefined : await findVolume(session, present);
-  const [place] = volume === undefined ? [] : handMadePathsOf(volume, pods);
+  const [place] = volume === undefined ? [] : manualVolumePathsOf(volume, pods);
   if (place !== undefined)
     throw new UsageError(
       `the volume of ${name} was created by hand: run \`bramble backup restore path ${place.path} --board ${place.board}\`, or delete the claim and run this again`,
@@ -114,7 +114,7 @@ async function restoreKeys(
     if (claim === undefined) deleted.push(await manifestOf(session, request, namespace, name));
     else present.push({ claim, request });
   }
-  // Paths stay with the claims of their pods, and those stay on a board that is connected.
+  // Paths stay with the claims of their pods, and the claims of a connected board do not move.
   const { to: _to, ...staying } = flags;
   const stays = place !== undefined && present.length > 0 && (await isConnected(session, place.board));
   const replacePaths = place && (await preparePaths(session, [place, ...places], request, stays ? staying : flags));
@@ -160,7 +160,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   for (const manifest of objects.filter(isClaim)) {
     const claim = persistentVolumeClaimResource.schema.parse(manifest);
     const present = await findClaim(session, claim.metadata.name);
-    const moment = momentAsOf(backups, request.backup, objectKey(claim));
+    const moment = groupBackupAsOf(backups, request.backup, objectKey(claim));
     const own = { ...request, backup: moment?.id ?? request.backup };
     if (present === undefined) await create(session, waitingFor(manifest, own));
     if (moment === undefined) io.err(`Warning: no backup has data of the claim ${claim.metadata.name}\n`);
@@ -189,7 +189,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
 }
 
-/** Throws `UsageError` for one that is being deleted. */
+/** Throws `UsageError` for a claim that is being deleted. */
 async function findClaim(
   session: ObjectSession,
   name: string,
@@ -202,7 +202,7 @@ async function findClaim(
 
 /** By default the schedule's newest backup that has a wanted claim, or else its newest. */
 async function choose(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
-  const schedule = await scheduleCalled(session, flags.schedule);
+  const schedule = await findSchedule(session, flags.schedule);
   const { name } = schedule.metadata;
   const backups = await listBackups(session, schedule);
   const own = backups.filter(
@@ -225,7 +225,7 @@ async function objectsOf(
   return plainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
 }
 
-/** Only a claim that waits for a backup at all gets another one. */
+/** Changes the requested backup, but only for a claim that already waits for one. */
 function waitingFor(manifest: PlainObject, request: RestoreRequest): PlainObject {
   const { metadata } = manifest;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return manifest;

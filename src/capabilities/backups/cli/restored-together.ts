@@ -5,7 +5,7 @@ export interface Together {
   readonly backup: Backup;
   /** The further claims and paths that are restored. */
   readonly others: readonly string[];
-  /** Those that belong to them, but are not in that backup. */
+  /** The members of the group that are not in that backup. */
   readonly lacking: readonly string[];
 }
 

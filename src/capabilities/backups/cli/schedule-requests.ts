@@ -21,11 +21,11 @@ import {
 } from "../contract/backup-schedule.ts";
 import { entriesOf } from "../contract/source-entries.ts";
 
-/** Older ones are long gone from the repository. */
+/** Maximum number of released IDs. Older backups have long been removed from the repository. */
 const releasedMax = 100;
 
-/** Without a name, the only one. */
-export async function scheduleCalled(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
+/** Without a name, returns the only schedule. */
+export async function findSchedule(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
   if (name !== undefined) return read(session, backupScheduleResource, name);
   const { items } = await new ApiClient(session.api).list(backupScheduleResource);
   const [only] = items;
@@ -39,16 +39,16 @@ export async function scheduleCalled(session: ObjectSession, name: string | unde
   );
 }
 
-/** All that its repository has, newest first. */
+/** All backups in the schedule's repository, newest first. */
 export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
   const body = { schedule: metadata.name };
-  return warnedOfGaps(
+  return warnOfUnreadable(
     session.io,
     backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })),
   );
 }
 
-export function warnedOfGaps(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
+export function warnOfUnreadable(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
   const unreadable = unreadableText(list);
   if (unreadable !== undefined) io.err(`Warning: backups may be missing, because ${unreadable}\n`);
   return list.backups;
@@ -57,7 +57,7 @@ export function warnedOfGaps(io: Pick<CliContext, "err">, list: BackupList): Bac
 /** Throws `UsageError` unless everything is saved. The backup goes on if the command is interrupted. */
 export async function backUpNow(session: ObjectSession, scheduleName: string | undefined): Promise<void> {
   const { io } = session;
-  const { name } = (await scheduleCalled(session, scheduleName)).metadata;
+  const { name } = (await findSchedule(session, scheduleName)).metadata;
   const annotations = { [backupNowAnnotation]: new Date(io.nowMs()).toISOString() };
   await patch(session, backupScheduleResource, { name }, { metadata: { annotations } });
   let said: string | undefined;
@@ -65,7 +65,7 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
     const { request, running, lastBackup } = schedule.status;
     const { status, reason, message } = decidingCondition(schedule) ?? {};
-    // Somebody else may have asked meanwhile, and that backup is as good.
+    // Another user may have requested a backup meanwhile, which serves as well.
     if (
       request === schedule.metadata.annotations?.[backupNowAnnotation] ||
       (reason === "ClockNotSet" && running === undefined)
@@ -80,13 +80,13 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
   io.out(outcome);
 }
 
-/** Lets the schedule's rules remove a backup that stays for the sake of former data. Throws `UsageError`. */
+/** Lets the retention rules remove a backup that is kept because it has a claim's former data. Throws `UsageError`. */
 export async function releaseBackup(
   session: ObjectSession,
   id: string,
   scheduleName: string | undefined,
 ): Promise<void> {
-  const { metadata, status } = await scheduleCalled(session, scheduleName);
+  const { metadata, status } = await findSchedule(session, scheduleName);
   const pinned = Array.from(entriesOf(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
   if (!pinned.includes(id))
     throw new UsageError(

@@ -16,7 +16,7 @@ export type ResticSnapshot = z.infer<typeof resticSnapshotSchema>;
 
 export const snapshotListSchema = z.object({
   snapshots: z.array(resticSnapshotSchema),
-  /** The IDs of further snapshots, which could not be loaded. A board of 0.6.0 does not tell. */
+  /** The IDs of the snapshots that could not be loaded. A board of 0.6.0 does not report them. */
   unreadable: z.array(z.string()).optional(),
 });
 export type SnapshotList = z.infer<typeof snapshotListSchema>;
@@ -50,20 +50,20 @@ const backupSchema = z.object({
   claims: z.array(savedClaimSchema),
   /** The claims and paths that pods used together, also those that could not be saved. 0.6.0 recorded none. */
   groups: z.array(z.array(z.string())).optional(),
-  /** Stands in for `timeMs` in the order of backups, if the clock was behind the time of an earlier backup. */
+  /** Replaces `timeMs` for ordering, if the clock was behind the time of an earlier backup. */
   orderMs: z.number().optional(),
-  /** By the clock, the backup before it was very old. */
+  /** By the clock, the previous backup was very old: the clock may have jumped ahead. */
   isAfterLeap: z.boolean().optional(),
 });
 export type Backup = z.infer<typeof backupSchema>;
 export type BackupOwner = Pick<Backup, "fleet" | "authority" | "schedule">;
 
-/** As restic shows and accepts IDs. */
+/** The short form of an ID, which restic shows and accepts. */
 export function shortId(id: string): string {
   return id.slice(0, 8);
 }
 
-/** On every snapshot that a schedule writes. No other snapshot is ever removed. */
+/** The tag on every snapshot that a schedule writes. No other snapshot is ever removed. */
 export function ownerTag({ fleet, authority, schedule }: BackupOwner): string {
   return `bramble=${fleet}/${authority}/${schedule}`;
 }
@@ -72,7 +72,7 @@ export function claimTags(owner: BackupOwner, claim: string): string[] {
   return [ownerTag(owner), `claim=${escaped(claim)}`];
 }
 
-/** 0.6.0 ignores all tags but `holds`. Paths are among those, so that it does not remove their snapshots. */
+/** 0.6.0 ignores all tags but `holds`. Paths get that tag too, so that 0.6.0 does not remove their snapshots. */
 export function stateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
@@ -102,7 +102,7 @@ function unescaped(text: string): string {
   }
 }
 
-/** Newest first. Claims whose snapshots somebody has removed are left out. */
+/** Newest first. Leaves out claims whose snapshots were removed. */
 export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
   const present = new Set(snapshots.map(({ id }) => shortId(id)));
   const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
@@ -145,7 +145,7 @@ export function holdsAll(backup: Backup, keys: readonly string[]): boolean {
   return keys.every((key) => savedIn(backup, key) !== undefined);
 }
 
-/** The claims and paths that belong together with `key` in this backup, which is one of them. */
+/** The group of claims and paths in this backup that includes `key`. */
 export function groupIn({ groups = [] }: Backup, key: string): readonly string[] {
   return groups.find((group) => group.includes(key)) ?? [key];
 }
@@ -172,7 +172,7 @@ export interface ClaimInBackup {
   readonly saved: SavedClaim;
 }
 
-/** The backup `id`, and those of its schedule before it. */
+/** The backup `id`, and the earlier backups of its schedule. */
 export function backupsUpTo(backups: readonly Backup[], id: string): Backup[] {
   const chosen = backups.find((backup) => backup.id === id);
   return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
@@ -188,9 +188,9 @@ export function claimAsOf(backups: readonly Backup[], id: string, claim: string)
 }
 
 /** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
-export function momentAsOf(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
+export function groupBackupAsOf(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
   const history = backupsUpTo(backups, id);
-  // Each member must arrive at the same group, also one that the newest backups lack.
+  // Each member must find the same group, even a member that the newest backups lack.
   const newest = history.find((backup) => groupIn(backup, claim).length > 1 || savedIn(backup, claim) !== undefined);
   const group = newest === undefined ? [claim] : groupIn(newest, claim);
   return history.find((backup) => holdsAll(backup, group)) ?? claimAsOf(backups, id, claim)?.backup;

@@ -11,8 +11,8 @@ function neededCredentials(address: string): readonly CredentialKey[] {
 }
 
 /**
- * Takes texts as editors save them, and without the blanks around them, as restic reads a file with a password. `nameOf`
- * names the source of a key for messages. Throws `BackupError`.
+ * Decodes texts as editors save them, and trims white space, as restic does for a password file. `nameOf` names the
+ * source of a key for messages. Throws `BackupError`.
  */
 export function readCredentials(
   address: string,

@@ -1,6 +1,6 @@
 /**
- * What a voter asks of a board for backups, on a stream of the type `backup`: one job as a line of JSON on channel 0, and its
- * outcome as one on channel 1. Channel 2 carries the fleet's state. The end of the stream ends the job.
+ * The backup jobs that a voter gives a board, on a stream of the type `backup`: the job is a line of JSON on channel 0,
+ * its outcome a line on channel 1. Channel 2 carries the fleet's state. The end of the stream ends the job.
  *
  * A job carries the repository's credentials, so a board has them only while it works for a backup, and only in memory.
  */
@@ -41,7 +41,7 @@ const labels = z.object({ host: z.string(), timeMs: z.number(), tags: z.array(z.
 export type SnapshotLabels = z.infer<typeof labels>;
 
 const claim = z.object({ namespace: z.string(), name: z.string() });
-/** A path of the board, and the entry of `spec.hostPaths` that has it. */
+/** A path of the board, and the entry of `spec.hostPaths` that contains it. */
 const chosenPath = { path: z.string(), root: z.string() };
 const saving = {
   labels,
@@ -52,7 +52,7 @@ const saving = {
 
 const groupMemberSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("claim"), claim, ...volume, ...saving }),
-  /** `claim`: pods reach the path through it. */
+  /** `claim`: the claim through which pods reach the path. */
   z.object({ type: z.literal("path"), ...chosenPath, claim: claim.optional(), ...saving }),
 ]);
 export type GroupMember = z.infer<typeof groupMemberSchema>;
@@ -60,12 +60,12 @@ export type GroupMember = z.infer<typeof groupMemberSchema>;
 export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
-  /** Writes nothing. Fails over an unreadable snapshot unless `mayBePartial`: a leader of 0.6.0 takes every list for complete. */
+  /** Writes nothing. Unreadable snapshots fail the job unless `mayBePartial`: 0.6.0 assumes a complete list. */
   z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
   z.object({ type: z.literal("serve"), repository }),
   z.object({ type: z.literal("saveClaim"), repository, ...saving, claim, ...volume, pauseMsMax: z.number() }),
-  /** In one pause, each as a snapshot of its own. With `needsAll`, the job ends at the first member that fails. Since 0.7.0. */
+  /** Saves each member as a snapshot, in one pause. With `needsAll`, any failure ends the job. Since 0.7.0. */
   z.object({
     type: z.literal("saveGroup"),
     repository,
@@ -85,7 +85,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("restoreClaim"), repository, snapshot, ...volume, bytes: z.number(), aside: z.int() }),
   z.object({ type: z.literal("saveState"), repository, labels, keys: z.string().optional() }),
   z.object({ type: z.literal("readState"), repository, snapshot }),
-  /** Removes snapshots, and the data that no other one needs. */
+  /** Removes snapshots, and the data that no other snapshot needs. */
   z.object({ type: z.literal("forget"), repository, snapshots: z.array(snapshot) }),
   z.object({ type: z.literal("check"), repository, readsAll: z.boolean() }),
 ]);
@@ -97,7 +97,7 @@ const failure = z.object({ type: z.literal("failed"), reason: z.string(), messag
 const memberOutcome = z.discriminatedUnion("type", [
   z.object({ type: z.literal("saved"), ...taken, origin: z.string().optional() }),
   failure,
-  /** For the sake of another member. */
+  /** The member was skipped because another member failed. */
   z.object({ type: z.literal("leftOut") }),
 ]);
 

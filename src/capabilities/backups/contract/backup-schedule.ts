@@ -37,7 +37,7 @@ export const backedUpCondition = "BackedUp";
 export const readableCondition = "Readable";
 /** On a schedule: each new value starts a backup. */
 export const backupNowAnnotation = "bramble.io/backup-now";
-/** On a schedule: the IDs of backups, with commas between them, that need not stay for the sake of former data. */
+/** On a schedule: comma-separated IDs of backups that no longer need to be kept for their former data. */
 export const releasedBackupsAnnotation = "bramble.io/released-backups";
 
 const specSchema = define(

@@ -1,4 +1,4 @@
-/** Which claims and paths are in backups. */
+/** Decides which claims and paths are in backups. */
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -8,17 +8,17 @@ import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
-import { type BoardPath, handMadePathsOf } from "./host-paths.ts";
+import { type BoardPath, manualVolumePathsOf } from "./host-paths.ts";
 
-/** The claim of an ephemeral volume, or of data that was put aside. It is neither saved nor restored. */
-export function isPassingClaim(claim: PersistentVolumeClaim): boolean {
+/** Whether the claim is of an ephemeral volume, or of data that was put aside. Backups skip such claims. */
+export function isTemporaryClaim(claim: PersistentVolumeClaim): boolean {
   return controllerOf(claim)?.kind === "Pod" || claim.metadata.annotations?.[asideOfAnnotation] !== undefined;
 }
 
 export function isChosen({ claims }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
   const { namespace = "", labels } = claim.metadata;
   return (
-    !isPassingClaim(claim) &&
+    !isTemporaryClaim(claim) &&
     (claims?.namespaces?.includes(namespace) ?? true) &&
     (claims?.selector === undefined || matchesLabelSelector(claims.selector, labels))
   );
@@ -31,10 +31,10 @@ export function backupTimeOf(
   pods: Iterable<Pod>,
   schedules: readonly BackupSchedule[],
 ): string | undefined {
-  const times = (volume === undefined ? [] : handMadePathsOf(volume, pods)).map((place) =>
+  const times = (volume === undefined ? [] : manualVolumePathsOf(volume, pods)).map((place) =>
     pathBackupTimeOf(place, schedules),
   );
-  // A volume that was created by hand is as safe as the worst of its paths.
+  // A manually created volume counts as backed up only as recently as the oldest of its paths.
   if (times.length > 0) return times.includes(undefined) ? undefined : times.sort()[0];
   return newestTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
     claims?.find((entry) => entry.namespace === namespace && entry.name === name),

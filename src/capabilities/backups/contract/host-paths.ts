@@ -12,7 +12,7 @@ export interface BoardPath {
   readonly path: string;
 }
 
-/** Nothing at or below these is an application's data. */
+/** No application data is at or below these paths. */
 const systemTrees = [
   "/dev",
   "/proc",
@@ -48,7 +48,7 @@ const systemTrees = [
   "/var/lib/containerd",
   "/var/lib/containers",
 ];
-/** Tools mount these to look at the board. Directories below them may have data. */
+/** Tools mount these directories to inspect the board. Directories below them may have data. */
 const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib", "/var/log", "/tmp"];
 const specialTypes = ["Socket", "CharDevice", "BlockDevice"];
 
@@ -83,7 +83,7 @@ export function writtenPathOf(pod: Pod, { name, hostPath }: Volume): string | un
   return isWritten ? dataPathOf(hostPath.path, hostPath.type) : undefined;
 }
 
-/** None for a pod without a board. */
+/** Empty for a pod that is not scheduled. */
 export function writtenPathsOf(pod: Pod): BoardPath[] {
   const { nodeName: board, volumes = [] } = pod.spec;
   if (board === undefined) return [];
@@ -93,8 +93,8 @@ export function writtenPathsOf(pod: Pod): BoardPath[] {
   }));
 }
 
-/** Where a volume that was created by hand has data: on the one board that it names, or else on those of its claim's pods. */
-export function handMadePathsOf({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
+/** The paths of a manually created volume: on the one board that it names, or else on the boards of its pods. */
+export function manualVolumePathsOf({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
   const isOwn = metadata.labels?.[boardLabel] !== undefined;
   const path = isOwn ? undefined : dataPathOf((spec.hostPath ?? spec.local)?.path ?? "", spec.hostPath?.type);
   if (path === undefined || spec.volumeMode === "Block") return [];
@@ -134,7 +134,7 @@ export function podsMounting(
     .filter((pod) => hasClaim(pod) || pod.spec.volumes?.some(({ hostPath }) => isMatch(hostPath?.path)) === true);
 }
 
-/** The longest entry of the schedule's `hostPaths` that has the path; undefined if the schedule does not save it. */
+/** The longest entry of the schedule's `hostPaths` that contains the path; undefined if the path is not saved. */
 export function chosenRootOf(
   { hostPaths = [] }: { readonly hostPaths?: readonly string[] | undefined },
   { board, path }: BoardPath,

@@ -1,6 +1,6 @@
 /**
- * The request to bring paths of a board back from a backup, and its outcome. Both stand on the BackupSchedule, which only
- * administrators may change: no object of a namespace can have a board's path replaced.
+ * The request to restore paths of a board from a backup, and its outcome. Both are on the BackupSchedule, which only
+ * administrators may change: no namespaced object can cause a board's path to be replaced.
  */
 
 import { z } from "zod";
@@ -9,12 +9,12 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 export const restorePathsAnnotation = "bramble.io/restore-paths";
 
 const requestSchema = z.object({
-  /** The outcome repeats it. */
+  /** The outcome repeats this ID. */
   id: z.string(),
   backup: z.string(),
   /** The board whose paths the backup has. */
   board: z.string(),
-  /** The board that gets them. */
+  /** The board to which the paths are restored. */
   to: z.string(),
   paths: z.array(z.string()).min(1),
 });

@@ -1,11 +1,11 @@
-/** A claim that waits for its data from a backup. One annotation names the backup, and `bramble.io/copying` keeps pods off. */
+/** A claim that waits for a restore. One annotation names the backup; `bramble.io/copying` blocks the pods. */
 import { z } from "zod";
 import { type AnnotatedObject, defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 
 /** On claims: why the last attempt to restore it has failed. */
 export const restoreFailureAnnotation = "bramble.io/restore-failure";
-/** On claims: what the last restore has done. */
+/** On claims: the result of the last restore. */
 export const restoredAnnotation = "bramble.io/restored";
 
 const requestSchema = z.object({
@@ -29,8 +29,8 @@ export function restoreAnnotations({ schedule, backup }: RestoreRequest): Record
 }
 
 /**
- * An order counts only while the claim is held for it. People and earlier releases end or replace a request by changing
- * `copyingAnnotation` alone, and the order that they leave behind must not replace any data.
+ * An order is valid only while the claim is held for it. Users and earlier releases end or replace a request by
+ * changing only `copyingAnnotation`, and the order that they leave behind must not replace any data.
  */
 export function restoreRequestOf(claim: AnnotatedObject): RestoreRequest | undefined {
   const hold = claim.metadata.annotations?.[copyingAnnotation];

@@ -1,4 +1,4 @@
-/** A claim of a backup as it is created again. */
+/** Recreates a claim from a backup. */
 
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
@@ -11,7 +11,7 @@ import {
   restoringText,
 } from "./restoring.ts";
 
-/** It has no volume, so it gets one on the board of its first pod. That pod waits until the data is there. */
+/** The claim has no volume, so it gets one on the board of its first pod. That pod waits until the data is restored. */
 export function waitingClaim(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
   const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(

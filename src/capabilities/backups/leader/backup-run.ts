@@ -1,4 +1,4 @@
-/** One run of a schedule: the claims and paths, then the fleet's state, then the care of the repository. */
+/** One run of a schedule: saves the claims and paths, then the fleet's state, then maintains the repository. */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
@@ -37,7 +37,7 @@ import { chosenRootOf, parsePathKey } from "../contract/host-paths.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
 import { type Entries, entriesOf, listsOf, sourceText } from "../contract/source-entries.ts";
-import { doubtText, placeAmong } from "./backup-times.ts";
+import { doubtText, orderingFields } from "./backup-times.ts";
 import { formerBackupsOf } from "./former-data.ts";
 import { isCheckDue, isRetried, notPrunedReason, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
@@ -74,7 +74,7 @@ export class BackupRun {
   readonly #owner: BackupOwner;
   readonly #startMs: number;
   #status: Status;
-  /** Why the times of some backups are doubted. */
+  /** Why the times of some backups may be wrong. */
   #doubt: string | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
@@ -94,7 +94,7 @@ export class BackupRun {
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
       const earlier = await this.#open(session);
       const unsaved = await failureOf(() => this.#save(session, earlier));
-      // Removing old backups may mend a full disk.
+      // Removing old backups may free a full disk.
       if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
       if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#check(session);
       const unpruned = await failureOf(() => this.#forget(session));
@@ -111,14 +111,14 @@ export class BackupRun {
     const place = placeOfRepository(this.#schedule.spec);
     await this.#step("opening the repository");
     const isNew = this.#status.repository !== place;
-    const { snapshots } = (await session.tend({ type: "open", mayCreate: isNew })).result;
-    // What is known of another repository says nothing about this one.
+    const { snapshots } = (await session.runOnRepositoryBoard({ type: "open", mayCreate: isNew })).result;
+    // The check result of another repository does not apply to this one.
     const conditions = this.#status.conditions?.filter(({ type }) => type !== readableCondition);
     this.#status = {
       ...this.#status,
       ...(isNew && { conditions, lastCheckTime: undefined }),
       repository: place,
-      board: session.keeper,
+      board: session.repositoryBoard,
     };
     return backupsOf(snapshots).filter(isOwnedBy(this.#owner));
   }
@@ -135,7 +135,7 @@ export class BackupRun {
       for (const key of keys) {
         const outcome = outcomes?.get(key);
         const entry =
-          outcome === undefined ? known.get(key) : this.#entryOf(outcome, lastOf(earlier, key), known.get(key));
+          outcome === undefined ? known.get(key) : this.#entryOf(outcome, lastBackupOf(earlier, key), known.get(key));
         if (entry !== undefined) entries.set(key, entry);
         if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
       }
@@ -144,8 +144,8 @@ export class BackupRun {
     if (this.#scope === "all" || saved.length > 0) {
       await this.#step("saving the fleet's state");
       const { parts, keys } = await this.#context.ports.takeState();
-      const labels = this.#labels(stateTags(this.#owner, saved, { groups, ...placeAmong(earlier, this.#startMs) }));
-      const { snapshot } = await session.use(session.keeper, { type: "saveState", labels, keys }, parts);
+      const labels = this.#labels(stateTags(this.#owner, saved, { groups, ...orderingFields(earlier, this.#startMs) }));
+      const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
         ...this.#status,
         lastBackup: snapshot,
@@ -155,7 +155,7 @@ export class BackupRun {
     this.#status = { ...this.#status, ...listsOf(entries) };
   }
 
-  /** Each group's claims are as they are when its turn comes: the run may have begun hours ago. */
+  /** Reads each group's claims when its turn comes, because the run may have begun hours ago. */
   *#groups(): Iterable<Source[]> {
     const { claims, volumes, pods } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
@@ -176,8 +176,8 @@ export class BackupRun {
     const node = this.#context.nodes.get(group[0]?.board ?? "");
     const isOlderBoard = node !== undefined && isBeforeGroupBackups(node);
     const members = group.map((source) => {
-      const last = lastOf(earlier, source.key)?.saved;
-      // The status still tells of a backup that cannot be read at the moment.
+      const last = lastBackupOf(earlier, source.key)?.saved;
+      // Falls back on the status, which also covers a backup that is unreadable at the moment.
       const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
       return { source, parent: last?.snapshot, hadFiles, labels: this.#labels(claimTags(this.#owner, source.key)) };
     });
@@ -199,9 +199,9 @@ export class BackupRun {
 
   async #check(session: RepositorySession): Promise<void> {
     await this.#step("checking the repository");
-    // Another sample could miss the damage that the last one has found.
+    // After damage, reads everything: another sample could miss the damage that the last one found.
     const readsAll = this.#isDamaged();
-    const failure = await failureOf(() => session.tend({ type: "check", readsAll }));
+    const failure = await failureOf(() => session.runOnRepositoryBoard({ type: "check", readsAll }));
     if (readsAll && failure !== undefined && failure.reason !== "CheckFailed") return;
     this.#setCondition(readableCondition, failure, "Checked", "the repository has passed its check");
     this.#status = { ...this.#status, lastCheckTime: formatTime(this.#startMs) };
@@ -235,14 +235,14 @@ export class BackupRun {
     });
     if (snapshots.length === 0) return;
     await this.#step("removing old backups");
-    await session.tend({ type: "forget", snapshots });
+    await session.runOnRepositoryBoard({ type: "forget", snapshots });
   }
 
-  /** Returns the IDs of the backups that stay for the sake of former data, and shows them in the status. */
+  /** Returns the IDs of the backups that are kept because they have former data, and shows them in the status. */
   #pinFormerData(own: readonly Backup[]): string[] {
     const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
     const entries = new Map(entriesOf(this.#status));
-    // Also of claims that do not exist: one may have been deleted in order to restore it.
+    // Includes claims that do not exist: a user may have deleted a claim in order to restore it.
     const pinned = keysIn(own).flatMap((key) => {
       const former = formerBackupsOf(own, key, this.#context.claims.get(key));
       const ids = former.map(({ id }) => id).filter((id) => !released.includes(id));
@@ -258,7 +258,7 @@ export class BackupRun {
     return findCondition(this.#status.conditions, readableCondition)?.reason === "CheckFailed";
   }
 
-  /** Also claims without a volume, and paths that no pod uses at the moment: their board may be away. */
+  /** Includes claims without a volume, and paths that no pod uses at the moment: their board may be offline. */
   #chosenKeys(own: readonly Backup[]): string[] {
     const { spec } = this.#schedule;
     const claims = Array.from(this.#context.claims.values()).filter((claim) => isChosen(spec, claim));
@@ -301,7 +301,7 @@ function notPruned({ message }: BackupError): BackupError {
   return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
 }
 
-function lastOf(own: readonly Backup[], key: string): ClaimInBackup | undefined {
+function lastBackupOf(own: readonly Backup[], key: string): ClaimInBackup | undefined {
   return claimAsOf(own, own[0]?.id ?? "", key);
 }
 

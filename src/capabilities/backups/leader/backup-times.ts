@@ -1,15 +1,15 @@
-/** Keeps a wrong clock from confusing the order of backups, and from pushing good ones out. Pure. */
+/** Keeps a wrong clock from changing the order of backups, and from expiring good ones. Pure. */
 import { formatTime } from "../../../api/meta/time.ts";
 import { type Backup, orderOf } from "../contract/backup-catalogue.ts";
 
 const dayMs = 86_400_000;
 /** More than a monthly schedule leaves between two backups. */
 const leapMs = 35 * dayMs;
-/** The time for somebody to notice a wrong clock. */
+/** The time that an administrator gets to notice a wrong clock. */
 const doubtMs = 7 * dayMs;
 
-/** What a backup of this time records about its place among `own`, the schedule's backups with the newest first. */
-export function placeAmong([previous]: readonly Backup[], timeMs: number): Pick<Backup, "orderMs" | "isAfterLeap"> {
+/** The ordering fields for a new backup of this time. `own`: the schedule's backups, newest first. */
+export function orderingFields([previous]: readonly Backup[], timeMs: number): Pick<Backup, "orderMs" | "isAfterLeap"> {
   if (previous === undefined) return {};
   // restic keeps whole seconds.
   const nextMs = orderOf(previous) + 1_000;
@@ -20,15 +20,15 @@ export function placeAmong([previous]: readonly Backup[], timeMs: number): Pick<
 }
 
 /**
- * The backups whose times may be wrong: those from the future, and for a week those since the clock has leapt ahead. A fleet that
- * was switched off for so long looks the same, and only keeps a few more backups for that week.
+ * The backups whose times may be wrong: those from the future, and for a week those since the clock jumped ahead. A
+ * fleet that was switched off for that long looks the same, and only keeps a few more backups for that week.
  */
-export function doubtedBackups(own: readonly Backup[], nowMs: number): Backup[] {
+export function backupsWithSuspectTime(own: readonly Backup[], nowMs: number): Backup[] {
   const leap = recentLeap(own, nowMs);
   return own.filter(({ timeMs }) => timeMs > nowMs || (leap !== undefined && timeMs >= leap.timeMs));
 }
 
-/** For the schedule's condition; undefined if no time is doubted. */
+/** The text for the schedule's condition; undefined if all times are plausible. */
 export function doubtText(own: readonly Backup[], nowMs: number): string | undefined {
   const remedy = "check the time with `date` on the voters";
   const leap = recentLeap(own, nowMs);

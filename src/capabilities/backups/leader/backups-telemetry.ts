@@ -9,7 +9,7 @@ import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
 import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { backupTimeOf, pathBackupTimeOf } from "../contract/claim-backup.ts";
-import { handMadePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
+import { manualVolumePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
 import { backupTrouble } from "./backup-troubles.ts";
 
 export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
@@ -32,7 +32,7 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
     },
     claimFields: (claim, volume) => ({ backupTime: backupTimeOf(claim, volume, pods.values(), schedules.list()) }),
     claimOverviewFields(claim, volume, view) {
-      const [handMade, ...more] = handMadePathsOf(volume, pods.values());
+      const [handMade, ...more] = manualVolumePathsOf(volume, pods.values());
       return {
         ...(handMade !== undefined && more.length === 0 && { node: handMade.board }),
         ...backupAge(backupTimeOf(claim, volume, pods.values(), schedules.list()), view),

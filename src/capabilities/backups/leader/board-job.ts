@@ -1,4 +1,4 @@
-/** The voter's end of one job on a board (`protocol/backup-jobs.ts`). */
+/** The voter's end of one job on a board (`contract/backup-jobs.ts`). */
 
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../protocol/board-stream.ts";
 import {
@@ -19,7 +19,7 @@ export interface FinishedJob<Job extends BackupJob> extends Disposable {
   readonly ended: Promise<unknown>;
 }
 
-/** Resolves with the board's answer. Disposing of that ends the stream. Throws `BackupError`, and the reason of an abort. */
+/** Resolves with the board's answer, whose disposal ends the stream. Throws `BackupError`, or the abort reason. */
 export async function runJob<Job extends BackupJob>(
   boards: BoardStreams,
   node: string,
@@ -30,7 +30,7 @@ export async function runJob<Job extends BackupJob>(
   let stream: BoardStream | undefined;
   try {
     stream = await boards.open(node, { type: "backup" }, signal);
-    // A board that refuses the job stops reading, and its answer says why.
+    // A board that refuses the job stops reading, and its answer has the cause.
     send(stream, job, input).catch(() => {});
     const [output, outcome] = await Promise.all([outputOf(stream), outcomeOf(stream)]);
     if (outcome.type === "failed") throw new BackupError(outcome.reason, outcome.message);

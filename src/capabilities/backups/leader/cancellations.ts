@@ -1,4 +1,4 @@
-/** Long work of a controller that a change of its object makes pointless. */
+/** Cancels a controller's long-running work when a change of its object makes the work pointless. */
 export class Cancellations {
   readonly #running = new Map<string, AbortController>();
 

@@ -8,7 +8,7 @@ import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { backupsOf, momentAsOf } from "../contract/backup-catalogue.ts";
+import { backupsOf, groupBackupAsOf } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { backupTrouble } from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
@@ -350,7 +350,7 @@ describe("claims that pods use together", () => {
     await pass(dayMs);
     expect(backups()).toEqual(["a2 d1 b1", "c1 d1 b1", "a1 c1 d1 b1"]);
     const all = backupsOf(boards.snapshots);
-    for (const claim of ["default/a", "default/c"]) expect(momentAsOf(all, all[0]?.id ?? "", claim)).toBe(all[2]);
+    for (const claim of ["default/a", "default/c"]) expect(groupBackupAsOf(all, all[0]?.id ?? "", claim)).toBe(all[2]);
     boards.files.set("c", 3);
     await pass(60 * minuteMs);
     expect(backups()[0]).toBe("a2 c3 d1");

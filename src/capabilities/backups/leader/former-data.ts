@@ -1,23 +1,23 @@
 /**
- * A claim that is created anew under its name, or starts empty again, has other data than before. So has a path whose
- * directory is a new one, as on a reflashed board. Backups of the new data do not push the last one of the former data out. Pure.
+ * A claim that is recreated under its name, or starts empty again, has other data than before. So has a path with a new
+ * directory, as on a reflashed board. New backups never expire the last backup of the former data. Pure.
  */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type Backup, savedIn } from "../contract/backup-catalogue.ts";
 
-/** A claim that is created anew each day would otherwise keep every backup. */
+/** A claim that is recreated each day would otherwise keep every backup. */
 const formerBackupsMax = 7;
 
-/** It changes whenever the claim begins anew. */
+/** A text that changes whenever the claim is recreated or starts empty. */
 export function originOf({ metadata: { uid = "", annotations } }: PersistentVolumeClaim): string {
   return `${uid.slice(0, 8)}${annotations?.[startedEmptyAnnotation] ?? ""}`.replaceAll(/\W/g, "");
 }
 
 /**
- * The last backup of each former content of a claim or path, newest first. `own` has the schedule's backups, newest first.
- * `claim` is undefined for a path, whose board tells its origin with each backup.
+ * The last backup of each former content of a claim or path, newest first. `own` has the schedule's backups, newest
+ * first. `claim` is undefined for a path, whose board reports its origin with each backup.
  */
 export function formerBackupsOf(
   own: readonly Backup[],
@@ -29,7 +29,7 @@ export function formerBackupsOf(
   const present = claim === undefined ? newest && savedIn(newest, key)?.origin : originOf(claim);
   const { annotations, creationTimestamp } = claim?.metadata ?? {};
   const beganMs = parseTime(annotations?.[startedEmptyAnnotation] ?? creationTimestamp ?? "") ?? 0;
-  // A backup of 0.6.0 tells no origin.
+  // A backup of 0.6.0 records no origin.
   const originIn = (backup: Backup) => savedIn(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
   const former = history.filter((backup) => originIn(backup) !== present && savedIn(backup, key)?.files !== 0);
   return Array.from(Map.groupBy(former, originIn).values())

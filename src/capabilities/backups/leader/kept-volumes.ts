@@ -1,6 +1,6 @@
 /**
- * Changes the volumes and claims that stay in a restored state. Their boards have gone on since the backup, so a decision
- * in that state may be long done, or undone. None that removes or replaces data is carried out again. Pure.
+ * Adjusts the volumes and claims that stay in a restored state. Their boards have kept running since the backup, so a
+ * decision in that state may be outdated. Decisions that remove or replace data are not carried out again. Pure.
  */
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
@@ -20,7 +20,7 @@ import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";
 
-/** Those of the volumes that stay, and of their claims, that need a change. */
+/** The remaining volumes and their claims, as far as they need a change. */
 export function keptObjects(
   volumes: readonly PersistentVolume[],
   claims: readonly PersistentVolumeClaim[],
@@ -33,7 +33,7 @@ export function keptObjects(
   ];
 }
 
-/** A restore of paths that was under way would replace newer data. */
+/** Drops a restore of paths that was in progress, because it would replace newer data. */
 export function keptSchedule(schedule: BackupSchedule): BackupSchedule {
   const { metadata } = schedule;
   if (metadata.annotations?.[restorePathsAnnotation] === undefined) return schedule;
@@ -46,14 +46,14 @@ export function keptSchedule(schedule: BackupSchedule): BackupSchedule {
 /** Undefined if the volume needs no change. */
 function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   const { metadata, spec } = volume;
-  // By now its directory may have the data of another claim.
+  // By now the volume's directory may have the data of another claim.
   if (boardsToReclaim(volume).length > 0)
     return { ...volume, spec: { ...spec, persistentVolumeReclaimPolicy: "Retain" } };
   if (metadata.labels?.[boardLabel] === undefined) return undefined;
   const plan = copyPlanOf(volume);
   const annotations = {
     ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
-    // It may have got data since, and that may have moved away: a missing directory is no new one.
+    // The volume may have got data since, which may have moved away. So a missing directory must not count as new.
     [createdAnnotation]: "true",
     ...(plan !== undefined && copyPlanOrder.entry(withoutRemovals(plan))),
   };

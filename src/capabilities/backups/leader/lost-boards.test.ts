@@ -46,7 +46,7 @@ const fleet: NewFleet = {
   repository: "/mnt/new",
   allowSystemDisk: false,
   keptBoards: ["kept"],
-  isCopy: false,
+  isSecondFleet: false,
 };
 
 it("frees what lost boards had, and leaves kept boards alone", () => {
@@ -127,7 +127,9 @@ it("repeats no old decision on the newer data of a kept board", () => {
 });
 
 it("suspends the schedules of a copy, which would write to the original's repository", () => {
-  expect(planLostBoards(objects, { ...fleet, isCopy: true }).put.at(-1)).toMatchObject({ spec: { suspend: true } });
+  expect(planLostBoards(objects, { ...fleet, isSecondFleet: true }).put.at(-1)).toMatchObject({
+    spec: { suspend: true },
+  });
 });
 
 it("brings a namespace back without what controllers make, but with their Secrets", () => {

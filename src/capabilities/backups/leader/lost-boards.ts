@@ -14,14 +14,14 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { copyPlanOf } from "../../volumes/contract/copy-plan.ts";
 import { copyReportsOf } from "../../volumes/contract/copy-report.ts";
-import { type Backup, momentAsOf } from "../contract/backup-catalogue.ts";
+import { type Backup, groupBackupAsOf } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
   backupNowAnnotation,
   placeOfRepository,
 } from "../contract/backup-schedule.ts";
-import { isPassingClaim } from "../contract/claim-backup.ts";
+import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { listsOf } from "../contract/source-entries.ts";
 import { waitingClaim } from "../contract/waiting-claim.ts";
 import { keptObjects, keptSchedule } from "./kept-volumes.ts";
@@ -36,7 +36,7 @@ export interface RestoredObjects {
 
 export interface NewFleet {
   readonly backup: Backup;
-  /** All that the repository has, newest first. */
+  /** All backups in the repository, newest first. */
   readonly backups: readonly Backup[];
   /** The board of the only voter. */
   readonly node: string;
@@ -46,7 +46,7 @@ export interface NewFleet {
   /** Boards that still have their data. */
   readonly keptBoards: readonly string[];
   /** The old fleet may still be running. */
-  readonly isCopy: boolean;
+  readonly isSecondFleet: boolean;
 }
 
 export interface FleetChanges {
@@ -55,15 +55,15 @@ export interface FleetChanges {
   readonly lostBoards: readonly string[];
   /** `<namespace>/<name>` of the claims that wait for their data. */
   readonly waiting: readonly string[];
-  /** Of the claims of lost boards that have a complete copy on a kept one. They keep their volumes. */
+  /** The claims of lost boards that have a complete copy on a kept board. These claims keep their volumes. */
   readonly copied: readonly string[];
-  /** Of the claims whose volumes were made by hand on a board. */
+  /** The claims whose volumes were created manually on a board. */
   readonly byHand: readonly string[];
 }
 
 /**
- * The Nodes of lost boards go, so that their names are free, and with them their pods and volumes. The claims stay, and wait
- * for their data wherever their pods are placed.
+ * Deletes the Nodes of lost boards, to free their names, together with their pods and volumes. The claims stay, and
+ * wait for their data wherever their pods are scheduled.
  */
 export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): FleetChanges {
   const { backup, keptBoards } = fleet;
@@ -84,9 +84,9 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
     ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
   );
   const kept = objects.volumes.filter((volume) => !volumes.includes(volume));
-  const waiting = claimsOn(volumes).filter((claim) => !isPassingClaim(claim));
+  const waiting = claimsOn(volumes).filter((claim) => !isTemporaryClaim(claim));
   const momentOf = (claim: PersistentVolumeClaim) =>
-    (momentAsOf(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
+    (groupBackupAsOf(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
   return {
     put: [
       ...pods
@@ -96,7 +96,12 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
       ...keptObjects(kept, objects.claims),
       ...objects.schedules.map((schedule) => restoredSchedule(keptSchedule(schedule), fleet)),
     ],
-    remove: [...nodes, ...pods.filter((pod) => !isAlone(pod)), ...volumes, ...claimsOn(volumes).filter(isPassingClaim)],
+    remove: [
+      ...nodes,
+      ...pods.filter((pod) => !isAlone(pod)),
+      ...volumes,
+      ...claimsOn(volumes).filter(isTemporaryClaim),
+    ],
     lostBoards: nodes.map(({ metadata }) => metadata.name),
     waiting: waiting.map(objectKey),
     copied: claimsOn(stranded.filter(isCopied)).map(objectKey),
@@ -104,7 +109,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   };
 }
 
-/** Whether the board has reported a complete copy, and the backup has nothing newer. To be named as a keeper is not enough. */
+/** Whether the board has reported a complete copy, and the backup has nothing newer. Being a keeper is not enough. */
 function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
   const plan = copyPlanOf(volume);
   const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
@@ -115,10 +120,10 @@ function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
   return copy.isEmpty !== true && !claims.some(({ claim }) => claim === `${namespace}/${name}`);
 }
 
-/** The state was saved in the middle of its schedule's run, and knows nothing of that run's end. */
+/** The state was saved in the middle of its schedule's run, so it lacks the result of that run. */
 function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
-  const { backup, node, repository, isCopy } = fleet;
-  const spec = { ...schedule.spec, ...(isCopy && { suspend: true }) };
+  const { backup, node, repository, isSecondFleet } = fleet;
+  const spec = { ...schedule.spec, ...(isSecondFleet && { suspend: true }) };
   if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };
   const isOnDisk = repository.startsWith("/");
   const board = isOnDisk ? node : undefined;

@@ -1,15 +1,15 @@
-/** Chooses the objects of a backup that bring a namespace back, as manifests that can be created. Pure. */
+/** Chooses the objects of a backup that restore a namespace, as manifests that can be created. Pure. */
 import { isClaim, isNamespace, isPod, isSecret, isService } from "../../../api/kinds/kind-guards.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { rankOf } from "../../../api/rules/manifests/plan-prune.ts";
-import { isPassingClaim } from "../contract/claim-backup.ts";
+import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { waitingClaim } from "../contract/waiting-claim.ts";
 
-/** Jobs would do their work a second time. The others record what the fleet was doing. */
-const passingKinds = ["Job", "Lease", "ImagePin", "RolloutState"];
+/** Not restored: Jobs would run a second time, and the other kinds only record the fleet's activity. */
+const skippedKinds = ["Job", "Lease", "ImagePin", "RolloutState"];
 
 /** In the order of their creation, the Namespace first; none if the backup has no such namespace. */
 export function namespaceObjects(
@@ -26,9 +26,9 @@ export function namespaceObjects(
 
 /** Controllers create their objects again, but not the content of a Secret or a claim. */
 function isRestored(object: ApiObject): boolean {
-  if (passingKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
+  if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
   if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
-  return isClaim(object) ? !isPassingClaim(object) : controllerOf(object) === undefined;
+  return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
 }
 
 function manifestOf(stored: ApiObject, request: RestoreRequest): ApiObject {
@@ -37,7 +37,7 @@ function manifestOf(stored: ApiObject, request: RestoreRequest): ApiObject {
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });
   if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined });
-  // Another Service may have its address by now.
+  // Another Service may have this cluster IP by now.
   if (isService(object) && object.spec.clusterIP !== "None")
     return withSpec({ ...object.spec, clusterIP: undefined, clusterIPs: undefined });
   return manifest;

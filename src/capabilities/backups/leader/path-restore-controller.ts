@@ -1,4 +1,4 @@
-/** Carries out the requests to restore paths (`api/rules/backup/path-restore.ts`). Each is tried once. */
+/** Carries out the requests to restore paths (`contract/path-restore.ts`). Each is tried once. */
 
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
 import type { ControllerContext } from "../../../client/controller-context.ts";

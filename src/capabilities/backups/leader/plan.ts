@@ -12,15 +12,15 @@ import {
   readableCondition,
 } from "../contract/backup-schedule.ts";
 
-/** Of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
+/** Reasons of `BackedUp`: a backup was made, but some claims are not in it, or old backups were not removed. */
 export const claimsFailedReason = "ClaimsFailed";
 export const notPrunedReason = "NotPruned";
 
-/** Of claims: they were left out on purpose. */
+/** Reasons for claims that were left out on purpose. */
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
 
-/** `rest` is what the last run has left undone. */
+/** `rest`: only the work that the last run has left undone. */
 export type Scope = "all" | "rest";
 
 export interface Failures {
@@ -32,7 +32,7 @@ const minuteMs = 60_000;
 const hourMs = 3_600_000;
 const dayMs = 86_400_000;
 
-/** Undefined if nothing is due. `failures`: the failed runs in a row, since the last change that might mend them. */
+/** Undefined if nothing is due. `failures`: the failed runs in a row, since the last change that might fix them. */
 export function planRun(
   schedule: BackupSchedule,
   failures: Failures | undefined,
@@ -63,7 +63,7 @@ export function isFailure(reason: string | undefined): boolean {
   return reason !== undefined && reason !== restoringReason && reason !== byHandReason;
 }
 
-/** An application is not paused in vain again and again: such a claim waits for the next regular run. */
+/** Some failures are not retried before the next regular run, so that an application is not paused again and again. */
 export function isRetried(reason: string | undefined): boolean {
   return isFailure(reason) && reason !== "PauseTooLong";
 }
@@ -80,7 +80,7 @@ export function staleMs({ metadata, spec, status }: BackupSchedule, timeZone: Ti
 export function isCheckDue({ spec, status }: BackupSchedule, scope: Scope, nowMs: number): boolean {
   const lastMs = parseTime(status.lastCheckTime ?? "") ?? Number.NEGATIVE_INFINITY;
   const hasFailed = findCondition(status.conditions, readableCondition)?.status === "False";
-  // An hour early, or a weekly check would miss its day by seconds.
+  // Due an hour early; otherwise a weekly check would miss its day by seconds.
   return scope === "all" && (hasFailed || Math.abs(nowMs - lastMs) >= spec.checkEveryDays * dayMs - hourMs);
 }
 

@@ -1,4 +1,4 @@
-/** What the leader's work for backups needs of its voter. */
+/** The ports that the backup controllers need from their voter. */
 import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import type { BackupOwner } from "../contract/backup-catalogue.ts";
@@ -10,7 +10,7 @@ export interface JobPorts {
 }
 
 export interface BackupPorts extends JobPorts, Omit<BackupOwner, "schedule"> {
-  /** The time that schedules go by; undefined while it may be wrong. */
+  /** The time for schedules; undefined while the clock may be wrong. */
   readonly timeMs: () => number | undefined;
   readonly timeZones: TimeZones;
   /** The content of the two files of `bramble snapshot save`. */

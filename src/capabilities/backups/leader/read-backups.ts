@@ -1,4 +1,4 @@
-/** Answers the administrator's questions about backups. A board reads the repository. Loaded with the first question. */
+/** Serves the administrator's requests to read backups. A board reads the repository. Loaded with the first request. */
 import type { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
 import { parseBody } from "../../../api/parse-object.ts";
@@ -16,7 +16,7 @@ import { RepositorySession } from "./repository-session.ts";
 const listMsMax = 20_000;
 const answerMsMax = 28_000;
 
-/** Throws `ApiError`, like the next. */
+/** Throws `ApiError`, as does `readBackupObjects`. */
 export function listBackups(sources: OperationSources, body: unknown) {
   const { schedule } = parsed(backupListRequestSchema, body);
   return inSession(sources, schedule, async (session) => {
@@ -29,7 +29,7 @@ export function readBackupObjects(sources: OperationSources, body: unknown) {
   const request = parsed(backupObjectsRequestSchema, body);
   const { schedule, backup, namespace } = request;
   return inSession(sources, schedule, async (session) => {
-    const { result, output } = await session.tend({ type: "readState", snapshot: backup });
+    const { result, output } = await session.runOnRepositoryBoard({ type: "readState", snapshot: backup });
     return {
       metadata: {},
       items: namespaceObjects(objectsOfNamespace(Buffer.concat(output), result.keys, namespace), namespace, request),

@@ -1,4 +1,4 @@
-/** The repository of a schedule, as a voter reaches it: by jobs on boards. */
+/** A voter's access to the repository of a schedule, through jobs on boards. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
@@ -16,21 +16,21 @@ import type { JobPorts } from "./ports.ts";
 type Order<Type extends BackupJob["type"]> = { readonly type: Type } & Omit<JobOf<Type>, "repository">;
 
 export class RepositorySession implements Disposable {
-  /** The board that has the disk, or tends the repository on a server. */
-  readonly keeper: string;
+  /** The board that has the repository's disk, or maintains the repository on a server. */
+  readonly repositoryBoard: string;
   readonly #repository: Repository;
   readonly #ports: JobPorts;
   readonly #signal: AbortSignal;
   readonly #opened = new DisposableStack();
-  /** Without the keeper, restic on another board would go on trying for a quarter of an hour. */
-  readonly #keeperLost = new AbortController();
+  /** Without the repository board, restic on another board would retry for a quarter of an hour. */
+  readonly #repositoryBoardLost = new AbortController();
   #served: Repository | undefined;
 
-  private constructor(keeper: string, repository: Repository, ports: JobPorts, signal: AbortSignal) {
-    this.keeper = keeper;
+  private constructor(repositoryBoard: string, repository: Repository, ports: JobPorts, signal: AbortSignal) {
+    this.repositoryBoard = repositoryBoard;
     this.#repository = repository;
     this.#ports = ports;
-    this.#signal = AbortSignal.any([signal, this.#keeperLost.signal]);
+    this.#signal = AbortSignal.any([signal, this.#repositoryBoardLost.signal]);
   }
 
   /** Throws `BackupError`, like all methods. */
@@ -44,15 +44,20 @@ export class RepositorySession implements Disposable {
       Uint8Array.from(atob(ownValue(secret.data, key) ?? ""), (char) => char.charCodeAt(0));
     const credentials = readCredentials(address, bytesOf, (key) => `the key ${key} of ${where}`);
     const repository = { address, place: placeOfRepository(schedule.spec), allowSystemDisk, credentials };
-    return new RepositorySession(await keeperOf(client, schedule, ports.node, signal), repository, ports, signal);
+    return new RepositorySession(
+      await chooseRepositoryBoard(client, schedule, ports.node, signal),
+      repository,
+      ports,
+      signal,
+    );
   }
 
-  /** Runs a job on the keeper, with all rights in the repository. */
-  async tend<Type extends "open" | "list" | "readState" | "forget" | "check">(order: Order<Type>) {
-    return this.#run(this.keeper, order, this.#repository, []);
+  /** Runs a job on the repository board, with all rights in the repository. */
+  async runOnRepositoryBoard<Type extends "open" | "list" | "readState" | "forget" | "check">(order: Order<Type>) {
+    return this.#run(this.repositoryBoard, order, this.#repository, []);
   }
 
-  /** Runs a job on any board. A repository on a disk is reached through its keeper, which lets nothing be removed. */
+  /** Runs a job on any board. Access to a disk goes through the repository board, which refuses removals. */
   async use<Type extends "saveClaim" | "saveGroup" | "restoreClaim" | "restorePaths" | "saveState">(
     node: string,
     order: Order<Type>,
@@ -62,7 +67,7 @@ export class RepositorySession implements Disposable {
   }
 
   async list(timeoutMs: number): Promise<SnapshotList> {
-    return (await this.tend({ type: "list", timeoutMs, mayBePartial: true })).result;
+    return (await this.runOnRepositoryBoard({ type: "list", timeoutMs, mayBePartial: true })).result;
   }
 
   [Symbol.dispose](): void {
@@ -73,9 +78,9 @@ export class RepositorySession implements Disposable {
     const repository = this.#repository;
     if (!repository.address.startsWith("/")) return repository;
     if (this.#served === undefined) {
-      const job = await runJob(this.#ports.boards, this.keeper, { type: "serve", repository }, this.#signal);
+      const job = await runJob(this.#ports.boards, this.repositoryBoard, { type: "serve", repository }, this.#signal);
       this.#served = { ...repository, address: this.#opened.use(job).result.address };
-      void job.ended.then(() => this.#keeperLost.abort(boardAway(this.keeper)));
+      void job.ended.then(() => this.#repositoryBoardLost.abort(boardAway(this.repositoryBoard)));
     }
     return this.#served;
   }
@@ -91,8 +96,8 @@ export class RepositorySession implements Disposable {
   }
 }
 
-/** It stays the same as long as it can, so that few boards ever get the credentials. */
-async function keeperOf(
+/** Keeps the same board as long as possible, so that few boards ever get the credentials. */
+async function chooseRepositoryBoard(
   client: ApiClient,
   { spec, status }: BackupSchedule,
   own: string,

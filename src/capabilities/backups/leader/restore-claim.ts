@@ -1,4 +1,4 @@
-/** Brings the data of one claim back from a backup, onto the board that has its volume. */
+/** Restores the data of one claim from a backup, onto the board that has its volume. */
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { formatTime } from "../../../api/meta/time.ts";
@@ -13,7 +13,7 @@ import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 
 export interface ClaimRestore extends RestoreRequest {
-  /** `<namespace>/<name>`. A claim gets no data but that of its own name. */
+  /** `<namespace>/<name>`. A claim only gets data that was saved under its own name. */
   readonly claim: string;
   readonly volume: PersistentVolume;
   readonly nowMs: number;
@@ -23,7 +23,7 @@ export type RestoreOutcome = { readonly message: string; readonly failure?: stri
 
 const listMsMax = 600_000;
 
-/** `failure` is the reason of one. Rejects if it is aborted. */
+/** `failure` is the reason if the restore has failed. Rejects if it is aborted. */
 export async function restoreClaim(
   client: ApiClient,
   ports: JobPorts,
@@ -57,7 +57,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, 
   using session = await RepositorySession.open(client, ports, schedule, signal);
   const list = await session.list(listMsMax);
   const found = claimAsOf(backupsOf(list.snapshots), order.backup, claim);
-  // An earlier backup does not stand in for one that may only be unreadable.
+  // Does not fall back on an earlier backup if the requested one may only be unreadable.
   const unreadable = found?.backup.id === order.backup ? undefined : unreadableText(list);
   if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
   if (found === undefined) throw missing(`neither the backup ${order.backup} nor an earlier one has ${claim}`);

@@ -16,7 +16,7 @@ import { Cancellations } from "./cancellations.ts";
 import type { JobPorts } from "./ports.ts";
 
 const retryMs = 30_000;
-/** Only a person can mend that. */
+/** The retry delay for a missing backup, which only an administrator can provide. */
 const missingRetryMs = 600_000;
 const noRequest = { [restoreOrder.key]: null, [restoreFailureAnnotation]: null };
 
@@ -37,7 +37,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
       if (hasLeftovers) await annotate(claim, noRequest, signal);
       return done;
     }
-    // It gets a volume with its first pod.
+    // The claim gets a volume with its first pod.
     if (volume === undefined) return done;
     const outcome = await restores.run(key, signal, async (ended) =>
       (await import("./restore-claim.ts")).restoreClaim(
@@ -80,7 +80,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
     concurrency: 2,
     watches: [
       watch(claims, (change) =>
-        change.type === "updated" && ordersOf(change.old) === ordersOf(change.object) ? [] : beginAgain(change.key),
+        change.type === "updated" && restoreKey(change.old) === restoreKey(change.object) ? [] : beginAgain(change.key),
       ),
       watch(volumes, (change) => {
         const {
@@ -98,6 +98,6 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
   });
 }
 
-function ordersOf({ metadata: { uid, annotations }, spec }: PersistentVolumeClaim): string {
+function restoreKey({ metadata: { uid, annotations }, spec }: PersistentVolumeClaim): string {
   return `${uid} ${spec.volumeName} ${annotations?.[copyingAnnotation]}`;
 }

@@ -1,4 +1,4 @@
-/** Brings paths of a board back from a backup, and then starts their pods again. */
+/** Restores paths of a board from a backup, and then restarts their pods. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -60,7 +60,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
     if (saved === undefined) throw missing(pathKey({ board, path }));
     if (to === spec.board && isWithin(spec.repository, path))
       throw new BackupError("HasRepository", `the repository lies in ${path}: move it first`);
-    // It could turn the way to the path into a link while the data arrives, and so have it written elsewhere.
+    // A pod that mounts a parent could swap in a symbolic link during the restore, and so redirect the data.
     const [above] = users((mounted) => mounted !== path && isWithin(path, mounted));
     if (above !== undefined)
       throw new BackupError(
@@ -76,7 +76,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
   return asides.length === 0 ? text : `${text}; the former data is in ${asides.join(", ")}`;
 }
 
-/** Their containers still have the former directories, under the new names. */
+/** The running containers still mount the former directories, which were renamed. */
 async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal: AbortSignal): Promise<void> {
   const users = await usersOn(client, to, signal);
   for (const { metadata } of users((mounted) => paths.some((path) => isWithin(mounted, path)))) {
@@ -86,7 +86,7 @@ async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal
   }
 }
 
-/** Returns a search among the board's pods as they are now. */
+/** Returns a function that searches the board's current pods. */
 async function usersOn(client: ApiClient, board: string, signal: AbortSignal) {
   const { items: pods } = await client.list(podResource, { fieldSelector: `spec.nodeName=${board}` }, signal);
   const { items: volumes } = await client.list(persistentVolumeResource, {}, signal);

@@ -15,7 +15,7 @@ function backupAt(day: string, of: BackupOwner = owner): ResticSnapshot[] {
   ];
 }
 
-function keptOf(days: readonly string[], retention: Partial<Retention>): string[] {
+function backupsToKeep(days: readonly string[], retention: Partial<Retention>): string[] {
   const usual = {
     owner,
     keep: { last: 1 },
@@ -42,20 +42,20 @@ it.each<[Retention["keep"], string[]]>([
   [{ last: 1, daily: 3 }, ["02-28", "03-01", "03-02T02"]],
   [{ last: 1, weekly: 3 }, ["01-31", "03-01", "03-02T02"]],
   [{ last: 1, monthly: 12 }, ["01-31", "02-28", "03-02T02"]],
-])("%j keeps %j", (keep, kept) => expect(keptOf(days, { keep })).toEqual(kept));
+])("%j keeps %j", (keep, kept) => expect(backupsToKeep(days, { keep })).toEqual(kept));
 
 it("counts days in the schedule's zone", () => {
   const timeZone = () => 2 * 3_600_000;
-  expect(keptOf(["03-01T21", "03-01T23"], { keep: { last: 1, daily: 2 }, timeZone })).toHaveLength(2);
+  expect(backupsToKeep(["03-01T21", "03-01T23"], { keep: { last: 1, daily: 2 }, timeZone })).toHaveLength(2);
 });
 
 it("lets no backup from the future push out today's", () => {
-  expect(keptOf(["03-01", "03-02", "12-24"], {})).toEqual(["03-02", "12-24"]);
+  expect(backupsToKeep(["03-01", "03-02", "12-24"], {})).toEqual(["03-02", "12-24"]);
 });
 
 it("keeps the backup that a claim waits for", () => {
   const awaited = [{ claim: "default/db", backup: idOf("01-31", "a") }];
-  expect(keptOf(days, { awaited })).toEqual(["01-31", "03-02T02"]);
+  expect(backupsToKeep(days, { awaited })).toEqual(["01-31", "03-02T02"]);
 });
 
 it("removes first passes, and nothing of other programs, schedules, or an earlier fleet of the same name", () => {

@@ -13,7 +13,7 @@ import {
   shortId,
 } from "../contract/backup-catalogue.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
-import { doubtedBackups } from "./backup-times.ts";
+import { backupsWithSuspectTime } from "./backup-times.ts";
 
 export interface Retention {
   readonly owner: BackupOwner;
@@ -31,16 +31,16 @@ export interface Retention {
 const dayMs = 86_400_000;
 
 /**
- * The rules count for each claim and each group by itself, so runs that could not save a claim push out neither its good
- * backups, nor those that have its whole group. Backups whose times may be wrong count for nothing and stay. Nothing goes
- * while a snapshot is unreadable: it may be a backup that names others.
+ * The rules apply to each claim and each group separately. So runs that could not save a claim expire neither its good
+ * backups, nor those that have its whole group. Backups whose times may be wrong are kept, and not counted. Nothing is
+ * removed while a snapshot is unreadable: it may be a backup that names other snapshots.
  */
 export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, retention: Retention): string[] {
   if (unreadable !== undefined && unreadable.length > 0) return [];
   const { owner, claims, awaited, nowMs } = retention;
   const all = backupsOf(snapshots);
   const own = all.filter(isOwnedBy(owner));
-  const doubted = doubtedBackups(own, nowMs);
+  const doubted = backupsWithSuspectTime(own, nowMs);
   const past = own.filter((backup) => !doubted.includes(backup));
   const groups = new Map(own.flatMap(({ groups = [] }) => groups).map((group) => [group.join(), group]));
   const chosenGroups = Array.from(groups.values(), (group) => group.filter((key) => claims.includes(key)));
@@ -50,12 +50,12 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
   const kept = [
     ...doubted,
     ...own.filter(({ id }) => retention.pinned.includes(id)),
-    ...[past, ...histories].flatMap((history) => keptOf(history, retention)),
+    ...[past, ...histories].flatMap((history) => backupsToKeep(history, retention)),
     ...own.filter(({ id }) => awaited.some(({ backup }) => backup === id)),
     ...awaited.flatMap(({ backup, claim }) => claimAsOf(all, backup, claim)?.backup ?? []),
   ];
   const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
-  // All snapshots of a run have its time. If the list may be partial, a run without a backup may have one all the same.
+  // All snapshots of a run have the run's time. In a partial list, a run may only seem to have no backup.
   const isAccountedFor = (time: string) =>
     unreadable !== undefined || own.some(({ timeMs }) => timeMs === Date.parse(time));
   return snapshots
@@ -65,7 +65,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
 }
 
 /** `history` has the newest first. */
-function keptOf(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
+function backupsToKeep(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
   // A backup with a wrong time competes only within the period that it names.
   const byTime = history.toSorted((one, other) => other.timeMs - one.timeMs);
   const lastOfEach = (count: number | undefined, periodOf: (day: number) => number | string) => {

@@ -1,4 +1,4 @@
-/** What a schedule's condition says about its claims and paths. Pure. */
+/** The messages about claims and paths in a schedule's condition. Pure. */
 
 import { BackupError } from "../contract/backup-jobs.ts";
 import { parsePathKey } from "../contract/host-paths.ts";

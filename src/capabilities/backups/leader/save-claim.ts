@@ -1,4 +1,4 @@
-/** Has a board save one group of claims and paths in one pause, or tells for each why that is not done. */
+/** Makes a board save one group of claims and paths in one pause, or returns for each member why it was not saved. */
 
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { copyEmptyAnnotation, copySettingsOf } from "../../volumes/contract/copy-settings.ts";
@@ -14,9 +14,9 @@ import { type ClaimSource, nameOf, type PathSource, type Source } from "./source
 
 export interface SourceSave {
   readonly source: Source;
-  /** Its newest snapshot so far. */
+  /** The newest snapshot of this claim or path. */
   readonly parent: string | undefined;
-  /** Its newest backup has files. */
+  /** The newest backup of this claim or path has files. */
   readonly hadFiles: boolean;
   readonly labels: SnapshotLabels;
 }
@@ -24,11 +24,11 @@ export interface SourceSave {
 export interface GroupSave {
   readonly spec: BackupScheduleSpec;
   readonly members: readonly SourceSave[];
-  /** Nothing is saved, and nobody is paused, unless all members can be saved. */
+  /** Nothing is saved, and no pod is paused, unless all members can be saved. */
   readonly needsAll: boolean;
-  /** The board is of 0.6.0: it saves claim by claim, and no paths. */
+  /** The board runs release 0.6.0: it saves each claim separately, and no paths. */
   readonly isOlderBoard: boolean;
-  /** The schedule has the annotation that a claim would have for this. */
+  /** The schedule has `copyEmptyAnnotation`, which a path cannot have itself. */
   readonly allowsEmptyPaths: boolean;
 }
 
@@ -64,7 +64,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
   return outcomes;
 }
 
-/** A single claim gets the job that boards of every release know. */
+/** A single claim uses the job type that every release supports. */
 async function runSave(
   session: RepositorySession,
   board: string,

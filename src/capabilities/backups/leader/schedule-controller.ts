@@ -25,11 +25,11 @@ import type { BackupPorts } from "./ports.ts";
 
 type Status = BackupSchedule["status"];
 
-/** No timer notices when the wall clock is set. */
+/** Polls, because no timer fires when the wall clock is set. */
 const recheck: Outcome = { kind: "after", delayMs: 10_000 };
-/** A board that has just started may need this long to learn the time. */
+/** A board that has just started may need this long to synchronize its clock. */
 const clockMsMax = 120_000;
-/** A clock that shows an earlier time has been reset, even if it was certain before. */
+/** A clock that shows an earlier time has been reset, even if it was synchronized before. */
 const earliestMs = Date.UTC(2020, 0, 1);
 
 export function backupScheduleController(context: ControllerContext, ports: BackupPorts): Controller {
@@ -79,7 +79,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
       signal,
       current: () => schedules.cache.get(name),
     };
-    // Before the run: a change that comes during it, and may mend it, clears the count.
+    // Counted before the run, so that a change during the run that may fix the failure clears the count.
     failures.set(name, { count: (failures.get(name)?.count ?? 0) + 1, lastMs: nowMs });
     const status = await new BackupRun(runContext, schedule, scope, nowMs).run();
     await report({ ...status, observedGeneration: generation, request: annotations?.[backupNowAnnotation] });
@@ -102,8 +102,8 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     await schedules.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  /** A failed run is repeated at once after a change that may mend it. */
-  function retried(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
+  /** A failed run is repeated at once after a change that may fix it. */
+  function schedulesToRetry(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
     const names = Array.from(schedules.cache.values())
       .filter(isConcerned)
       .map(({ metadata }) => metadata.name);
@@ -128,11 +128,13 @@ export function backupScheduleController(context: ControllerContext, ports: Back
         return [key];
       }),
       watch(informers.for(secretResource), ({ object: { metadata } }) =>
-        metadata.namespace === destinationNamespace ? retried(({ spec }) => spec.secretName === metadata.name) : [],
+        metadata.namespace === destinationNamespace
+          ? schedulesToRetry(({ spec }) => spec.secretName === metadata.name)
+          : [],
       ),
       watch(nodes, (change) =>
         change.type === "updated" && !isNodeReady(change.old) && isNodeReady(change.object)
-          ? retried(waitsForBoard)
+          ? schedulesToRetry(waitsForBoard)
           : [],
       ),
     ],

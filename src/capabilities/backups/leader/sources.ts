@@ -1,4 +1,4 @@
-/** What a schedule saves, in groups that have one moment: the claims and paths that pods use together. Pure. */
+/** Groups a schedule's claims and paths. Those that pods use together are saved at the same moment. Pure. */
 
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -10,7 +10,7 @@ import { objectKey } from "../../../client/object-cache.ts";
 import { type ClaimName, claimGroups } from "../../volumes/contract/claim-groups.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { isChosen } from "../contract/claim-backup.ts";
-import { type BoardPath, chosenRootOf, handMadePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
+import { type BoardPath, chosenRootOf, manualVolumePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
 import { restoreRequestOf } from "../contract/restoring.ts";
 
 export interface ClaimSource {
@@ -24,7 +24,7 @@ export interface ClaimSource {
 export interface PathSource extends BoardPath {
   readonly type: "path";
   readonly key: string;
-  /** The entry of `spec.hostPaths` that has it. */
+  /** The entry of `spec.hostPaths` that contains the path. */
   readonly root: string;
   /** The claim of the volume that was created by hand at this path. */
   readonly claim?: ClaimName;
@@ -45,7 +45,7 @@ export function groupsToSave(spec: BackupScheduleSpec, objects: FleetObjects): S
   let groups: Source[][] = [...claimGroups(claims, nameOf, pods), ...paths.map((path) => [path])];
   // A path joins the groups of the pods that use it.
   for (const pod of paths.length === 0 ? [] : pods) {
-    const uses = usesOf(pod);
+    const uses = keysUsedBy(pod);
     const used = groups.filter((group) => group.some((source) => namesOf(source).some((name) => uses.has(name))));
     if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
   }
@@ -73,14 +73,14 @@ function sourcesOf(
   const own: ClaimSource[] = [];
   for (const claim of claims) {
     const volume = volumeOfClaim(claim, volumeNamed);
-    const handMade = volume === undefined ? [] : handMadePathsOf(volume, pods).flatMap(chosen);
+    const handMade = volume === undefined ? [] : manualVolumePathsOf(volume, pods).flatMap(chosen);
     for (const source of handMade) paths.set(source.key, { ...source, claim: nameOf({ claim }) });
     if (handMade.length === 0 && isChosen(spec, claim)) own.push(...claimSources(claim, volumeNamed));
   }
   return [own, Array.from(paths.values())];
 }
 
-/** None for a claim that has never had data. */
+/** Empty for a claim that has never had data. */
 export function claimSources(claim: PersistentVolumeClaim, volumeNamed: FleetObjects["volumeNamed"]): ClaimSource[] {
   if (claim.spec.volumeName === undefined && restoreRequestOf(claim) === undefined) return [];
   const volume = volumeOfClaim(claim, volumeNamed);
@@ -91,7 +91,7 @@ export function nameOf({ claim: { metadata } }: Pick<ClaimSource, "claim">): Cla
   return { namespace: metadata.namespace ?? "", name: metadata.name };
 }
 
-function usesOf(pod: Pod): ReadonlySet<string> {
+function keysUsedBy(pod: Pod): ReadonlySet<string> {
   const claims = claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`);
   return new Set([...claims, ...writtenPathsOf(pod).map(pathKey)]);
 }

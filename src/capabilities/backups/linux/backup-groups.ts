@@ -15,10 +15,10 @@ import { saveVolumes } from "./restic/save-volume.ts";
 
 type MemberOutcome = JobResult<"saveGroup">["members"][number];
 
-/** A restore that was broken off may still be clearing up when the next one begins. */
+/** An aborted restore may still be cleaning up when the next one begins. */
 const pathRestores = new Semaphore(1);
 
-/** A member that cannot be saved harms only itself, unless the job needs all. Throws `BackupError`. */
+/** A member that cannot be saved does not affect the others, unless the job has `needsAll`. Throws `BackupError`. */
 export async function saveGroup(
   restic: Restic,
   job: JobOf<"saveGroup">,
@@ -34,7 +34,7 @@ export async function saveGroup(
     }
   }
   if (job.needsAll && ready.length < members.length) return { members, pausedMs: 0 };
-  const held = ready.flatMap(heldFor);
+  const held = ready.flatMap(dataToHold);
   const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
     ...job,
     holdStill: (lastPass) => volumes.holdStill(held, lastPass),
@@ -97,12 +97,12 @@ async function locate(
   return { directory: real, origin };
 }
 
-function heldFor({ type, path, claim }: GroupMember): HeldData[] {
-  return [...(type === "path" ? [overlapping(path)] : []), ...(claim === undefined ? [] : [claim])];
+function dataToHold({ type, path, claim }: GroupMember): HeldData[] {
+  return [...(type === "path" ? [hostPathsOverlapping(path)] : []), ...(claim === undefined ? [] : [claim])];
 }
 
 /** Selects the `hostPath` volumes through which a pod may write to the path. */
-function overlapping(path: string): HeldData {
+function hostPathsOverlapping(path: string): HeldData {
   return (pod, volume) => {
     const written = writtenPathOf(pod, volume);
     return written !== undefined && (isWithin(written, path) || isWithin(path, written));

@@ -16,7 +16,7 @@ import { saveVolume } from "./restic/save-volume.ts";
 /** Pods that were stopped for a restore may take this long to end. */
 const endingMsMax = 120_000;
 const checkMs = 500;
-/** A restore that was broken off may still be clearing up when the next one begins. */
+/** An aborted restore may still be cleaning up when the next one begins. */
 const restores = new KeyedMutex();
 
 /** Throws `BackupError`. */

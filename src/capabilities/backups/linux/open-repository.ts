@@ -15,7 +15,7 @@ const variables: Partial<Record<CredentialKey, string>> = {
   region: "AWS_DEFAULT_REGION",
 };
 
-/** Throws `UsageError` and `BackupError`, like the next. */
+/** Throws `UsageError` and `BackupError`, as does `listRepository`. */
 export async function openRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Restic> {
   const { repository: address, passwordFile, sshKey, knownHosts, caFile } = options;
   const files: Partial<Record<CredentialKey, { flag: string; bytes: Uint8Array | undefined }>> = {

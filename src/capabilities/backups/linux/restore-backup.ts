@@ -17,7 +17,7 @@ import type { RestoreFleet } from "../../../platform/host/state-source.ts";
 import type { Mutation, StoreReader } from "../../../store/types.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination.ts";
 import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-actions.ts";
-import { backupsOf, chooseBackup, momentAsOf, unreadableText } from "../contract/backup-catalogue.ts";
+import { backupsOf, chooseBackup, groupBackupAsOf, unreadableText } from "../contract/backup-catalogue.ts";
 import type { Repository } from "../contract/backup-jobs.ts";
 import { type FleetChanges, planLostBoards } from "../leader/lost-boards.ts";
 import { openRepository } from "./open-repository.ts";
@@ -26,7 +26,7 @@ import { isOnSystemDisk } from "./restic/repository-disk.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
 import { deleting, putting, readObjects } from "./restored-objects.ts";
 
-/** Throws `UsageError` and `BackupError`, having founded nothing. */
+/** Throws `UsageError` and `BackupError`; no fleet is created then. */
 export async function restoreFleetFromBackup(
   restoreFleet: RestoreFleet,
   options: BackupRestoreOptions,
@@ -44,7 +44,7 @@ export async function restoreFleetFromBackup(
   const backup = chooseBackup(backups, options.backup);
   const { path } = await fetchState(restic, backup.id);
   const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));
-  const isCopy = (options.fleet ?? backup.fleet) !== backup.fleet;
+  const isSecondFleet = (options.fleet ?? backup.fleet) !== backup.fleet;
   let changes: FleetChanges | undefined;
   const restored = await restoreFleet({ ...options, path }, progress, {
     title: `the backup ${backup.id}`,
@@ -55,7 +55,15 @@ export async function restoreFleetFromBackup(
       );
       if (stranger !== undefined)
         throw new UsageError(`--keep-board ${stranger} is no other board of the backup: correct the name`);
-      changes = planLostBoards(objects, { backup, backups, node, repository, allowSystemDisk, keptBoards, isCopy });
+      changes = planLostBoards(objects, {
+        backup,
+        backups,
+        node,
+        repository,
+        allowSystemDisk,
+        keptBoards,
+        isSecondFleet,
+      });
       const { secretName = "" } =
         objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
       const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
@@ -70,7 +78,7 @@ export async function restoreFleetFromBackup(
   });
   assert(changes !== undefined, "a restored state has been amended");
   const { lostBoards, waiting, copied, byHand } = changes;
-  const claims = waiting.map((claim) => ({ claim, timeMs: momentAsOf(backups, backup.id, claim)?.timeMs }));
+  const claims = waiting.map((claim) => ({ claim, timeMs: groupBackupAsOf(backups, backup.id, claim)?.timeMs }));
   return { ...restored, backup, lostBoards, claims, copied, byHand };
 }
 

@@ -31,7 +31,7 @@ interface BackupBoard {
   readonly node: string;
   readonly volumes: VolumeAccess;
   readonly dataDirectory: string;
-  /** Tells this board's temporary files from those of other boards on the same machine. */
+  /** Distinguishes this board's temporary files from those of other boards on the same machine. */
   readonly id: string;
   readonly cache: SharedCache;
   /** The board's address in the mesh; undefined before it has one. */
@@ -96,7 +96,7 @@ async function carryOut(
       );
     return { address: served.use(await serveRepository(repository.address, host)).address };
   }
-  // The jobs that tend the repository must see its files, and not those of a cache.
+  // The jobs that maintain the repository must see its real files, not cached ones.
   using cache = job.type.startsWith("save") ? await board.cache.use() : undefined;
   await using restic = await Restic.open(repository, board.id, signal, cache?.path);
   switch (job.type) {

@@ -12,13 +12,13 @@ import { type Match, matchPath, matchUsb } from "./match.ts";
 import { absenceMsMax, type Departure, resetMsMax } from "./plan.ts";
 import type { DeviceFiles } from "./ports.ts";
 
-/** As many as a board has pods. */
+/** The maximum number of pods on a board. */
 const sharedAmount = "110";
 
 export interface WatchedDevice {
   readonly spec: DeviceSpec;
   readonly match: Match;
-  /** Monotonic, like `backMs`. */
+  /** The last departure. `sinceMs` and `backMs` are monotonic. */
   readonly left?: {
     readonly atMs: number;
     readonly sinceMs: number;
@@ -114,14 +114,14 @@ export class DeviceWatch implements Part {
     for (const [name, spec] of this.#specs) {
       const { usb, path = "" } = spec;
       const match = usb === undefined ? matchPath(path, await files.read(path)) : matchUsb(name, usb, found);
-      const left = this.#leftAfter(this.#devices.get(name), match);
+      const left = this.#updatedDeparture(this.#devices.get(name), match);
       devices.set(name, { spec, match, ...(left && { left }) });
     }
     this.#devices = devices;
     this.#published = "";
   }
 
-  #leftAfter(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
+  #updatedDeparture(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const leaves = { atMs: clock.nowMs(), sinceMs: nowMs, wasSeen: before !== undefined };
@@ -132,7 +132,7 @@ export class DeviceWatch implements Part {
     return instancesOf(before.match) === instancesOf(match) ? before.left : { ...leaves, backMs: nowMs };
   }
 
-  /** Time alone changes what is offered, and what becomes of containers. */
+  /** Depends on time too: timeouts change which devices are offered, and which containers are stopped. */
   #publish(): void {
     const states = Array.from(this.#devices, ([name, device]) => {
       const isThere = device.match.files.size > 0;

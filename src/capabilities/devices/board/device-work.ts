@@ -1,4 +1,4 @@
-/** Gives the board's Devices to its containers: checks each pod's right, keeps others from a device in use, and follows plugging. */
+/** Gives Devices to the board's containers: checks each pod's permission, reserves devices, and handles hotplugging. */
 import { join } from "node:path";
 import { z } from "zod";
 import type { BoardContext } from "../../../agent/board-context.ts";
@@ -35,7 +35,7 @@ import {
   unpluggedMessage,
 } from "./problems.ts";
 
-/** A program without its device has little to finish, and its successor is waiting. */
+/** A program without its device has little to finish, and its replacement is waiting. */
 const graceSecondsMax = 2;
 
 /** On a container: the files that it got for its Devices, as JSON. */
@@ -61,7 +61,7 @@ interface PodDevicesOptions extends BoardContext {
 interface PodState {
   /** The Devices that are reserved for the pod. */
   readonly held: Set<string>;
-  /** For the next container, by its name. */
+  /** The reset count for the next container, by container name. */
   readonly resets: Map<string, number>;
   /** The last warning about each container. */
   readonly warnings: Map<string, string>;
@@ -98,7 +98,7 @@ export class DeviceWork {
     return this.#loop.stop();
   }
 
-  /** Nothing of the pod is left, so other pods may have its devices. */
+  /** Call this when nothing of the pod is left, so that other pods may have its devices. */
   forget(uid: string): void {
     if (this.#pods.delete(uid)) this.#wakePods();
   }
@@ -106,7 +106,7 @@ export class DeviceWork {
   async judge(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> {
     await this.#adopt();
     const verdicts = new Map<string, ContainerVerdict>();
-    // Without a sandbox the pod may be waiting for the end of one that needs the device until then.
+    // A pod without a sandbox may be waiting for another pod to end, which needs the device until then.
     if (isOver(pod, observed) || observed.sandboxes.length === 0) {
       if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
       return verdicts;
@@ -150,7 +150,7 @@ export class DeviceWork {
     return { devices, groups: [...groups], labels: { [devicesLabel]: JSON.stringify({ resets, given }) } };
   }
 
-  /** After a restart of the agent, the engine shows who has which device. */
+  /** After a restart of the agent, reads from the engine which container has which device. */
   async #adopt(): Promise<void> {
     if (this.#isAdopted) return;
     const containers = await this.#options.runtime.list(devicesLabel);
@@ -162,9 +162,9 @@ export class DeviceWork {
 
   async #judgeRunning(pod: Pod, container: Container, running: PodContainer): Promise<ContainerVerdict | undefined> {
     const isRestarted = policyOf(pod, container, running.role) === "Always";
-    // A program that ends politely would otherwise count as having succeeded.
+    // A program that exits cleanly on SIGTERM would otherwise count as having succeeded.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
-    // The container of an earlier release got nothing, and an upgrade restarts no pod.
+    // A container of an earlier release has no recorded devices, and an upgrade must restart no pod.
     for (const [name, given] of recordOf(running).given) {
       if (this.#refusal(pod, name) !== undefined)
         return { type: "stop", message: deniedMessage(container.name), graceSeconds: fullSeconds };
@@ -194,7 +194,7 @@ export class DeviceWork {
     const problem = this.#startProblem(pod, container);
     const { resets, warnings } = this.#stateOf(pod.metadata.uid ?? "");
     if (problem !== undefined) {
-      // The board looks more often while a pod waits.
+      // The board checks its devices more often while a pod waits.
       if (!warnings.has(container.name)) this.#loop.wake();
       this.#warn(pod, container, problem);
       return { type: "wait", problem };

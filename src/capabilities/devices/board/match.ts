@@ -8,7 +8,7 @@ export interface Match {
   readonly files: ReadonlyMap<string, DeviceFile>;
   /** Where a container sees the device unless its pod names another path. */
   readonly place: string;
-  /** Why the board does not offer the device although something is there. */
+  /** Why the board does not offer the device although matching hardware is present. */
   readonly unusable?: string;
   /** The files of several devices that cannot be told apart. */
   readonly rivals?: readonly DeviceFile[];
@@ -22,7 +22,7 @@ export function matchPath(path: string, content: PathContent): Match {
   return content.type === "missing" ? nothing : { ...nothing, unusable: content.why };
 }
 
-/** Never guesses between two devices: the wrong stick would join or erase the wrong network. */
+/** Never guesses between two devices: the wrong USB stick would join or erase the wrong network. */
 export function matchUsb(name: string, usb: NonNullable<DeviceSpec["usb"]>, found: readonly FoundDevice[]): Match {
   const matching = found.filter((device) => matchesUsb(usb, device));
   const ports = [...new Set(matching.map((device) => device.usb?.port))].sort();
@@ -39,7 +39,7 @@ export function matchUsb(name: string, usb: NonNullable<DeviceSpec["usb"]>, foun
   return { files: new Map(device.files.map((file) => [file.path.replace(/.*\//, ""), file])), place: "/dev/snd" };
 }
 
-/** A file as one container has it. */
+/** A device file as one container sees it. */
 export interface GivenFile extends DeviceFile {
   readonly target: string;
 }

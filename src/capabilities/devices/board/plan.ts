@@ -6,29 +6,29 @@
  */
 import type { GivenFile } from "./match.ts";
 
-/** A container outlives its device by so long, in case the device only resets itself. */
+/** A container keeps running this long without its device, in case the device is only resetting. */
 export const absenceMsMax = 15_000;
 /** A device that is back within this time may have reset itself. Its board goes on offering it meanwhile. */
 export const resetMsMax = 8_000;
-/** A device that leaves so soon after a container's start may have been reset by that container. */
+/** A device that disappears this soon after a container's start may have been reset by that container. */
 const startingMs = 60_000;
-/** So many resets in a row get a new container at once. */
+/** Up to this many resets in a row get a new container at once. */
 export const resetsMax = 3;
 
 /** The last time that a device left or changed. */
 export interface Departure {
   /** Wall time. */
   readonly atMs: number;
-  /** How long it was away, or has been so far. */
+  /** How long the device was absent, or has been so far. */
   readonly absentMs: number;
 }
 
 export interface DeviceUse {
-  /** What the container got at its start. */
+  /** The files that the container got at its start. */
   readonly given: readonly GivenFile[];
-  /** What a new container would get; nothing while the board does not offer the device. */
+  /** The files that a new container would get; empty while the board does not offer the device. */
   readonly current: readonly GivenFile[];
-  /** Undefined if this process has seen none. */
+  /** Undefined if this process has seen no departure. */
   readonly departure: Departure | undefined;
   readonly startedAtMs: number;
   /** How many containers in a row before this one were replaced after a reset. */
@@ -36,9 +36,9 @@ export interface DeviceUse {
 }
 
 export interface RunningUse extends DeviceUse {
-  /** The given files are still there, although the board no longer offers the device, as when its twin was plugged in. */
+  /** The given files still exist, but the device is no longer offered, such as when an identical one is added. */
   readonly isIntact: boolean;
-  /** A given number now belongs to another device. */
+  /** One of the container's device numbers now belongs to another device. */
   readonly isNumberTaken: boolean;
   /** Whether the container is started again after any end. */
   readonly isRestarted: boolean;

@@ -2,9 +2,9 @@
 import type { PluggedDevice } from "../contract/board-devices.ts";
 
 export interface DeviceFile {
-  /** Without links. */
+  /** The path with symbolic links resolved. */
   readonly path: string;
-  /** `c 188 0`: what the kernel lets a container open. After unplugging, the number may go to another device. */
+  /** `c 188 0`: the number by which the kernel grants access. After unplugging, another device may get the number. */
   readonly number: string;
   /** Differs each time that the file is created, and so each time that a device is plugged in. */
   readonly instance: string;

@@ -57,7 +57,7 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     );
 }
 
-/** Warns of each board that does not answer. Throws if that is `needed`. */
+/** Warns of each board that does not answer. Throws if that board is `needed`. */
 async function askBoards(
   { api }: FleetConnection,
   boards: readonly string[],

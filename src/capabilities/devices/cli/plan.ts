@@ -1,4 +1,4 @@
-/** Decides how a Device recognizes the hardware that a person has pointed at. Pure. */
+/** Decides how a Device matches the hardware that the user has chosen. Pure. */
 
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -19,11 +19,11 @@ export interface Naming {
   readonly spec: Pick<DeviceSpec, "usb" | "path" | "nodeName" | "shared">;
   /** Undefined for a path that boards do not list. */
   readonly sighting: Sighting | undefined;
-  /** For the person: what follows from this choice. */
+  /** Explains the consequences of this choice to the user. */
   readonly note: string;
 }
 
-/** `all` is what the whole fleet has. Throws `UsageError`. */
+/** `all`: the plugged devices of the whole fleet. Throws `UsageError`. */
 export function planNaming(path: string, all: readonly Sighting[], { board, anywhere = false }: NamingFlags): Naming {
   const candidates = all.filter((one) => (board ?? one.board) === one.board && [one.path, ...one.links].includes(path));
   const [sighting] = candidates;

@@ -1,4 +1,4 @@
-/** What is plugged into a board, as it answers a request. Texts come from the devices themselves, and may hold anything. */
+/** A board's answer that lists its plugged devices. Texts come from the devices themselves, and may hold anything. */
 import { z } from "zod";
 import { matchesUsb, type UsbMatch } from "./device-access.ts";
 
@@ -28,7 +28,7 @@ export function devicesPath(board: string): string {
   return `/api/v1/nodes/${encodeURIComponent(board)}/proxy/devices`;
 }
 
-/** The parts of a Device that say which hardware it is. */
+/** The fields of a Device that identify its hardware. */
 export interface NamedDevice {
   readonly metadata: { readonly name: string };
   readonly spec: {
@@ -38,7 +38,7 @@ export interface NamedDevice {
   };
 }
 
-/** The names of the Devices that stand for this one. */
+/** The names of the Devices that match this plugged device. */
 export function namesOf(plugged: PluggedDevice, board: string, devices: readonly NamedDevice[]): readonly string[] {
   return devices.flatMap(({ metadata, spec: { usb, path = "", nodeName = board } }) => {
     const isMatch =

@@ -1,4 +1,4 @@
-/** Who may ask for a Device, and which hardware it stands for. The API server, the scheduler and the boards share these rules. */
+/** Decides who may use a Device, and which hardware it matches. Shared by API server, scheduler and boards. */
 import type { DeviceSpec } from "./device.ts";
 import { everyNamespace } from "./device-names.ts";
 
@@ -10,7 +10,7 @@ export function deviceRefusal(name: string, spec: DeviceSpec | undefined, namesp
   return `the namespace ${namespace} may not use the Device ${name}: an administrator can add it to spec.namespaces with "kubectl edit device ${name}"`;
 }
 
-/** What a board reads from a USB device. The numbers are in lower case. */
+/** The identity that a board reads from a USB device. The hexadecimal numbers are in lower case. */
 interface UsbIdentity {
   readonly vendor: string;
   readonly product: string;

@@ -18,7 +18,7 @@ export function devicePathAnnotation(device: string): string {
 
 const pathLengthMax = 512;
 
-/** Any user may put links into some of these, and the engine makes the others for each container. */
+/** Any user may create links in some of these directories, and the engine creates the others for each container. */
 const reservedNames = new Set(
   "console core fd full hugepages mqueue null ptmx pts shm stderr stdin stdout termination-log tty zero".split(" "),
 );

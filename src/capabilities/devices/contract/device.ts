@@ -17,9 +17,9 @@ const prefix = definitionPrefix.bramble;
 /** Which files of a USB device a container gets. `usb` is the device itself, for programs that use libusb. */
 export const usbFileTypes = ["serial", "video", "sound", "gpio", "i2c", "spi", "hid", "usb"] as const;
 
-/** False while no board offers the device; its message says why. */
+/** This condition is False while no board offers the device; its message has the cause. */
 export const pluggedCondition = "Plugged";
-/** Its reason if no board has the device. */
+/** The condition's reason if no board has the device. */
 export const missingReason = "NotFound";
 
 const usbSchema = define(

@@ -6,7 +6,7 @@ import { devicesOfContainer } from "./pod-devices.ts";
 /** The engine lets every container open these. */
 const openToAll = /^\/dev\/(null|zero|full|u?random|tty|ptmx)$/;
 
-/** One message for each such volume. A container that asks for a Device may have got the right from that. */
+/** One message for each such volume. A container that asks for a Device may get access through that Device. */
 export function hostPathDeviceWarnings({ volumes = [] }: PodSpec, container: Container): readonly string[] {
   return volumes.flatMap(({ name, hostPath }) => {
     if (hostPath?.type !== "CharDevice" && hostPath?.type !== "BlockDevice") return [];

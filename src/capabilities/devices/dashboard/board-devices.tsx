@@ -1,4 +1,4 @@
-/** What is plugged into a node, which the node reads when this view asks for it. */
+/** Lists the devices that are plugged into a node. The node scans them when this view asks. */
 import { z } from "zod";
 import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
@@ -38,7 +38,7 @@ const namedSchema = z.object({
   ),
 });
 
-/** Nothing for users who may not ask nodes. */
+/** Renders nothing for users who may not query nodes. */
 function BoardDevices({ node }: { readonly node: string }) {
   const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;
@@ -63,7 +63,7 @@ async function readDevices(api: KubeApi, node: string) {
     .filter((device) => device.names?.length || isWorthListing(device, devices));
 }
 
-/** Undefined if they cannot be read, as by a user without that right. */
+/** Undefined if the Devices cannot be read, such as without the permission. */
 function readNamed(api: KubeApi): Promise<readonly NamedDevice[] | undefined> {
   return api.ask({ method: "GET", path: "/apis/bramble.io/v1/devices" }).then(
     ({ body }) => namedSchema.parse(body).items,

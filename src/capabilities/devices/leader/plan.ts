@@ -24,7 +24,7 @@ export function planDeviceStatus(device: Device, nodes: readonly Node[], now: st
   const boards = namesOf(nodes.filter((node) => isReady(node) && offers(node, device)));
   const found =
     boards.length === 0
-      ? { status: "False" as const, ...absence(device, nodes) }
+      ? { status: "False" as const, ...absenceCause(device, nodes) }
       : {
           status: "True" as const,
           reason: "Found",
@@ -34,7 +34,7 @@ export function planDeviceStatus(device: Device, nodes: readonly Node[], now: st
   return { ...(boards.length > 0 && { nodes: boards }), conditions };
 }
 
-function absence(device: Device, nodes: readonly Node[]): { readonly reason: string; readonly message: string } {
+function absenceCause(device: Device, nodes: readonly Node[]): { readonly reason: string; readonly message: string } {
   const { metadata, spec } = device;
   for (const node of nodes) {
     const row = healthOf(node).find(({ reason }) => reason === unusableReason);
@@ -54,7 +54,7 @@ function absence(device: Device, nodes: readonly Node[]): { readonly reason: str
 
 export interface MoveView {
   readonly nodes: readonly Node[];
-  /** At least those that ask for the Device. */
+  /** Includes at least the pods that ask for the Device. */
   readonly pods: readonly Pod[];
   readonly podsOn: (node: string) => readonly Pod[];
   /** Whether a controller replaces the pod by one that the scheduler places. */
@@ -70,7 +70,7 @@ export interface Move {
 export function planMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
   const asks = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
   const live = pods.filter((pod) => asks(pod) && !isTerminating(pod) && !isPodFinished(pod));
-  // The scheduler is about to give the device to that one.
+  // The scheduler is about to give the device to the pending pod.
   if (!device.spec.shared && live.some((pod) => pod.spec.nodeName === undefined && fitsSomewhere(pod))) return [];
   function fitsSomewhere(pod: Pod): boolean {
     return nodes.some((node) => fits(pod, node, podsOn(node.metadata.name)));
@@ -78,7 +78,7 @@ export function planMoves(device: Device, { nodes, pods, podsOn, isReplacedFreel
   const moves: Move[] = [];
   for (const pod of live) {
     const own = nodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
-    // A board that is away cannot report the loss. But a serial number is in one place only.
+    // An offline board cannot report the loss. But a device with a serial number can be on only one board.
     const isLost =
       own !== undefined && (!offers(own, device) || (!isReady(own) && device.spec.usb?.serial !== undefined));
     if (!isLost || claimsOfPod(pod).length > 0 || !isReplacedFreely(pod)) continue;

@@ -22,7 +22,7 @@ import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 import { type Move, planDeviceStatus, planMoves } from "./plan.ts";
 
-/** Boards need a moment to look for a new Device. Until then it does not count as missing. */
+/** Boards need this time to find a new Device. Until then the Device does not count as missing. */
 const searchMs = 3_000;
 /** The pod has lost its device, and a StatefulSet's next pod waits for its end. */
 const graceSecondsMax = 5;
@@ -84,7 +84,7 @@ export function deviceController(context: ControllerContext): Controller {
     for: deviceResource,
     watches: [
       watch(nodes, all),
-      // Any pod's end may make space beside a device.
+      // The end of any pod may free capacity on a board with a device.
       watch(
         pods,
         ({ type, object }) => (type === "deleted" || devices.cache.size === 0 ? all() : devicesOfPod(object.spec)),

@@ -12,7 +12,7 @@ interface Devices {
   get(name: string): Device | undefined;
 }
 
-/** Such a pod is not placed at all: it would keep the device from those that may use it, or even preempt them. */
+/** A pod without permission is not scheduled: it would keep the device from permitted pods, or even preempt them. */
 export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
   if (podDemand(pod).others.size === 0) return undefined;
   const { namespace = "" } = pod.metadata;
@@ -21,7 +21,7 @@ export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
     .find(Boolean);
 }
 
-/** Sentences for a pod that fits on no board. */
+/** Advice for a pod that fits on no board. */
 export function deviceAdvice(pod: Pod, devices: Devices, fleet: readonly Candidate[]): readonly string[] {
   return devicesOfPod(pod.spec).flatMap((name) => {
     const device = devices.get(name);

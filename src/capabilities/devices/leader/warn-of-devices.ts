@@ -10,7 +10,7 @@ import { deviceRefusal } from "../contract/device-access.ts";
 import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
-/** The built-in kinds hold a pod at one of these places. */
+/** The built-in kinds have their pod spec at one of these paths. */
 interface Workload {
   readonly metadata?: Pick<ApiObject["metadata"], "annotations">;
   readonly template?: Workload;

@@ -80,7 +80,7 @@ async function readPath(root: string, path: string): Promise<PathContent> {
     : { type: "unusable", why: `${path} is not a device's file` };
 }
 
-/** Without disks and memory: an administrator must name each of those by its own path. */
+/** Leaves out disks and memory: an administrator must name each of those by its own path. */
 async function readFolder(root: string, folder: string): Promise<PathContent> {
   const files = new Map<string, DeviceFile>();
   let hasDisks = false;

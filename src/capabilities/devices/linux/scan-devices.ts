@@ -1,4 +1,4 @@
-/** Finds in sysfs what is plugged into the board or built into it. A device that leaves meanwhile is left out. */
+/** Finds the board's plugged and built-in devices in sysfs. A device that is removed during the scan is left out. */
 import { readdir, readFile, readlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { DeviceFile, FoundDevice } from "../board/ports.ts";
@@ -9,7 +9,7 @@ type Usb = NonNullable<FoundDevice["usb"]>;
 const usbDeviceName = /^\d+-[\d.]+$/;
 const usbInterfaceName = /^\d+-[\d.]+:\d+\.\d+$/;
 
-/** By the end of a device's path in sysfs. */
+/** Device types, recognized by the end of the path in sysfs. */
 const types: readonly (readonly [type: string, path: RegExp])[] = [
   ["serial", /^(?!.*\/virtual\/).*\/tty\/[^/]+$/],
   ["video", /\/video4linux\/video\d+$/],
@@ -22,7 +22,7 @@ const types: readonly (readonly [type: string, path: RegExp])[] = [
   ["usb", /\/usb\d+\/(.*\/)?\d+-[\d.]+$/],
 ];
 const linkFolders = ["/dev/serial/by-id", "/dev/serial/by-path", "/dev/v4l/by-id", "/dev/v4l/by-path"];
-/** Of interfaces: the raw device would be a way to a disk, or to all devices behind a hub. */
+/** USB interface classes whose raw device would give access to a disk, or to all devices behind a hub. */
 const storageClass = "08";
 const hubClass = "09";
 
@@ -50,7 +50,7 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
     });
   }
   found.sort((one, other) => byNumbers(one.path, other.path));
-  return Array.from(Map.groupBy(found, groupOf).values(), joined);
+  return Array.from(Map.groupBy(found, groupOf).values(), mergeDevices);
 }
 
 /** Files that programs use together are one device. */
@@ -59,7 +59,7 @@ function groupOf({ type, path, usb }: FoundDevice): string {
   return type === "sound" || (type === "video" && usb !== undefined) ? `${type} ${usb?.port}` : path;
 }
 
-function joined(group: readonly FoundDevice[]): FoundDevice {
+function mergeDevices(group: readonly FoundDevice[]): FoundDevice {
   const first = group.reduce((one) => one);
   const isFolder = first.type === "graphics" || (first.type === "sound" && first.usb === undefined);
   const { usb, ...builtIn } = first;
@@ -115,7 +115,7 @@ async function linksByTarget(root: string, fileAt: FileAt): Promise<ReadonlyMap<
   return links;
 }
 
-/** Undefined if it is absent or empty. */
+/** Undefined if the sysfs attribute is absent or empty. */
 async function attribute(directory: string, name: string): Promise<string | undefined> {
   return (await readFile(join(directory, name), "utf8").catch(() => "")).trim() || undefined;
 }

@@ -3,10 +3,10 @@ import type { ZoneRecord } from "./service-records.ts";
 import type { Zone } from "./zone.ts";
 
 export interface DnsQuery {
-  /** In any case, without the final dot. */
+  /** In upper or lower case, without the final dot. */
   readonly name: string;
   readonly type: string;
-  /** The serial number of the zone that the asking server has, if it asks for changes since then. */
+  /** For an incremental transfer, the serial number that the requesting server has. */
   readonly serial: number | undefined;
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { otherHolder } from "./address-claim.ts";
+import { conflictingService } from "./address-claim.ts";
 import { answerQuery } from "./answer-query.ts";
 import { FleetZones, reverseZones } from "./fleet-zones.ts";
 import { forwardersOf } from "./forwarders.ts";
@@ -77,10 +77,10 @@ it("forwarders are the board's resolvers, stubs on loopback too, but never the n
 it("the name server's address is free again when its other holder is gone", () => {
   const rival = aService({ name: "rival", clusterIP: "10.43.0.10" });
   const own = aService({ namespace: "kube-system", name: "kube-dns", clusterIP: "10.43.0.10" });
-  expect(otherHolder({ upserts: [own], removes: [] }, undefined)).toBeUndefined();
-  expect(otherHolder({ upserts: [rival], removes: [] }, undefined)).toBe("default/rival");
+  expect(conflictingService({ upserts: [own], removes: [] }, undefined)).toBeUndefined();
+  expect(conflictingService({ upserts: [rival], removes: [] }, undefined)).toBe("default/rival");
   expect(
-    otherHolder({ upserts: [{ ...rival, clusterIP: "10.43.0.9" }], removes: [] }, "default/rival"),
+    conflictingService({ upserts: [{ ...rival, clusterIP: "10.43.0.9" }], removes: [] }, "default/rival"),
   ).toBeUndefined();
-  expect(otherHolder({ upserts: [own], removes: ["default/rival"] }, "default/rival")).toBeUndefined();
+  expect(conflictingService({ upserts: [own], removes: ["default/rival"] }, "default/rival")).toBeUndefined();
 });

@@ -1,6 +1,6 @@
 import { parseResolvConf } from "../../../lib/resolv-conf.ts";
 
-/** As many as the board's own programs ask. */
+/** glibc also uses at most three resolvers. */
 const serversMax = 3;
 
 /**

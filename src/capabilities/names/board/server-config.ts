@@ -2,14 +2,12 @@
 import type { FleetNames } from "../contract/fleet-names.ts";
 
 export interface ServerConfig {
-  /** The address it listens on: that of the board's bridge. */
+  /** The listen address, which is that of the board's bridge. */
   readonly address: string;
   readonly port: number;
-  /**
-   * The clients it answers: the board's pods, and the board itself, whose address on the bridge is in the same range.
-   */
+  /** The allowed clients: the board's pods, and the board itself, whose address on the bridge is in the same range. */
   readonly clients: string;
-  /** Zones that it copies by zone transfer. */
+  /** Zones that unbound fetches by zone transfer. */
   readonly zones: readonly string[];
   /**
    * The zone of names that contain an address, `10-42-1-7.default.pod.cluster.local`. Each name is queried separately.
@@ -22,11 +20,11 @@ export interface ServerConfig {
   readonly own?: FleetNames | undefined;
 }
 
-/** Older versions of unbound refuse to start with one of these. */
+/** Older versions of unbound refuse to start with any of these settings. */
 export const newerSettings = ["infra-cache-max-rtt", "outbound-msg-retry", "discard-timeout"] as const;
 export type NewerSetting = (typeof newerSettings)[number];
 
-/** As Kubernetes' own name server. Pods are told no longer time either. */
+/** The same as in Kubernetes' own name server. It also limits the TTL that pods get. */
 const cacheSecondsMax = 30;
 
 /**

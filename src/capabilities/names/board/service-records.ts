@@ -8,7 +8,7 @@ export type ZoneRecord = string;
 const labelLengthMax = 63;
 const nameLengthMax = 253;
 
-/** Each multiplies the Service's addresses. */
+/** Limited, because each alias repeats all of the Service's addresses. */
 const aliasesMax = 32;
 
 export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
@@ -86,7 +86,7 @@ function reverseName(address: string): string {
   return `${address.split(".").reverse().join(".")}.in-addr.arpa.`;
 }
 
-/** Without the final dot. People can write anything as `externalName`, and it must not break the zone. */
+/** `name` has no final dot. Users can write anything as `externalName`, and that must not break the zone. */
 export function isDomainName(name: string): boolean {
   const labels = name.split(".");
   return (

@@ -15,7 +15,7 @@ interface Change {
 const changesMax = 100;
 const refreshSeconds = 86_400;
 const retrySeconds = 60;
-/** The name server keeps answering from its copy, however long this process is down. */
+/** The name server keeps answering from the transferred zone, however long this process is down. */
 const expireSeconds = 2 ** 31 - 1;
 /** How long programs may cache that a name does not exist. */
 const missingTtlSeconds = 5;
@@ -65,7 +65,7 @@ export class Zone {
     return true;
   }
 
-  /** Exceeds `serial`, which a name server has from an earlier process. It then fetches the whole zone. */
+  /** Exceeds the `serial` that a name server has from an earlier process, which forces a full zone transfer. */
   raiseSerialAbove(serial: number): void {
     this.#changes = [];
     this.#serial = Math.max(serial, this.#serial) + 1;

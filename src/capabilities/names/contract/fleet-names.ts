@@ -1,4 +1,4 @@
-/** Reads the host names and stub domains that a fleet's pods know besides those of Services. */
+/** Reads the host names and stub domains that a fleet's pods can resolve besides the names of Services. */
 
 import { clusterDomain } from "../../../api/services/cluster-dns.ts";
 import { isIpAddress } from "../../../api/validation/network.ts";
@@ -12,7 +12,7 @@ export interface FleetNames {
 }
 
 export interface ReadFleetNames {
-  /** Without the lines that are wrong. */
+  /** Leaves out invalid lines. */
   readonly names: FleetNames;
   readonly faults: readonly { readonly key: string; readonly why: string }[];
 }
@@ -20,10 +20,10 @@ export interface ReadFleetNames {
 /** The name server's configuration is one argument of a command, which may have 128 kB. */
 const lengthMax = 16_000;
 const entriesMax = 500;
-/** Where the boards' name servers listen. */
+/** The ports of the boards' name servers. */
 const ownPorts = /@1005[3-6]$/;
 
-/** `ownAddresses`: those at which the fleet's own name server answers. */
+/** `ownAddresses`: the addresses of the fleet's own name server. */
 export function readFleetNames(
   data: Readonly<Record<string, string>> = {},
   ownAddresses: readonly string[],

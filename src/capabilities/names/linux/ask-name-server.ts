@@ -1,9 +1,9 @@
-/** One question to a name server over UDP. */
+/** Sends one query to a name server over UDP. */
 import { createSocket } from "node:dgram";
 import { type DecodedPacket, encode, RECURSION_DESIRED, type RecordType } from "dns-packet";
 import { type NameServerAddress, readPacket } from "./zone-primary.ts";
 
-/** Undefined where no answer comes within `timeoutMs`. */
+/** Undefined if no answer comes within `timeoutMs`. */
 export function askNameServer(
   { address, port }: NameServerAddress,
   name: string,
@@ -20,9 +20,9 @@ export function askNameServer(
     const timer = setTimeout(settle, timeoutMs, undefined);
     socket.once("error", () => settle(undefined));
     socket.once("message", (bytes) => settle(readPacket(bytes)));
-    // Connected, so that nobody else can answer, and so that a closed port is an error.
+    // Connected, so that no other host can answer, and so that a closed port is an error.
     socket.connect(port, address, (error?: Error) => {
-      // An address that cannot be reached, such as that of a bridge that is not up yet, is no `error` event.
+      // An unreachable address, such as that of a bridge that is not up yet, causes no `error` event.
       if (error !== undefined) return settle(undefined);
       socket.send(encode({ type: "query", id: 1, flags: RECURSION_DESIRED, questions: [{ name, type }] }));
     });

@@ -16,17 +16,17 @@ import { knownSettings, startServer } from "./server-process.ts";
 import { type RecordedServer, writeServerRecord } from "./server-record.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
-/** On the bridge's address, where other programs rarely listen. */
+/** Ports on the bridge's address, where other programs rarely listen. */
 const ports = [10_053, 10_054, 10_055, 10_056] as const;
 const answersWithinMs = 15_000;
 const askMs = 500;
 const pauseMs = 20;
-/** For queries that were routed to the old one before the rules changed. */
-const farewellMs = 10_000;
+/** The old server runs this much longer, for queries that were routed to it before the rules changed. */
+const drainMs = 10_000;
 /** Most probes only check that the process exists. */
 const probesPerQuery = 6;
 const probeAnswerMs = 2_000;
-/** After so many failures in a row pods are better off with the board's own resolver. */
+/** After this many failures in a row, pods should use the board's own resolver. */
 const failuresMax = 3;
 
 const notRunning: Fault = {
@@ -39,21 +39,21 @@ const notRunning: Fault = {
 export type WantedServer = Omit<ServerConfig, "port">;
 
 interface IdentifiedServer extends WantedServer {
-  /** Of its configuration, its port aside. */
+  /** The digest of the server's configuration, without the port. */
   readonly digest: string;
 }
 
 export interface NameServerOptions extends PartContext {
   readonly recordPath: string;
-  /** The board's rules should route queries there from now on, and changes of zones should be sent there. */
+  /** From this call on, queries and zone changes should go to that server. */
   readonly onAnswering: (server: NameServerAddress) => void;
-  /** Whether pods may rely on it. */
+  /** Reports whether pods may rely on the name server. */
   readonly onTrust: (isTrusted: boolean) => void;
 }
 
 export class NameServer {
   readonly #options: NameServerOptions;
-  /** The one that answers comes first; the others are on their way out, or not there yet. */
+  /** The active server comes first; the others are stopping or starting. */
   #servers: readonly RecordedServer[];
   #wanted: IdentifiedServer | undefined;
   #farewellAtMs = 0;
@@ -64,7 +64,7 @@ export class NameServer {
   /** The fewest files that the current server has had open. */
   #filesMin = Number.POSITIVE_INFINITY;
 
-  /** `servers`: those of an earlier process. */
+  /** `servers`: the servers that an earlier process has started. */
   constructor(servers: readonly RecordedServer[], options: NameServerOptions) {
     this.#servers = servers;
     this.#options = options;
@@ -94,7 +94,7 @@ export class NameServer {
     return files > this.#filesMin;
   }
 
-  /** Leaves the server running: pods need it while this process is away. */
+  /** Leaves the server running: pods need it while this process is down. */
   stop(): Promise<void> {
     return this.#loop.stop();
   }
@@ -106,7 +106,7 @@ export class NameServer {
     this.#probes += 1;
     if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
-    // It answers this name itself, however many queries wait for a resolver.
+    // The server answers this name itself, however many queries wait for a resolver.
     if ((await askNameServer(current, "localhost", "A", probeAnswerMs)) !== undefined) this.#silence.end();
     else if (this.#silence.miss([current.pid], askedMs, clock.monotonicMs())) return "the name server was frozen";
     return undefined;
@@ -131,7 +131,7 @@ export class NameServer {
     this.#failures = 0;
     this.#silence.end();
     onTrust(true);
-    return { againMs: farewellMs };
+    return { againMs: drainMs };
   }
 
   async #replace(wanted: IdentifiedServer, signal: AbortSignal): Promise<void> {
@@ -156,11 +156,11 @@ export class NameServer {
     }
     await this.#record([next, ...others], wanted.primaryPort);
     log.info("the name server of this board answers", { address, port });
-    // Before pods ask it.
+    // Measured before pods send queries.
     this.#filesMin = Number.POSITIVE_INFINITY;
     this.isWaiting();
     onAnswering({ address, port });
-    this.#farewellAtMs = clock.monotonicMs() + farewellMs;
+    this.#farewellAtMs = clock.monotonicMs() + drainMs;
   }
 
   async #untilAnswering(server: RecordedServer, zones: readonly string[], signal: AbortSignal): Promise<void> {
@@ -188,7 +188,7 @@ export class NameServer {
   }
 }
 
-/** Of the zone as the server has it; undefined while it has none. */
+/** The zone's serial number on the server; undefined while the server does not have the zone. */
 export async function serialOf(server: NameServerAddress, zone: string): Promise<number | undefined> {
   const answer = await askNameServer(server, zone.slice(0, -1), "SOA", askMs);
   const [record] = answer?.answers ?? [];

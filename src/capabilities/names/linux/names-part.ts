@@ -16,7 +16,7 @@ import {
 } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
-import { otherHolder } from "../board/address-claim.ts";
+import { conflictingService } from "../board/address-claim.ts";
 import { forwardersOf } from "../board/forwarders.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";
 import { resolversPart } from "./resolvers-part.ts";
@@ -78,7 +78,7 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
     change({ podCidr: view.node(node)?.spec.podCIDR, ownNames });
   });
   desired.services.subscribe((services) => {
-    change({ holder: otherHolder(services, state.holder, dnsAddress) });
+    change({ holder: conflictingService(services, state.holder, dnsAddress) });
     health.set("name-address", state.holder === undefined ? [] : [addressTaken(state.holder, dnsAddress)]);
     started.update(services);
   });

@@ -1,7 +1,7 @@
 import type { Answer } from "dns-packet";
 import type { ZoneRecord } from "../board/service-records.ts";
 
-/** A record as the packet library takes it. Throws on a type that no zone of ours has. */
+/** Converts a record for the packet library. Throws for a type that the fleet's zones do not use. */
 export function packetRecord(record: ZoneRecord, ttl: number): Answer {
   const [dotted = "", type, ...data] = record.split(" ");
   const name = dotted.slice(0, -1);

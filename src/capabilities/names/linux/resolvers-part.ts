@@ -1,6 +1,6 @@
 /**
- * Follows the board's own resolvers, and reports when none answers. They are asked only while the name server waits for them,
- * so a board whose pods need no outside names sends nothing.
+ * Follows the board's own resolvers, and reports when none answers. They are probed only while the name server waits
+ * for them, so a board whose pods need no outside names sends nothing.
  */
 import { type Clock, pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
@@ -10,12 +10,12 @@ import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/
 import { askNameServer } from "./ask-name-server.ts";
 import type { Names } from "./start-names.ts";
 
-/** A lease may come long after the board has started, and its link may move to another network. */
+/** A DHCP lease may come long after the board has started, and its link may move to another network. */
 const checkMs = 3 * pulseMs;
 const answerMsMax = 3_500;
-/** After an answer. */
+/** The time from an answer to the next probe. */
 const askAgainMs = 30_000;
-/** The resolvers matter no more when pods have not waited for them for so long. */
+/** The resolvers are no longer probed when no query has waited for them for this time. */
 const neededMs = 60_000;
 
 export interface ResolversOptions {
@@ -23,7 +23,7 @@ export interface ResolversOptions {
   readonly known: BoardResolvers;
   readonly names: Pick<Names, "isWaiting" | "forwarders">;
   readonly onChange: (resolvers: BoardResolvers) => void;
-  /** Another than the board's own in tests. */
+  /** Another root directory, for tests. */
   readonly root?: string;
 }
 
@@ -40,7 +40,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     // A site may have no resolver at all.
     if (forwarders.length === 0) return hadSome ? [lost] : [];
     if (nowMs >= neededUntilMs || nowMs < nextMs) return [];
-    if (!(await Promise.all(forwarders.map(answers))).includes(true)) return [silent(forwarders)];
+    if (!(await Promise.all(forwarders.map(isAnswering))).includes(true)) return [silent(forwarders)];
     neededUntilMs = 0;
     nextMs = nowMs + askAgainMs;
     return [];
@@ -50,7 +50,7 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     failure: silent(["of the board"]),
     async reconcile() {
       const now = readBoardResolvers(root);
-      // An empty file is about to be written anew, and without servers there is nothing to hand on.
+      // An empty file is about to be rewritten, and has no servers to pass on.
       if (now.own !== "" && !sameJson(now, last)) {
         onChange(now);
         last = now;
@@ -61,8 +61,8 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
   };
 }
 
-/** Any answer will do, also a refusal. `forwarder` is an address, with `@port` if that is not 53. */
-async function answers(forwarder: string): Promise<boolean> {
+/** Any answer counts, even a refusal. `forwarder` is an address, with `@port` if that is not 53. */
+async function isAnswering(forwarder: string): Promise<boolean> {
   const [address = "", port = "53"] = forwarder.split("@");
   return (await askNameServer({ address, port: Number(port) }, ".", "SOA", answerMsMax)) !== undefined;
 }

@@ -14,7 +14,7 @@ export function hasServerProgram(): boolean {
   return isInstalled(program);
 }
 
-/** Those of the newer settings that this unbound takes; none where its own examiner is missing. */
+/** The newer settings that this unbound accepts; none if `unbound-checkconf` is missing. */
 export async function knownSettings(): Promise<readonly NewerSetting[]> {
   const answers = newerSettings.map((setting) =>
     runCommand([`${program}-checkconf`, "-o", setting, "/dev/null"]).then(
@@ -27,13 +27,13 @@ export async function knownSettings(): Promise<readonly NewerSetting[]> {
 }
 
 export interface StartedServer extends LastingProcess {
-  /** Resolves with why it does not work: `what` it did, its last output, its version and the remedy. */
+  /** Resolves with an error message: `what` went wrong, the server's last output, its version and the remedy. */
   readonly explain: (what: string) => Promise<string>;
 }
 
 /**
- * Starts unbound in a session of its own. `config` reaches it through a pipe: where AppArmor confines it, it may read no
- * file of ours, and there is none that could be left over. Throws `UsageError` where the program is missing.
+ * Starts unbound in a session of its own. `config` goes through a pipe: AppArmor may keep unbound from reading
+ * Bramble's files, and no file is left behind. Throws `UsageError` if the program is missing.
  */
 export async function startServer(config: string, log: Logger): Promise<StartedServer> {
   if (!hasServerProgram())
@@ -47,7 +47,7 @@ export async function startServer(config: string, log: Logger): Promise<StartedS
     for (const line of text.trim().split("\n"))
       log.debug("output of the name server", { line: line.slice(0, logLineLengthMax) });
   });
-  // Its output must not keep this process from ending.
+  // The server's output pipe must not keep this process from ending.
   (child.stderr as unknown as { unref(): void }).unref();
   const { pid } = child;
   const started = pid === undefined ? undefined : identifyProcess(pid);

@@ -8,7 +8,7 @@ const serverSchema = z.object({
   startedAt: z.string(),
   address: z.ipv4(),
   port: z.int(),
-  /** Digest of its configuration, its port aside. */
+  /** The digest of the server's configuration, without the port. */
   config: z.string(),
 });
 export type RecordedServer = z.infer<typeof serverSchema>;
@@ -19,9 +19,9 @@ export function asOutdated(server: RecordedServer): RecordedServer {
 }
 
 const recordSchema = z.object({
-  /** At which this process hands out its zones. */
+  /** The port at which this process serves its zones. */
   primaryPort: z.int(),
-  /** The one that answers comes first; the others are on their way out. */
+  /** The active server comes first; the others are stopping. */
   servers: z.array(serverSchema),
 });
 export type ServerRecord = z.infer<typeof recordSchema>;

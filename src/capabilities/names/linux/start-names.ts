@@ -13,38 +13,38 @@ import { asOutdated, readServerRecord, removeServerRecord } from "./server-recor
 import { type NameServerAddress, ZonePrimary, type ZonePrimaryOptions } from "./zone-primary.ts";
 
 const defaultRecordPath = "/run/bramble/name-server.json";
-/** Only root may listen there, so that no other program can answer queries while this process is not running. */
+/** Privileged ports, so that no other user's program can answer queries while this process is not running. */
 const primaryPorts = [653, 654, 655, 656] as const;
 
 export interface NamesOptions extends PartContext {
   /** Prefixes whose addresses have names: of pods and of Services. */
   readonly prefixes: readonly string[];
-  /** At which pods find the name server; that of `defaultServiceRange` unless given. */
+  /** The name server's address for pods; by default that of `defaultServiceRange`. */
   readonly address?: string;
-  /** Where the board's rules should route queries to `address`. */
+  /** Called with the server to which the board's rules should route queries for `address`. */
   readonly onServer: (server: NameServerAddress) => void;
-  /** Whether pods may rely on the board's name server; said at the start and whenever it changes. */
+  /** Whether pods may rely on the board's name server. Called at the start and after each change. */
   readonly onTrust: (isTrusted: boolean) => void;
   readonly recordPath?: string;
 }
 
-/** How the board looks from the name server. */
+/** The board's network settings that the name server needs. */
 export type NamesSettings = Pick<WantedServer, "address" | "clients" | "forwarders" | "own">;
 
 export interface Names {
-  /** The first change holds everything; the server of an earlier process goes on answering until it comes. */
+  /** The first change must have all Services. Until it comes, the server of an earlier process keeps answering. */
   update(change: BoardServiceChange): void;
   setBoards(boards: Parameters<FleetZones["setBoards"]>[0]): void;
   setSettings(settings: NamesSettings): void;
   /** The resolvers for names outside the fleet. */
   readonly forwarders: readonly string[];
-  /** Whether a query of a pod waits for one of them now. */
+  /** Whether a query of a pod is waiting for one of those resolvers. */
   isWaiting(): boolean;
   /** Leaves the name server running. */
   stop(): Promise<void>;
 }
 
-/** Rejects where no port on loopback is left to hand out the zones at. */
+/** Rejects if no loopback port is free to serve the zones. */
 export async function startNames(options: NamesOptions): Promise<Names> {
   const {
     prefixes,
@@ -63,12 +63,12 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   const routeTo = (server: NameServerAddress) => {
     answering = server;
     onServer(server);
-    primary.tell(server);
+    primary.notify(server);
   };
   let servers = record?.servers ?? [];
   const [adopted] = servers;
   if (adopted !== undefined && isRunning(adopted)) {
-    if (await continueSerials(adopted, book.zones)) routeTo(adopted);
+    if (await raiseSerials(adopted, book.zones)) routeTo(adopted);
     else {
       // unbound ignores zones with a serial number below its own. Pods use this server until its replacement answers.
       options.log.info("the name server does not say which names it has, so it is replaced");
@@ -93,11 +93,11 @@ export async function startNames(options: NamesOptions): Promise<Names> {
       book.update(change);
       const isFirst = !isComplete;
       isComplete = true;
-      if (answering !== undefined) primary.tell(answering);
+      if (answering !== undefined) primary.notify(answering);
       if (isFirst) wantServer();
     },
     setBoards(boards) {
-      if (book.setBoards(boards).length > 0 && answering !== undefined) primary.tell(answering);
+      if (book.setBoards(boards).length > 0 && answering !== undefined) primary.notify(answering);
     },
     setSettings(next) {
       settings = next;
@@ -120,8 +120,8 @@ export async function removeNames(recordPath = defaultRecordPath): Promise<void>
   await removeServerRecord(recordPath);
 }
 
-/** Makes each zone newer than the server's copy of it. False if the server does not answer for one of them. */
-async function continueSerials(server: NameServerAddress, zones: readonly Zone[]): Promise<boolean> {
+/** Raises each zone's serial number above the server's. False if the server does not answer for one of the zones. */
+async function raiseSerials(server: NameServerAddress, zones: readonly Zone[]): Promise<boolean> {
   for (const zone of zones) {
     const serial = await serialOf(server, zone.name);
     if (serial === undefined) return false;
@@ -130,7 +130,7 @@ async function continueSerials(server: NameServerAddress, zones: readonly Zone[]
   return true;
 }
 
-/** At the port that a running server knows, if possible: another port means another server. */
+/** Prefers the port that a running server uses, because another port needs a new server. */
 async function openPrimary(known: number | undefined, options: ZonePrimaryOptions): Promise<ZonePrimary> {
   const candidates = new Set([...(known === undefined ? [] : [known]), ...primaryPorts]);
   let failure: unknown;

@@ -25,11 +25,11 @@ it("notifies a real unbound until it has the zone, also if it had the zone befor
     return clock.pending;
   };
   await expect.poll(() => serialOf(place, zone.name)).toBe(1);
-  primary.tell(place);
+  primary.notify(place);
   await expect.poll(retriesLeft).toBe(0);
 
   zone.change([], ["web.cluster.local. A 10.43.0.7"]);
-  primary.tell(place);
+  primary.notify(place);
   expect(retriesLeft()).toBe(1);
   await expect.poll(retriesLeft).toBe(0);
   await expect.poll(() => serialOf(place, zone.name)).toBe(2);

@@ -24,7 +24,7 @@ export interface NameServerAddress {
 }
 
 export interface ZonePrimaryOptions {
-  /** Empty while their content is not known yet: a server keeps what it has. */
+  /** Empty until the zones' content is known, so that a running server keeps its zones. */
   readonly zones: () => readonly Zone[];
   /** `cluster.local` */
   readonly domain: string;
@@ -51,7 +51,7 @@ export class ZonePrimary {
   #server: NameServerAddress | undefined;
   #cancelRetry = () => {};
 
-  /** Rejects where the port is taken. */
+  /** Rejects if the port is taken. */
   static async open(port: number, options: ZonePrimaryOptions): Promise<ZonePrimary> {
     const datagrams = createSocket("udp4");
     const streams = createServer();
@@ -77,16 +77,16 @@ export class ZonePrimary {
       if (packet?.type === "query") datagrams.send(encode(reply(packet, this.#answer(packet))), port, address);
       else if (packet !== undefined && port === this.#server?.port) this.#noteSerial(packet);
     });
-    // What cannot be sent is asked for, or told, again.
+    // A lost datagram is harmless: queries and notifications are retried.
     datagrams.on("error", () => {});
     streams.on("connection", (stream) => this.#serve(stream));
   }
 
   /** Notifies `server` of each changed zone, until the server answers with its current serial number. */
-  tell(server: NameServerAddress): void {
+  notify(server: NameServerAddress): void {
     if (server.port !== this.#server?.port || server.address !== this.#server.address) this.#confirmed.clear();
     this.#server = server;
-    this.#tellUntilHeard(firstRetryMs);
+    this.#notifyUntilCurrent(firstRetryMs);
   }
 
   async close(): Promise<void> {
@@ -98,7 +98,7 @@ export class ZonePrimary {
     await once(this.#streams, "close");
   }
 
-  #tellUntilHeard(waitMs: number): void {
+  #notifyUntilCurrent(waitMs: number): void {
     this.#cancelRetry();
     const behind = this.#options.zones().filter((zone) => this.#confirmed.get(zone) !== zone.serial);
     if (this.#server === undefined || behind.length === 0) return;
@@ -112,7 +112,7 @@ export class ZonePrimary {
       if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
     const nextMs = Math.min(2 * waitMs, longestRetryMs);
-    this.#cancelRetry = this.#options.clock.after(waitMs, () => this.#tellUntilHeard(nextMs));
+    this.#cancelRetry = this.#options.clock.after(waitMs, () => this.#notifyUntilCurrent(nextMs));
   }
 
   #noteSerial({ answers: [record] = [] }: DecodedPacket): void {
@@ -170,7 +170,7 @@ function reply({ id, questions }: DecodedPacket, { status, records, ttlSeconds }
   };
 }
 
-/** Undefined where the bytes are no DNS message. */
+/** Undefined if the bytes are not a DNS message. */
 export function readPacket(bytes: Buffer): DecodedPacket | undefined {
   try {
     return decode(bytes);

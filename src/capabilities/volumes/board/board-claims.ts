@@ -29,11 +29,10 @@ interface ClaimPorts {
   readonly dataDir: string;
   readonly calls: DiskCalls;
   readonly mounts: Mounts;
-  /** Without it, clones are refused. */
+  /** Without an archiver, clones are refused. */
   readonly archiver: Archiver | undefined;
 }
 
-/** For the other parts of volumes. */
 export const claimsService = defineService<BoardClaims>("claims");
 
 export class BoardClaims implements ClaimDriver, VolumeAccess {
@@ -83,7 +82,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     return claimVolume(boundVolume(pod, claim, slice), context);
   }
 
-  /** A copy may have been promoted. */
+  /** The pod's volume may have moved by the promotion of a copy. */
   mayHaveMoved(pod: Pod): boolean {
     const slice = this.#pods.slice();
     return claimsOfPod(pod).some(({ name }) => {
@@ -93,7 +92,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     });
   }
 
-  /** An earlier process may have ended while it held a claim still. */
+  /** An earlier process may have ended while the writers of a claim were paused. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     this.#hasEngine = true;
     const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
@@ -109,7 +108,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     for (const pod of pods) {
       const { uid = "", namespace } = pod.metadata;
       const names = claimsOfPod(pod).flatMap(({ name }) => slice.claim(namespace ?? "", name)?.spec.volumeName ?? []);
-      // A claim may name any volume, and must not keep that of another namespace from being moved, restored or deleted.
+      // A claim can name any volume, but must not block the move, restore or deletion of another namespace's volume.
       const isOwn = (name: string) =>
         (slice.persistentVolume(name)?.spec.claimRef?.namespace ?? namespace) === namespace;
       if (names.length > 0) this.#volumesOfPod.set(uid, names.filter(isOwn));

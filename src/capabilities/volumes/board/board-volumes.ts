@@ -1,6 +1,6 @@
 /**
- * Looks after the directories of the board's volumes: gives them their markers, carries out the orders of `bramble volume`, and
- * reports the trash and what is stray or missing (`docs/design/trash.md`).
+ * Manages the directories of the board's volumes: writes their markers, carries out the orders of `bramble volume`, and
+ * reports trashed, stray and missing directories (`docs/design/trash.md`).
  */
 import { dirname, isAbsolute, resolve } from "node:path";
 import { isThere } from "../../../agent/volumes/is-there.ts";
@@ -19,15 +19,15 @@ import { collectorPart } from "./trash/collector.ts";
 import type { TrashEntry } from "./trash/plan.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
-/** For directories that vanish, and disks that are mounted late. */
+/** Periodic checks notice directories that vanish, and disks that are mounted late. */
 const checkMs = 30_000;
-/** While an order waits for a pod's end, or a directory may only be between two steps of a move. */
+/** The check interval while an order waits for a pod to end, or a directory may be in the middle of a move. */
 const soonMs = 2_000;
-/** A directory is unnamed for a moment during a move by archive, and before data that was put aside has its volume. */
+/** A directory briefly has no volume during a move by archive, and just after its data was put aside. */
 const strayAfterMs = 10_000;
 const problemLengthMax = 400;
 
-/** What the fleet wants of the board. */
+/** The desired state of the board's volumes. */
 export interface WantedVolumes {
   readonly volumes: readonly PersistentVolume[];
   /** The IDs of `discardAnnotation`. */
@@ -42,18 +42,18 @@ export interface BoardVolumesOptions extends PartContext {
   readonly node: string;
   readonly directories: VolumeDirectories;
   readonly wanted: () => WantedVolumes;
-  /** Those that an earlier process has reported. They are not counted again. */
+  /** The strays that an earlier process has reported. Their sizes are not measured again. */
   readonly knownStrays: readonly LooseDirectory[];
-  /** Whether a pod of the board uses the PersistentVolume, also one that is still ending. */
+  /** Whether a pod of the board uses the PersistentVolume. Terminating pods count. */
   readonly isUsed: (volume: string) => boolean;
   /** Called after each check with a confirmed slice. */
   readonly onReport: (report: Omit<VolumeReport, "unlisted">) => void;
 }
 
 interface SeenStray extends Stray {
-  /** By the monotonic clock. */
+  /** When the stray was first seen, by the monotonic clock. */
   readonly seenMs: number;
-  /** Undefined until they are counted. */
+  /** Undefined until the size is measured. */
   bytes: number | undefined;
 }
 
@@ -84,14 +84,14 @@ export class BoardVolumes {
     directories.changes.subscribe(() => this.wake());
   }
 
-  /** What the fleet wants has changed. */
+  /** Call this when the desired state has changed. */
   wake(): void {
     this.#loop.wake();
   }
 
   async stop(): Promise<void> {
     await this.#loop.stop();
-    // It may be removing a large directory, which the next process finishes.
+    // Not awaited: the collector may be removing a large directory. The next process finishes that.
     void this.#collector.stop();
     await this.#options.directories.trash.saveTimes().catch((thrown: unknown) => {
       this.#options.log.warn("cannot record the times in the trash", { error: messageOf(thrown) });
@@ -116,8 +116,8 @@ export class BoardVolumes {
       const trash = directories.trash.entries.filter(({ note }) => note.keepMs > 0);
       onReport({
         ...findings,
-        trash: trash.map((entry) => this.#trashed(entry)),
-        strays: lasting.map((stray) => this.#loose(stray)),
+        trash: trash.map((entry) => this.#toTrashed(entry)),
+        strays: lasting.map((stray) => this.#toLooseDirectory(stray)),
       });
     }
     this.#countNext();
@@ -125,7 +125,7 @@ export class BoardVolumes {
     return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
   }
 
-  /** Returns the errors of the disks that cannot be read. One that is not mounted has neither trash nor strays. */
+  /** Returns the errors of unreadable disks. An unmounted disk has neither trash nor strays. */
   async #readDisks(volumes: readonly PersistentVolume[], isInStep: boolean): Promise<unknown[]> {
     const { node, directories } = this.#options;
     const failures: unknown[] = [];
@@ -145,11 +145,12 @@ export class BoardVolumes {
         failures.push(thrown);
       }
     }
-    if (isInStep) this.#strays = new Map(found.map((one) => [one.id, this.#strays.get(one.id) ?? this.#seen(one)]));
+    if (isInStep)
+      this.#strays = new Map(found.map((one) => [one.id, this.#strays.get(one.id) ?? this.#trackStray(one)]));
     return failures;
   }
 
-  #seen(stray: Stray): SeenStray {
+  #trackStray(stray: Stray): SeenStray {
     const { knownStrays, clock } = this.#options;
     const known = knownStrays.find(({ id }) => id === stray.id);
     return { ...stray, seenMs: known === undefined ? clock.monotonicMs() : -strayAfterMs, bytes: known?.bytes };
@@ -160,7 +161,7 @@ export class BoardVolumes {
     const { name, labels, annotations, deletionTimestamp } = volume.metadata;
     const directory = ownDirectory(volume, directories.volumesDirectory);
     if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
-    // The directory at its place may be an older one, until the copy has become the volume.
+    // Until the copy has become the volume, the volume's path may hold an older directory.
     if (copyPlanOf(volume)?.takeover !== undefined) return;
     const id = annotations?.[beginWithAnnotation];
     try {
@@ -180,7 +181,7 @@ export class BoardVolumes {
     }
   }
 
-  /** Throws with the cause for a person. */
+  /** Throws an error whose message is shown to the user. */
   async #begin(volume: PersistentVolume, directory: string, id: string): Promise<void> {
     const { node, directories, isUsed } = this.#options;
     if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
@@ -205,7 +206,7 @@ export class BoardVolumes {
     if (isCopy) await directories.removeListing(found.path);
   }
 
-  /** One directory at a time, beside the loop: counting a large one takes minutes. */
+  /** Measures one directory at a time, outside the loop: a large one takes minutes. */
   #countNext(): void {
     const { trash, calls } = this.#options.directories;
     const entry = trash.entries.find(({ note }) => note.bytes === undefined && note.keepMs > 0);
@@ -227,12 +228,12 @@ export class BoardVolumes {
       );
   }
 
-  #trashed({ id, disk, note }: TrashEntry): Trashed {
+  #toTrashed({ id, disk, note }: TrashEntry): Trashed {
     const { reason, timeMs, keepMs } = note;
-    return { ...this.#loose({ ...note, id, disk }), reason, timeMs, keepMs };
+    return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs };
   }
 
-  #loose({ id, name, disk, isCopy, origin, bytes }: LooseDirectory): LooseDirectory {
+  #toLooseDirectory({ id, name, disk, isCopy, origin, bytes }: LooseDirectory): LooseDirectory {
     const isOwnDisk = disk === this.#options.directories.volumesDirectory;
     return { id, name, isCopy, origin, bytes, ...(!isOwnDisk && { disk }) };
   }

@@ -1,6 +1,6 @@
 /**
- * Holds the writers of claims still: runs their hooks, and pauses the containers that mount them. The files are then what a
- * power cut would leave.
+ * Holds the writers of claims still: runs their hooks, and pauses the containers that mount the claims. The files are
+ * then crash-consistent.
  */
 
 import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
@@ -45,7 +45,7 @@ export class ClaimHolds {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
       for (const pod of this.#podsOf(claims)) {
-        // Also after a hook that fails: it may have done half of its work.
+        // Runs even if the `before` hook fails, because that hook may have done half of its work.
         undo.defer(() => this.#runAfterHook(pod));
         await this.#runHook(pod, "before");
       }
@@ -53,7 +53,7 @@ export class ClaimHolds {
     });
   }
 
-  /** Undoes what an earlier process may have left: pauses, and the work of hooks. */
+  /** Resumes the containers that an earlier process left paused, and undoes the work of hooks. */
   recover(containers: readonly RuntimeContainer[]): Promise<void> {
     return this.#turns.run(async () => {
       await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resume(id)));
@@ -61,7 +61,7 @@ export class ClaimHolds {
     });
   }
 
-  /** Breaks off the hold in progress, and resolves when it is undone. */
+  /** Aborts the hold in progress, and resolves when the hold is undone. */
   async end(): Promise<void> {
     this.#ending.abort(new Error("the agent is stopping"));
     await this.#turns.run(async () => {});
@@ -76,7 +76,7 @@ export class ClaimHolds {
     const tooLong = `the last pass took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
     const cancel = running.length === 0 ? () => {} : clock.after(pauseMsMax, () => late.abort(new Error(tooLong)));
     try {
-      // A pause that is still on its way would come after its resumption.
+      // Waits for every pause request: a late one would take effect after the resume.
       const pauses = await Promise.allSettled(running.map(({ id }) => runtime.pause(id)));
       for (const pause of pauses) if (pause.status === "rejected") throw pause.reason;
       const result = await untilAborted(lastPass(), AbortSignal.any([late.signal, this.#ending.signal]));
@@ -91,7 +91,7 @@ export class ClaimHolds {
     }
   }
 
-  /** Tries until the engine answers. If this process ends first, the next one recovers. */
+  /** Retries until the engine answers. If this process ends first, the next one resumes the container. */
   async #resume(id: string): Promise<void> {
     const { runtime, clock } = this.#context;
     for (;;) {
@@ -120,7 +120,7 @@ export class ClaimHolds {
     return (await Promise.all(this.#podsOf(claims).map(ofPod))).flat();
   }
 
-  /** A container that does not run has nothing to prepare. */
+  /** Skips the hook if its container is not running. */
   async #runHook(pod: Pod, when: "before" | "after"): Promise<void> {
     const key = when === "before" ? beforeCopyAnnotation : afterCopyAnnotation;
     if (pod.metadata.annotations?.[key] === undefined) return;
@@ -140,7 +140,7 @@ export class ClaimHolds {
     }
   }
 
-  /** Its failure does not spoil the copy. */
+  /** A failure of this hook does not invalidate the copy. */
   async #runAfterHook(pod: Pod): Promise<void> {
     await this.#runHook(pod, "after").catch((thrown: unknown) =>
       this.#context.events.record(pod, "Warning", "FailedAfterCopyHook", messageOf(thrown)),

@@ -11,11 +11,11 @@ import type { VolumeDirectories } from "./volume-directories.ts";
 export interface CloneOrigins {
   readonly archiver: Archiver | undefined;
   /**
-   * The directory of a PersistentVolume. Throws `StepError` (`FailedMount`) if it is not on this board, or while other pods
-   * use it, because a file that is being written could be copied in part.
+   * The directory of a PersistentVolume. Throws `StepError` (`FailedMount`) if the volume is not on this board, or
+   * while other pods use it: the clone could get half-written files.
    */
   directoryOf(volume: string): string;
-  /** Whether the fleet knows that the volume has had a directory. */
+  /** Whether the fleet has recorded that the volume once had a directory. */
   wasCreated(volume: string): boolean;
 }
 
@@ -52,7 +52,7 @@ async function clone(directory: string, origin: string, origins: CloneContext, s
       if (shortage !== undefined) throw new Error(shortage);
       await archiver.unpack(archiver.pack(source, signal, undefined), aside, signal);
     } else if (origins.wasCreated(origin)) throw new Error("its directory is missing: see the conditions of its claim");
-    // A pod may have begun to use it meanwhile.
+    // A pod may have begun to use the origin meanwhile.
     origins.directoryOf(origin);
     await directories.replace(directory, aside);
   } catch (thrown) {

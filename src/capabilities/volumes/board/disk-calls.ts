@@ -1,6 +1,6 @@
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
 
-/** The port for work on the directories of volumes as a whole. */
+/** The port for operations on whole volume directories. */
 export interface DiskCalls {
   /** After a power cut, the file has its old text or the new one. */
   writeDurably(path: string, text: string): Promise<void>;

@@ -1,4 +1,4 @@
-/** Finds the directories of volumes and of copies that the board's slice does not name. */
+/** Finds the volume and copy directories that the board's slice does not name. */
 import { unlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { namesIn } from "../../../agent/volumes/is-there.ts";
@@ -17,7 +17,7 @@ export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "
   readonly path: string;
 }
 
-/** For a slice that a voter has confirmed. Removes the markers that have neither a directory nor a volume. */
+/** Needs a slice that a voter has confirmed. Also removes the markers that have neither a directory nor a volume. */
 export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
   const names = await namesIn(disk);
   const named = new Set(volumes.flatMap((volume) => namesOfVolume(volume, node)));
@@ -40,12 +40,12 @@ export async function findStrays(disk: string, node: string, volumes: readonly P
   return strays;
 }
 
-/** With the inode, a command for one directory never meets a later one of the same name. */
+/** The ID includes the inode, so a command never affects a later directory of the same name. */
 export async function strayIdOf(node: string, path: string): Promise<string> {
   return contentVersion([node, path, await inodeOf(path)]).slice(0, 8);
 }
 
-/** The entries of a directory of volumes that belong to this volume on this board. Pure. */
+/** The file names in a volumes directory that belong to this volume on this board. Pure. */
 function namesOfVolume(volume: PersistentVolume, node: string): readonly string[] {
   const { metadata, spec } = volume;
   const name = basename((spec.local ?? spec.hostPath)?.path ?? metadata.name);
@@ -53,7 +53,7 @@ function namesOfVolume(volume: PersistentVolume, node: string): readonly string[
   const former = plan?.former.filter(({ board }) => board === node) ?? [];
   const isHere = (metadata.labels?.[boardLabel] ?? node) === node || plan?.source === node;
   return [
-    // A stray copy that the volume is ordered to adopt stays a stray one until then.
+    // A stray copy that the volume is ordered to adopt counts as stray until it is adopted.
     ...(isHere && metadata.annotations?.[beginWithAnnotation] !== undefined ? [] : [copyPrefix + name]),
     ...(isHere || hasUnreadablePlan(volume) || former.length > 0 ? [name] : []),
     ...former.map((entry) => asideName(name, entry)),

@@ -1,4 +1,4 @@
-/** The directories of volumes on this board: its own, and those that StorageClasses have named on other disks. */
+/** The volumes directories of this board: the default one, and those that StorageClasses name on other disks. */
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -8,7 +8,7 @@ import { jsonOf } from "../../../lib/json-of.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 
-/** They stay on record after their last volume has gone, because they may have trash and stray directories. */
+/** A disk stays on record after its last volume is gone, because it may have trash and stray directories. */
 export class KnownDisks {
   readonly #own: string;
   readonly #record: string;
@@ -37,7 +37,7 @@ export class KnownDisks {
     });
   }
 
-  /** Rejects if the disk is missing: a volume would begin empty there, on the disk below the mount point. */
+  /** Rejects if the disk is missing: a volume would start empty, on the file system below the mount point. */
   async require(disk: string): Promise<void> {
     if (disk === this.#own) {
       if (await makeDirectories(disk, 0o700)) await this.#calls.syncDirectory(dirname(disk));
@@ -48,7 +48,7 @@ export class KnownDisks {
       throw new Error(`${disk} does not exist on this board: mount the disk, or create the directory on it`);
   }
 
-  /** Without a readable record, nothing on those disks is listed or removed until a volume names them again. */
+  /** If the record is unreadable, nothing on other disks is listed or removed until a volume names them again. */
   async #read(): Promise<readonly string[]> {
     if (this.#others !== undefined) return this.#others;
     const text = await readFile(this.#record, "utf8").catch(() => "");

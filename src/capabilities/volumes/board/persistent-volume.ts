@@ -18,7 +18,7 @@ import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { whyWithheld } from "../contract/copy-plan.ts";
-import { copyOfAnnotation } from "../contract/volume-names.ts";
+import { cloneOfAnnotation } from "../contract/volume-names.ts";
 import { type CloneOrigins, cloneVolumeOnce } from "./clone-volume.ts";
 import { ownDirectory } from "./own-directory.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
@@ -34,7 +34,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
   const copying = claim.metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined) throw failedMount(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);
   const { volumeName } = claim.spec;
-  // A claim gets its volume once its first pod has a node, and both then reach the board at about the same time.
+  // A claim is bound when its first pod is scheduled, so pod and binding reach the board at about the same time.
   if (volumeName === undefined)
     throw new StepError("FailedMount", `persistentvolumeclaim "${claimName}" is not bound yet`, { isPassing: true });
   const volume = slice.persistentVolume(volumeName);
@@ -51,7 +51,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
 export interface PersistentVolumeContext {
   readonly mounts: Mounts;
   readonly directories: VolumeDirectories;
-  /** Without it, clones are refused. */
+  /** Without this, clones are refused. */
   readonly origins?: CloneOrigins;
   /** Ends a clone that is in progress. */
   readonly signal?: AbortSignal | undefined;
@@ -69,8 +69,8 @@ export function claimVolume(volume: PersistentVolume, context: PersistentVolumeC
 }
 
 /**
- * Returns the path of the volume on the board. Bramble's own directories are created on first use. `place` is a path for
- * the pod alone, where volumes with mount options and those of other machines are mounted.
+ * Returns the volume's path on the board. Bramble's own directories are created on first use. `place` is the pod's own
+ * mount point for remote volumes and for volumes with mount options.
  */
 export async function preparePersistentVolume(
   volume: PersistentVolume,
@@ -145,7 +145,7 @@ async function prepareOwnDirectory(
   let state = await directories.stateOf(volume, directory).catch((thrown: unknown) => {
     throw failedMount(messageOf(thrown), thrown);
   });
-  const origin = volume.metadata.annotations?.[copyOfAnnotation];
+  const origin = volume.metadata.annotations?.[cloneOfAnnotation];
   if (state === "new" && origin !== undefined) {
     if (origins === undefined) throw failedMount("this board cannot copy volumes");
     await cloneVolumeOnce(directory, origin, { ...origins, directories }, signal ?? new AbortController().signal);

@@ -1,4 +1,4 @@
-/** Removes the files of a released claim from a volume that a person made. */
+/** Removes the files of a released claim from a manually created volume. */
 
 import { readdir, realpath, rmdir } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -8,7 +8,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { reclaimOf } from "../../../api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
-/** Rejects with the reason for a person. */
+/** Rejects with a message for the user. */
 export async function reclaimData(volume: PersistentVolume, context: PersistentVolumeContext): Promise<void> {
   const { mounts } = context;
   const { volumesDirectory, calls } = context.directories;
@@ -16,10 +16,10 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
   const isRemoved = reclaimOf(volume) === "remove";
   if (isRemoved && hostPath !== undefined) {
     await mounts.requireAnswer(hostPath.path);
-    // Before a power cut, or with the rest of /tmp when the board started.
+    // The path may have been removed before a power cut, or with the rest of /tmp when the board started.
     if (!(await isThere(hostPath.path))) return;
   }
-  // Directories of servers and disks are mounted here meanwhile.
+  // Temporary mount point for remote directories and disks.
   const aside = join(volumesDirectory, `.reclaiming-${volume.metadata.name}`);
   await makeDirectories(aside, 0o700);
   try {
@@ -34,20 +34,20 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
     for (const each of doomed) await calls.removeTree(each);
   } finally {
     await mounts.unmountBelow(aside);
-    // Not recursively: what is still mounted must stay.
+    // Not recursively: anything that is still mounted must stay.
     await rmdir(join(aside, "data")).catch(() => {});
     await rmdir(aside).catch(() => {});
   }
 }
 
-/** Whether Bramble has files of its own there. Below its directory of volumes, it has none. */
+/** Whether the path has files of Bramble itself. Paths below the volumes directory have none. */
 async function hasOwnData(path: string, volumesDirectory: string): Promise<boolean> {
   const volumes = await realpath(volumesDirectory);
   const data = await realpath(dirname(volumesDirectory));
   return contains(path, volumes) || contains(path, data) || (contains(data, path) && !contains(volumes, path));
 }
 
-/** Also if both are the same directory. */
+/** Also true if both are the same directory. */
 function contains(directory: string, path: string): boolean {
   const [first] = relative(directory, path).split("/");
   return first !== "..";

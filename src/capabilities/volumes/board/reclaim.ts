@@ -1,4 +1,4 @@
-/** Gives up the directories of deleted volumes once no pod of the board uses them. */
+/** Reclaims the directories of deleted volumes once no pod of the board uses them. */
 
 import { dirname } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";
@@ -31,7 +31,7 @@ export class VolumeReclaimer {
   check(used: ReadonlySet<string>, isConfirmed: boolean): void {
     for (const volume of this.#context.slice().persistentVolumes) {
       const { name, uid = "", deletionTimestamp } = volume.metadata;
-      // An old slice may ask for what has been done: a directory of a server can serve another claim by now.
+      // An outdated slice may ask for a reclaim that is done, and a remote directory may serve another claim by now.
       const isReclaimed = isConfirmed && boardsToReclaim(volume).includes(this.#context.node);
       if (used.has(name) || !(isReclaimed || deletionTimestamp !== undefined)) continue;
       const id = isReclaimed ? idOf(volume) : uid;
@@ -44,7 +44,7 @@ export class VolumeReclaimer {
   async #reclaim(volume: PersistentVolume, id: string): Promise<void> {
     const { events, report, node, slice } = this.#context;
     const { name, uid = "" } = volume.metadata;
-    // Others were reclaimed first, which may have taken long: by now, a person can have given this one to another claim.
+    // Reclaiming the other volumes may have taken long, and a user may have given this one to another claim since.
     const current = slice().persistentVolume(name);
     const isDue = current !== undefined && idOf(current) === id && boardsToReclaim(current).includes(node);
     if (!isDue) {
@@ -67,12 +67,12 @@ export class VolumeReclaimer {
     const directory = ownDirectory(volume, directories.volumesDirectory);
     if (directory === undefined) return;
     try {
-      // As in Kubernetes, retained data outlasts its PersistentVolume, which a person may create again.
+      // As in Kubernetes, retained data outlives its PersistentVolume, which a user may create again.
       if (volume.spec.persistentVolumeReclaimPolicy !== "Retain") {
         await directories.calls.requireAnswer(dirname(directory));
         await directories.giveUp(directory, "deleted");
       }
-      // Boards that keep a copy, or had the volume before, get it in their slices, too.
+      // The volume is also in the slices of its keepers and its former boards.
       if ((labels?.[boardLabel] ?? node) === node) report({ type: "volumeGone", name, uid });
     } catch (thrown) {
       this.#reported.delete(uid);

@@ -34,7 +34,7 @@ export interface VolumeDirectoriesOptions {
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
   readonly clock: Clock;
-  /** Those of the board's slice. */
+  /** The volumes of the board's slice. */
   readonly volumes: () => readonly PersistentVolume[];
   readonly onError: (error: unknown) => void;
 }
@@ -54,7 +54,7 @@ export class VolumeDirectories implements DirectoryAccess {
   readonly disks: KnownDisks;
   readonly changes: Feed<DirectoryChange>;
   readonly #volumes: VolumeDirectoriesOptions["volumes"];
-  /** By the volume's directory. A replacement has two steps, and nobody must see the gap between them. */
+  /** One lock per volume directory. A replacement has two steps, and no caller may see the state between them. */
   readonly #turns = new KeyedMutex();
 
   constructor({ volumesDirectory, calls, clock, volumes, onError }: VolumeDirectoriesOptions) {
@@ -84,7 +84,7 @@ export class VolumeDirectories implements DirectoryAccess {
     return true;
   }
 
-  /** At the board's start: removes data that was still arriving, and ends interrupted replacements. */
+  /** Runs at the board's start: removes partly received data, and finishes interrupted replacements. */
   async clearInterrupted(): Promise<void> {
     for (const name of await namesIn(this.volumesDirectory)) {
       if (name.startsWith(incomingPrefix)) await this.removeIncoming(join(this.volumesDirectory, name));
@@ -93,7 +93,7 @@ export class VolumeDirectories implements DirectoryAccess {
     }
   }
 
-  /** Also gives a present directory its marker, as one of an earlier release needs. Rejects if its disk is missing. */
+  /** Also adds the marker that a directory from an earlier release lacks. Rejects if the disk is missing. */
   stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     return this.#turns.run(directory, () => this.#stateOf(volume, directory));
   }
@@ -109,7 +109,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Carries out the order `id`: the volume gets the directory at `source`. Without that, it keeps its own, or gets an empty one. */
+  /** Carries out the order `id`: the volume gets the directory `source`, or else keeps its own or starts empty. */
   begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
       if (source === undefined) await this.#makeEmpty(directory);
@@ -120,7 +120,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Makes `source`, whose files are on the disk, the volume's directory. The former one goes to the trash. */
+  /** Makes `source`, which must be synced to disk, the volume's directory. The former directory goes to the trash. */
   replace(directory: string, source: string): Promise<void> {
     return this.#turns.run(directory, () => this.#replace(directory, source));
   }
@@ -133,7 +133,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Ends a replacement that a power cut has interrupted. Call it before a volume's directory is read. */
+  /** Finishes a replacement that a power cut has interrupted. Call this before reading a volume's directory. */
   settle(directory: string): Promise<void> {
     return this.#turns.run(directory, () => this.#settle(directory));
   }
@@ -145,7 +145,7 @@ export class VolumeDirectories implements DirectoryAccess {
     return this.#turns.run(directory, async () => {
       await this.#settle(directory);
       if (await isThere(path)) await this.#putInTrash(path, directory, reason);
-      // Release 0.6.0 has left this name where it could not finish a removal.
+      // Release 0.6.0 left this name behind when it could not finish a removal.
       await this.calls.removeTree(`${path}.removed`);
     });
   }
@@ -165,7 +165,7 @@ export class VolumeDirectories implements DirectoryAccess {
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
     const isShort = (space: DiskSpace) => lacksReserve(space, bytes);
-    // Only then, because this waits for a removal in progress. The collector reports what cannot be removed.
+    // Only if space is short, because this waits for a removal in progress. The collector reports failed removals.
     if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
     if (freeBytes >= bytes) return undefined;
@@ -181,14 +181,14 @@ export class VolumeDirectories implements DirectoryAccess {
     const order = volume.metadata.annotations?.[beginWithAnnotation];
     if (order !== undefined && !(await hasBegun(directory, order, own))) return "ordered";
     if (!isPresent) return wasCreated(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
-    // A full or read-only disk must not keep a pod from its data. The volume's object has the record, too.
+    // A full or read-only disk must not keep a pod from its data. The PersistentVolume has the same record.
     await this.#mark(volume, directory, own).catch(() => {});
     return "present";
   }
 
   async #mark(volume: PersistentVolume, directory: string, before: VolumeMarker | undefined): Promise<void> {
     const wanted = markerOf(volume, before?.begun);
-    // A volume that is made ready for another claim names none for a while.
+    // A volume that is being prepared for another claim names no claim for a while.
     const marker = { ...wanted, origin: wanted.origin ?? before?.origin };
     if (sameJson(marker, before)) return;
     await this.#writeMarker(directory, marker);
@@ -197,12 +197,12 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #writeMarker(directory: string, marker: VolumeMarker): Promise<void> {
     await this.disks.remember(dirname(directory));
-    // Now, because the disk may be full when the trash is needed.
+    // Created now, because the disk may be full when the trash is needed.
     await makeDirectories(join(dirname(directory), trashName), 0o700);
     await this.calls.writeDurably(besides(directory, markerPrefix), JSON.stringify(marker));
   }
 
-  /** The directory is on the disk before its marker, or a power cut could make a new volume a missing one. */
+  /** Syncs the directory before its marker; otherwise a new volume could count as missing after a power cut. */
   async #makeEmpty(directory: string): Promise<void> {
     if (await makeDirectory(directory, 0o777)) await this.calls.syncDirectory(dirname(directory));
   }
@@ -222,7 +222,7 @@ export class VolumeDirectories implements DirectoryAccess {
     else await this.#rename(former, directory);
   }
 
-  /** `directory`: that of the volume to which `path` belongs. */
+  /** `directory`: the directory of the volume to which `path` belongs. */
   async #putInTrash(path: string, directory: string, reason: TrashReason): Promise<void> {
     const volume = this.#volumes().find((each) => ownDirectory(each, this.volumesDirectory) === directory);
     await this.disks.remember(dirname(path));
@@ -241,7 +241,7 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 }
 
-/** An empty start is done once. Any other order is done when its rename is. */
+/** An empty start is carried out only once. Any other order is done when its rename has happened. */
 async function hasBegun(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
   if (marker?.begun?.id !== order) return false;
   if (order.startsWith(emptyStartPrefix)) return true;

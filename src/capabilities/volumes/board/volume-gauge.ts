@@ -1,4 +1,4 @@
-/** How much the board's persistent volumes hold. Files are counted only after the disk has changed enough to matter. */
+/** Measures the usage of the board's persistent volumes. Files are counted only after the disk has changed enough. */
 
 import type { DiskSpace, DiskUse } from "../../../agent/ports/machine.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
@@ -12,26 +12,26 @@ export interface VolumeGaugeOptions {
   readonly volumes: () => readonly PersistentVolume[];
   /** `<data directory>/volumes` */
   readonly volumesDirectory: string;
-  /** Rejects for what is no directory on a disk of this board. */
+  /** Rejects unless the path is a directory on a local disk. */
   readonly diskSpace: (directory: string) => Promise<DiskSpace>;
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
 }
 
 interface Count {
   readonly usedBytes: number;
-  /** Of its file system, when it was counted. */
+  /** The free space of the file system at the time of the count. */
   readonly freeBytes: number;
   readonly atMs: number;
   readonly durationMs: number;
 }
 
-/** A change of the disk by less than this share of a volume's size cannot have changed the volume by more. */
+/** No recount is needed while the disk's free space has changed by less than this share of the volume's size. */
 const changeShare = 0.02;
 /** Counting takes at most a hundredth of the time, however many files there are. */
 const pauseFactor = 100;
-/** One volume may have grown by as much as something else has shrunk. */
+/** Maximum age of a count: one volume may have grown by as much as other data has shrunk. */
 const countMsMax = 60 * 60_000;
-/** The other measurements wait no longer. */
+/** Maximum time for which a count delays the other measurements. */
 const waitMsMax = 2_000;
 
 export class VolumeGauge {
@@ -66,7 +66,7 @@ export class VolumeGauge {
       const known = this.#counts.get(metadata.name);
       const sizeBytes = quantityValue(spec.capacity?.["storage"] ?? "0");
       const count =
-        known !== undefined && this.#holds(known, space, sizeBytes) ? known : await this.#count(path, space);
+        known !== undefined && this.#isCountCurrent(known, space, sizeBytes) ? known : await this.#count(path, space);
       counts.set(metadata.name, count);
       uses.push({ volume: metadata.name, usedBytes: count.usedBytes, freeBytes: space.freeBytes });
     }
@@ -74,7 +74,7 @@ export class VolumeGauge {
     this.#uses = uses;
   }
 
-  #holds(count: Count, { freeBytes }: DiskSpace, sizeBytes: number): boolean {
+  #isCountCurrent(count: Count, { freeBytes }: DiskSpace, sizeBytes: number): boolean {
     const ageMs = this.#options.clock.monotonicMs() - count.atMs;
     const changeBytes = Math.abs(freeBytes - count.freeBytes);
     if (changeBytes === 0 || ageMs < count.durationMs * pauseFactor) return true;

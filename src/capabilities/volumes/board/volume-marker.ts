@@ -1,4 +1,4 @@
-/** The file beside a volume's directory. It shows that the directory has existed, and whose it is. */
+/** The file beside a volume's directory. It records that the directory has existed, and which volume owns it. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
 import { besides } from "../../../agent/volumes/make-path.ts";
@@ -9,7 +9,7 @@ import { volumeOriginSchema } from "../contract/volume-origin.ts";
 export const markerPrefix = ".marker-";
 
 const markerSchema = z.object({
-  /** Of the PersistentVolume. */
+  /** The uid of the PersistentVolume. */
   uid: z.string(),
   origin: volumeOriginSchema.optional(),
   /**

@@ -1,4 +1,4 @@
-/** Tells a board with which data a volume goes on: a directory of its trash, a stray one, or none. Waits until it has. */
+/** Orders a board to give a volume a trashed, stray or empty directory, and waits until that is done. */
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
@@ -11,7 +11,7 @@ import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
 import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { apartWarning } from "./claim-siblings.ts";
+import { splitGroupWarning } from "./claim-siblings.ts";
 import { assign, claimCalled, volumeOf } from "./copy-volume.ts";
 import { request } from "./volume-requests.ts";
 import { podsOf } from "./without-pods.ts";
@@ -21,7 +21,7 @@ const beginMsMax = 180_000;
 export interface StartEmptyFlags {
   /** For a volume whose board was removed. */
   readonly to?: string;
-  /** Also if a board has a copy. */
+  /** Starts empty even if a board has a copy. */
   readonly force: boolean;
 }
 
@@ -44,7 +44,7 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
   await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
-  const apart = await apartWarning(session, claim, to);
+  const apart = await splitGroupWarning(session, claim, to);
   io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
   if (apart !== undefined) io.err(apart);
   for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
@@ -70,7 +70,7 @@ export interface Beginning {
   readonly id: string;
 }
 
-/** Gives the volume to that board, with that data. The order ends with the command. */
+/** Assigns the volume to that board, with that data. The order is withdrawn when the command ends. */
 export async function beginWith(
   session: ObjectSession,
   volume: PersistentVolume,
@@ -98,7 +98,7 @@ export async function untilBegun(
     );
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
     const { metadata } = await insist(session, () => read(session, persistentVolumeResource, name));
-    // The leader removes it once the board is done. One of an earlier release does not.
+    // The leader removes the annotation once the board is done. A leader of an earlier release does not.
     if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
     const node = await insist(session, () => read(session, nodeResource, board));
     const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);

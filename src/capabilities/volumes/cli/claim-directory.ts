@@ -1,4 +1,4 @@
-/** `bramble volume trash restore` and `bramble volume adopt`: makes a claim of a directory, on the board that has it. */
+/** `bramble volume trash restore` and `bramble volume adopt`: turn a directory on a board into a claim. */
 
 import { randomUUID } from "node:crypto";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
@@ -22,33 +22,33 @@ import { isBeforeTrash } from "../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { beginWith, untilBegun } from "./begin-volume.ts";
-import { apartWarning } from "./claim-siblings.ts";
-import { type Copy, removeOldCopy, volumeOf } from "./copy-volume.ts";
+import { splitGroupWarning } from "./claim-siblings.ts";
+import { removeOldDirectory, type TransferArchive, volumeOf } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
 import { request } from "./volume-requests.ts";
 import { withoutPods } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {
-  /** Without it, the claim gets its former namespace. */
+  /** By default the claim's former namespace. */
   readonly namespace?: string;
-  /** Without it, the claim gets its former name. */
+  /** By default the claim's former name. */
   readonly as?: string;
-  /** A claim of that name gets the data. Its own goes to the trash. */
+  /** An existing claim of that name gets the data. Its present data goes to the trash. */
   readonly replace: boolean;
 }
 
-export async function claimDirectory(
+export async function createClaimFromDirectory(
   session: ObjectSession,
   directory: OnBoard,
   flags: ClaimFlags,
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const { id, board, origin } = directory;
   const name = flags.as ?? origin?.claim;
   if (name === undefined) throw new UsageError(`the claim of ${id} is unknown: give it a name with --as`);
   const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
   await requireReady(session, board);
-  // Its Node keeps the last report of the later release.
+  // After a downgrade, the Node keeps the last report of the later release.
   if (isBeforeTrash(await read(session, nodeResource, board)))
     throw new UsageError(
       `${board} has gone back to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
@@ -56,15 +56,15 @@ export async function claimDirectory(
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
   if (present?.metadata.deletionTimestamp !== undefined)
     throw new UsageError(`the claim ${name} is still being deleted: delete its pods, or choose another name with --as`);
-  // This command has created it, and was interrupted.
+  // An interrupted run of this command has created the claim.
   const isOwn = present?.metadata.annotations?.[beginWithAnnotation] === id;
   if (present !== undefined && !isOwn && !flags.replace)
     throw new UsageError(
       `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
     );
   const claim = present ?? (await createClaim(session, namespace, name, directory));
-  const apart = await apartWarning(session, claim, board);
-  if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, claim, directory, flags, copy);
+  const apart = await splitGroupWarning(session, claim, board);
+  if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, claim, directory, flags, transfer);
   else await addVolume(session, claim, directory);
   const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
   session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
@@ -76,7 +76,7 @@ async function replaceData(
   claim: PersistentVolumeClaim,
   { id, board, disk }: OnBoard,
   flags: VolumeFlags,
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const { volume, board: from } = await volumeOf(session, claim);
   requireReadablePlan(volume);
@@ -91,10 +91,10 @@ async function replaceData(
     beginWith(session, volume, { board, id }, signal),
   );
   const isRemoved = (await new ApiClient(session.api).find(nodeResource, { name: from })) === undefined;
-  if (from !== board && !isRemoved) await removeOldCopy(session, name, from, copy);
+  if (from !== board && !isRemoved) await removeOldDirectory(session, name, from, transfer);
 }
 
-/** It names its volume from the start, so that a pod which waits for the claim gets no new, empty one. */
+/** The claim names its volume from the start, so that a waiting pod does not get a new, empty volume. */
 async function createClaim(
   session: ObjectSession,
   namespace: string,
@@ -106,7 +106,7 @@ async function createClaim(
     await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
     session.io.err(`namespace/${namespace} created\n`);
   }
-  // Under another name, it is not the claim that Helm or a manifest has made.
+  // A claim with another name does not belong to Helm or to a manifest.
   const { labels, annotations, dataSource, dataSourceRef } =
     origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
   const body = {
@@ -167,7 +167,7 @@ async function addVolume(
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
   await untilBegun(session, volumeName, { board, id }, session.io.signal);
-  // A leader of 0.6.0 leaves the order, which would hold the pods back after the volume's next move or restore.
+  // A leader of 0.6.0 does not remove the order, which would block the pods after the volume's next move or restore.
   await request(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }

@@ -1,4 +1,4 @@
-/** Answers for each claim and each writable hostPath: what is lost when its board dies? */
+/** Shows for each claim and each writable hostPath which data would be lost with its board. */
 import { ApiError } from "../../../api/api-error.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -49,7 +49,7 @@ export function lossesTable({ claims = [], paths = [] }: Pick<Overview, "claims"
   return textTable([["NAMESPACE", name, "BOARD", "COPIES", "BACKUP", "LOST WITH THE BOARD"], ...rows]);
 }
 
-/** The complete copies: sound ones before damaged ones, and then the newest one first. */
+/** The complete copies: intact ones before damaged ones, and then the newest first. */
 export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
   const ageOf = ({ ageMs = Number.MAX_SAFE_INTEGER }: ClaimOverview["copies"][number]) => ageMs;
   return copies
@@ -60,8 +60,8 @@ export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies
     );
 }
 
-/** What a copy of that age lacks. A board that is offline is taken to have stopped then. */
-export function lackedText({ offlineMs }: ClaimOverview, ageMs: number): string {
+/** Describes the changes that a copy of that age lacks. An offline board is assumed to have made no more changes. */
+export function lostChangesText({ offlineMs }: ClaimOverview, ageMs: number): string {
   if (!offlineMs) return `the changes of the last ${shortDuration(ageMs)}`;
   return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
 }
@@ -88,7 +88,7 @@ function copiesText({ copies }: ClaimOverview): string {
 function lossText(claim: ClaimOverview): string {
   const [newest] = completeCopies(claim);
   if (newest === undefined)
-    return claim.backupAgeMs === undefined ? "everything" : lackedText(claim, claim.backupAgeMs);
-  const changes = newest.ageMs === undefined ? "the changes since its last copy" : lackedText(claim, newest.ageMs);
+    return claim.backupAgeMs === undefined ? "everything" : lostChangesText(claim, claim.backupAgeMs);
+  const changes = newest.ageMs === undefined ? "the changes since its last copy" : lostChangesText(claim, newest.ageMs);
   return newest.damage === undefined ? changes : `${changes}, and the damaged files`;
 }

@@ -21,7 +21,7 @@ export interface PlacedClaim extends BoundClaim {
   readonly board: string;
 }
 
-/** Only those whose volumes Bramble has created. */
+/** Only claims whose volumes Bramble has created. */
 export async function siblingsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<PlacedClaim[]> {
   const { name, namespace = "default" } = metadata;
   const client = new ApiClient(session.api);
@@ -37,8 +37,8 @@ export async function siblingsOf(session: ObjectSession, { metadata }: Persisten
   return siblingNames({ namespace, name }, pods, (other) => placed(other)?.volume).flatMap((one) => placed(one) ?? []);
 }
 
-/** For a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
-export async function apartWarning(
+/** The warning for a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
+export async function splitGroupWarning(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   board: string,

@@ -5,7 +5,7 @@ import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-comma
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
 import { type CopyPlan, copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
-import type { VolumeCopyRequest } from "./volume-actions.ts";
+import type { ArchiveRequest } from "./volume-actions.ts";
 
 const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
 const volumes = "/api/v1/persistentvolumes";
@@ -47,7 +47,7 @@ const boardOfVolume = async () => (await fleet.get(`${volumes}/pv`)).body.metada
 
 /** Moves the volume to b2. The voter is away from the copy's end on, until the command has paused `pauses` times. */
 async function move(pauses: number, end: () => unknown = () => {}) {
-  const copies: VolumeCopyRequest[] = [];
+  const copies: ArchiveRequest[] = [];
   let away = 0;
   const api = fleet.api.asTransport(administrator);
   const unsteady: ApiTransport = {
@@ -60,7 +60,7 @@ async function move(pauses: number, end: () => unknown = () => {}) {
   const result = await brambleCommand("volume move notes --to b2", {
     actions: {
       connect: async () => connectionTo(unsteady),
-      async copyVolume(_, request) {
+      async transferArchive(_, request) {
         copies.push(request);
         if (request.remove === undefined) {
           away = pauses;
@@ -144,7 +144,11 @@ it("no pod stops if another one of the claim is on a board that is away", async 
 async function withClaims(line: string) {
   const api = fleet.api.asTransport(administrator);
   return brambleCommand(line, {
-    actions: { connect: async () => connectionTo(api), copyVolume: async () => [], checkVolumeFile: async () => {} },
+    actions: {
+      connect: async () => connectionTo(api),
+      transferArchive: async () => [],
+      checkVolumeFile: async () => {},
+    },
   });
 }
 

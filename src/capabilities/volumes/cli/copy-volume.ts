@@ -1,4 +1,4 @@
-/** `bramble volume`: copies the data of claims between boards and files. Pods do not use the volume meanwhile. */
+/** `bramble volume`: transfers the data of claims as archives between boards and files, while the pods are stopped. */
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
@@ -18,24 +18,24 @@ import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanAnnotation, copyPlanOrder, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
-import type { VolumeCopyRequest } from "./volume-actions.ts";
-import { patiently } from "./volume-requests.ts";
+import type { ArchiveRequest } from "./volume-actions.ts";
+import { retryUntilReady } from "./volume-requests.ts";
 import { withoutPods, withoutPodsOfAll } from "./without-pods.ts";
 
-/** Copies data, and prints how far it is. */
-export type Copy = (request: VolumeCopyRequest, signal: AbortSignal) => Promise<readonly string[]>;
+/** Transfers an archive, and prints the progress. */
+export type TransferArchive = (request: ArchiveRequest, signal: AbortSignal) => Promise<readonly string[]>;
 
 const bindingMsMax = 60_000;
 
 /**
- * For boards that cannot copy to each other: the whole volumes go through a voter, while their pods are stopped. None
- * changes its board before all have arrived.
+ * For boards that cannot copy to each other: archives pass through a voter, while the pods are stopped. No volume
+ * changes its board before all archives have arrived.
  */
 export async function moveAsArchives(
   session: ObjectSession,
   bound: readonly BoundClaim[],
   move: VolumeFlags & { readonly from: string; readonly to: string },
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const { from, to } = move;
   const claims = bound.map(({ claim }) => claim);
@@ -44,17 +44,17 @@ export async function moveAsArchives(
     const arrived: string[] = [];
     try {
       for (const { metadata } of volumes) {
-        await copy({ volume: metadata.name, from, to }, signal);
+        await transfer({ volume: metadata.name, from, to }, signal);
         arrived.push(metadata.name);
       }
       for (const claim of claims) await requireHeld(session, claim);
     } catch (thrown) {
-      for (const name of arrived) await removeOldCopy(session, name, to, copy);
+      for (const name of arrived) await removeOldDirectory(session, name, to, transfer);
       throw thrown;
     }
     await assignAll(session, volumes, move);
   });
-  for (const { metadata } of volumes) await removeOldCopy(session, metadata.name, from, copy);
+  for (const { metadata } of volumes) await removeOldDirectory(session, metadata.name, from, transfer);
 }
 
 /** After a failure, the volumes that have changed their board go back. */
@@ -76,15 +76,15 @@ export async function saveVolume(
   claimName: string,
   file: string,
   flags: VolumeFlags & { readonly live: boolean; readonly partial: boolean },
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const claim = await claimCalled(session, claimName);
   const { volume, board: from } = await volumeOf(session, claim);
   await requireReady(session, from);
   const request = { volume: volume.metadata.name, from, file, partial: flags.partial || flags.live, live: flags.live };
   const problems = flags.live
-    ? await session.io.interruptible((signal) => copy(request, signal))
-    : await withoutPods(session, claim, { why: `saving to a file` }, flags, (signal) => copy(request, signal));
+    ? await session.io.interruptible((signal) => transfer(request, signal))
+    : await withoutPods(session, claim, { why: `saving to a file` }, flags, (signal) => transfer(request, signal));
   for (const problem of problems) session.io.err(`Warning: not saved completely: ${problem}\n`);
   session.io.out(`${file} holds the volume of ${claimName}. Keep ${file}.sha256 with it.\n`);
 }
@@ -94,7 +94,7 @@ export async function restoreVolume(
   claimName: string,
   file: string,
   flags: VolumeFlags & { readonly to?: string },
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   let claim = await claimCalled(session, claimName);
   if (claim.spec.volumeName === undefined) {
@@ -110,13 +110,13 @@ export async function restoreVolume(
   await requireReady(session, to);
   const { name } = volume.metadata;
   await withoutPods(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
-    await copy({ volume: name, to, file }, signal);
+    await transfer({ volume: name, to, file }, signal);
     if (to !== from) await insist(session, () => assign(session, volume, to));
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   if (to === from) return;
   const nodes = await list(session, nodeResource, { fieldSelector: `metadata.name=${from}` });
-  if (nodes.some(isNodeReady)) await removeOldCopy(session, name, from, copy);
+  if (nodes.some(isNodeReady)) await removeOldDirectory(session, name, from, transfer);
   else
     session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
 }
@@ -148,7 +148,7 @@ export async function volumeOf(
   );
 }
 
-/** Throws `UsageError` if another command has released the claim during the copy. */
+/** Throws `UsageError` if another command has released the claim during the transfer. */
 async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
   const { metadata } = await insist(session, () => read(session, persistentVolumeClaimResource, name, namespace));
@@ -157,8 +157,8 @@ async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim)
 }
 
 /**
- * One write decides where the volume is. If its present board is away, the volume gets a plan, by which that board puts its
- * directory aside when it returns.
+ * One write decides where the volume is. If the present board is offline, the volume gets a plan, which makes that
+ * board put its directory aside when it returns.
  */
 export async function assign(
   session: ObjectSession,
@@ -196,9 +196,14 @@ async function bindTo(
 }
 
 /** The move is complete without this, so a failure is only a warning. */
-export async function removeOldCopy(session: ObjectSession, volume: string, board: string, copy: Copy): Promise<void> {
+export async function removeOldDirectory(
+  session: ObjectSession,
+  volume: string,
+  board: string,
+  transfer: TransferArchive,
+): Promise<void> {
   const { signal } = session.io;
-  await patiently(session, signal, () => copy({ volume, remove: board }, signal)).catch((thrown: unknown) => {
+  await retryUntilReady(session, signal, () => transfer({ volume, remove: board }, signal)).catch((thrown: unknown) => {
     session.io.err(
       `Warning: ${board} still has its directory of ${volume} (${messageOf(thrown)}): see \`bramble volume strays\`\n`,
     );

@@ -16,7 +16,7 @@ export interface EmptyFlags {
 
 const discardMsMax = 600_000;
 
-/** Removes the directories with these IDs, or without any all that are listed. */
+/** Removes the directories with these IDs; without IDs, all listed ones. */
 export async function emptyTrash(session: ObjectSession, ids: readonly string[], flags: EmptyFlags): Promise<void> {
   const { io } = session;
   if (flags.board !== undefined) await read(session, nodeResource, flags.board);
@@ -71,7 +71,7 @@ async function untilDiscarded(
     const { trash = [], strays = [] } = volumeReportOf(node) ?? {};
     if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return true;
     if (isLate()) throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
-    // Another command may have ended this order with its own, or have been killed and left its own.
+    // Another command may have removed this order together with its own, or was killed and left its own behind.
     const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
     const unordered = ids.filter((id) => !ordered.includes(id));
     if (unordered.length > 0) await order(session, board, [...ordered, ...unordered].join(","));

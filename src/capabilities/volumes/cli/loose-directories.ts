@@ -56,7 +56,7 @@ async function readFromBoards<T extends LooseDirectory>(
   });
 }
 
-/** A claim that was deleted a moment ago is in the trash once its volume has gone. A board that is offline keeps that. */
+/** A claim that was just deleted reaches the trash once its volume is gone. An offline board keeps the volume. */
 export async function untilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
   const claims = await list(session, persistentVolumeClaimResource, { fieldSelector: `metadata.name=${claim}` });
   const isLeaving = ({ metadata, spec }: PersistentVolume) =>
@@ -73,11 +73,11 @@ export async function untilTrashed(session: ObjectSession, claim: string, namesp
       );
     return board === undefined;
   });
-  // The board reports its trash right after the volume's end.
+  // The board reports its trash right after the volume is gone.
   await session.io.pause(2 * askEveryMs);
 }
 
-/** For a claim that the trash lacks. Throws `UsageError` if the fleet still has its volume. */
+/** For a claim that is not in the trash. Throws `UsageError` if the fleet still has its volume. */
 async function requireNoVolume(session: ObjectSession, claim: string, namespace: string): Promise<void> {
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name: claim });
   if (present?.metadata.deletionTimestamp !== undefined)
@@ -96,8 +96,8 @@ async function requireNoVolume(session: ObjectSession, claim: string, namespace:
 }
 
 /**
- * `name` is an ID, or a claim in `namespace`. A volume goes before its copies, and before what a move has left behind; where
- * that leaves a choice, a person makes it. Throws `UsageError`.
+ * `name` is an ID, or a claim in `namespace`. Prefers a volume to its copies and to the leftovers of a move. If several
+ * entries remain, the user must choose. Throws `UsageError`.
  */
 export async function findInTrash(session: ObjectSession, name: string, namespace: string): Promise<OnBoard<Trashed>> {
   const trash = await readTrash(session);

@@ -17,16 +17,16 @@ import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../con
 import { forMove, isBeforeVerifiedCopies, isVerified } from "../contract/copy-verification.ts";
 import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volume-names.ts";
 import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
-import { type Copy, claimCalled, moveAsArchives, volumeOf } from "./copy-volume.ts";
+import { claimCalled, moveAsArchives, type TransferArchive, volumeOf } from "./copy-volume.ts";
 import { reportOn, request } from "./volume-requests.ts";
 import { podsOf, release, withoutPodsOfAll } from "./without-pods.ts";
 
 export interface Move extends VolumeFlags {
   readonly from: string;
   readonly to: string;
-  /** The whole volume goes through a voter, while the pods are stopped. */
+  /** Sends the whole volume as an archive through a voter, while the pods are stopped. */
   readonly archive?: boolean;
-  /** Called once `to` has copies. Pods that it leaves are deleted. */
+  /** Called once `to` has copies. Pods that remain afterwards are deleted. */
   readonly stopPods?: () => Promise<unknown>;
   /** By the command's clock. */
   readonly deadlineMs?: number;
@@ -34,16 +34,16 @@ export interface Move extends VolumeFlags {
 
 /** Boards and leaders of earlier releases never answer. */
 const answerMsMax = 20_000;
-/** For the leader to see that the pods are gone. */
+/** The time that the leader gets to notice that the pods are gone. */
 const lastPassDueMs = 60_000;
-/** For damage that the target has found after its verification. */
+/** The time to repair damage that the target has found after its verification. */
 const repairMsMax = 60_000;
 
 export async function moveVolume(
   session: ObjectSession,
   name: string,
   flags: Omit<Move, "from">,
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const claim = await claimCalled(session, name);
   const { to } = flags;
@@ -61,7 +61,7 @@ export async function moveVolume(
   const others = moving.filter((one) => one !== own);
   if (others.length > 0) session.io.err(`also moving ${namesOf(others)}, which the same pods use\n`);
   for (const [from, claims] of Map.groupBy(moving, ({ board }) => board))
-    await moveClaims(session, claims, { ...flags, from }, copy);
+    await moveClaims(session, claims, { ...flags, from }, transfer);
 }
 
 /** For claims of the same pods. If anything goes wrong, all stay where they are, and the pods start again. */
@@ -69,7 +69,7 @@ export function moveClaims(
   session: ObjectSession,
   claims: readonly BoundClaim[],
   move: Move,
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<void> {
   const reason = { why: movingTo(move.to), board: move.to };
   return session.io.interruptible(async (signal) => {
@@ -82,7 +82,7 @@ export function moveClaims(
         await request(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
       isAsked = false;
     };
-    // The requests end before the claims are released, so that no late step of the leader meets a running pod.
+    // Withdraws the requests before releasing the claims, so that no late step of the leader affects a running pod.
     const lastPass = async () => {
       try {
         await awaitLastPass(session, claims, move, signal);
@@ -94,23 +94,23 @@ export function moveClaims(
       // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
       for (const claim of move.archive ? [] : held)
         if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo(""))) await release(session, claim);
-      const isAhead = move.archive !== true && (await copyAhead(session, claims, move, signal));
+      const isAhead = move.archive !== true && (await copyBeforeStop(session, claims, move, signal));
       if (!isAhead) await withdraw();
       for (const each of isAhead ? [] : claims) await requireNoBetterCopy(session, each);
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
       if (isAhead) await withoutPodsOfAll(session, held, reason, move, lastPass);
-      else await moveAsArchives(session, claims, move, copy);
+      else await moveAsArchives(session, claims, move, transfer);
     } finally {
       await withdraw();
-      if (signal.aborted) await tellOfHandover(session, claims, move);
+      if (signal.aborted) await printHandover(session, claims, move);
     }
     for (const { metadata } of held)
       session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
   });
 }
 
-/** The leader completes a move whose last pass has ended, whatever becomes of the command. */
-async function tellOfHandover(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
+/** The leader completes a move whose last pass has ended, even if the command is killed. */
+async function printHandover(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
   for (const { claim, volume } of claims) {
     const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
     if (copyPlanOf(present)?.source === to)
@@ -118,7 +118,7 @@ async function tellOfHandover(session: ObjectSession, claims: readonly BoundClai
   }
 }
 
-/** An archive has the volume's damaged files, and the next pass would replace a keeper's intact ones with them. */
+/** An archive would contain the volume's damaged files, and the next pass would overwrite a keeper's intact ones. */
 async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: BoundClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
   const plan = copyPlanOf(volume);
@@ -131,8 +131,8 @@ async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: Bo
   }
 }
 
-/** Resolves when `to` has current and verified copies; with false if the fleet cannot make them this way. */
-async function copyAhead(
+/** Resolves when `to` has current and verified copies, or with false if the fleet cannot make copies. */
+async function copyBeforeStop(
   session: ObjectSession,
   claims: readonly BoundClaim[],
   move: Move,
@@ -168,7 +168,7 @@ async function copyAhead(
   return outcome === "copied";
 }
 
-/** The verification for a command that was killed may be weeks old. */
+/** Ends the move of a command that was killed: its verification may be weeks old. */
 async function endEarlierMove(
   session: ObjectSession,
   { volume }: BoundClaim,
@@ -199,7 +199,7 @@ async function awaitLastPass(
 
 type MoveState = Awaited<ReturnType<typeof readMove>>;
 
-/** Asks until `judge` has an answer, or one of the claims an obstacle. */
+/** Polls until `judge` returns an answer, or one of the claims cannot move. */
 async function watchMove<T extends string | true>(
   session: ObjectSession,
   claims: readonly BoundClaim[],
@@ -224,7 +224,7 @@ async function watchMove<T extends string | true>(
     for (const state of states) {
       const obstacle = isLate ? "the time is up" : (state.obstacle ?? lastingDamage(state));
       if (obstacle === undefined) continue;
-      // Once a volume has changed hands, the leader completes or undoes that for all.
+      // Once one volume has changed its board, the leader completes or undoes the move for all.
       const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
       if (state.plan?.source !== move.to && !isTakenAlong)
         throw new UsageError(`${state.claim} stays on ${move.from}: ${obstacle}`);

@@ -1,4 +1,4 @@
-/** `bramble volume promote`: copies become the volumes of a pod. The leader does that; the command says the cost, and waits. */
+/** `bramble volume promote`: shows the data loss, asks the leader to promote the copies of a pod, and waits. */
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -12,11 +12,16 @@ import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, hasUnreadableReport, showOneMoment, unreadableReportText } from "../contract/copy-report.ts";
+import {
+  areFromSameMoment,
+  copyReportsOf,
+  hasUnreadableReport,
+  unreadableReportText,
+} from "../contract/copy-report.ts";
 import { asideClaimsOf, remedyWithoutCopy } from "../contract/lost-data.ts";
 import { canRun, ranked } from "../contract/suited-boards.ts";
 import { promoteDamagedAnnotation, promoteToAnnotation } from "../contract/volume-names.ts";
-import { completeCopies, lackedText, readClaims } from "./claim-losses.ts";
+import { completeCopies, lostChangesText, readClaims } from "./claim-losses.ts";
 import { type BoundClaim, namesOf, type PlacedClaim, siblingsOf } from "./claim-siblings.ts";
 import { claimCalled, volumeOf } from "./copy-volume.ts";
 import { reportOn, request } from "./volume-requests.ts";
@@ -25,7 +30,7 @@ import { podsOf } from "./without-pods.ts";
 export interface PromoteFlags {
   readonly to?: string;
   readonly yes: boolean;
-  /** Also while the volume's board works, and also a damaged copy. */
+  /** Promotes even if the volume's board works, or the copy is damaged. */
   readonly force: boolean;
 }
 
@@ -33,11 +38,11 @@ const promotionMsMax = 180_000;
 
 type Copy = ClaimOverview["copies"][number];
 
-/** A claim of the group, on the board that is left. */
+/** A claim of the group, on the old board. */
 interface Member extends PlacedClaim {
   readonly name: string;
   readonly known: ClaimOverview | undefined;
-  /** The complete ones, the newest first. */
+  /** The complete copies, newest first. */
   readonly copies: readonly Copy[];
   readonly isLost: boolean;
 }
@@ -46,7 +51,7 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const { io } = session;
   const claim = await claimCalled(session, name);
   const { volume, board } = await volumeOf(session, claim);
-  requireFree({ claim, volume });
+  requireNotHeld({ claim, volume });
   const overview = await readClaims(session);
   const own = await memberOf(session, { claim, volume, board }, overview);
   const placed = (await siblingsOf(session, claim)).filter((sibling) => sibling.board === board);
@@ -70,8 +75,8 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const left = siblings.filter((sibling) => !along.includes(sibling));
   const members = [own, ...along];
   for (const member of members) requirePromotable(session, member, to, flags);
-  await tellOfSiblings(session, own, along, left, to);
-  io.out(consequences(own.known, copy, board, io.nowMs()));
+  await printSiblings(session, own, along, left, to);
+  io.out(consequencesText(own.known, copy, board, io.nowMs()));
   await warnOfPods(session, members, to);
   if (!flags.yes && (await io.ask?.(along.length === 0 ? "Promote the copy?" : "Promote the copies?")) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
@@ -97,7 +102,7 @@ function copyOn({ copies }: Member, board: string): Copy | undefined {
   return copies.find(({ node }) => node === board);
 }
 
-function requireFree({ claim: { metadata }, volume }: BoundClaim): void {
+function requireNotHeld({ claim: { metadata }, volume }: BoundClaim): void {
   requireReadablePlan(volume);
   const copying = metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined)
@@ -105,14 +110,14 @@ function requireFree({ claim: { metadata }, volume }: BoundClaim): void {
 }
 
 function requirePromotable({ io }: ObjectSession, member: Member, to: string, { force }: PromoteFlags): void {
-  requireFree(member);
+  requireNotHeld(member);
   const damage = copyOn(member, to)?.damage;
   if (damage === undefined) return;
   if (!force) throw damagedCopy(member.name, to, damage);
   io.err(`Warning: the copy of ${member.name} on ${to} is damaged: ${damage}\n`);
 }
 
-/** The newest one on a board that has the most copies of the group. */
+/** The newest copy on a board that has the most copies of the group. */
 function chooseCopy(own: Member, siblings: readonly Member[], to: string | undefined): Copy | undefined {
   const copies = own.copies.filter(({ node }) => (to ?? node) === node);
   const [best] = ranked(copies, ({ node, isOnline, damage }) => [
@@ -124,7 +129,7 @@ function chooseCopy(own: Member, siblings: readonly Member[], to: string | undef
   throw new UsageError(`the copy of ${own.name} is on ${best.node}, which is offline: start it, then run this again`);
 }
 
-async function tellOfSiblings(
+async function printSiblings(
   session: ObjectSession,
   own: Member,
   along: readonly Member[],
@@ -135,7 +140,7 @@ async function tellOfSiblings(
   const reports = copyReportsOf(await read(session, nodeResource, to));
   const volumes = [own, ...along].map(({ volume }) => volume.metadata.name);
   if (along.length > 0) {
-    const moment = showOneMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
+    const moment = areFromSameMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
       ? "The copies show one moment."
       : "The copies may be from different moments, so check that their data fits together.";
     io.out(`${own.name} is promoted together with ${namesOf(along)}, which the same pods use. ${moment}\n`);
@@ -153,7 +158,7 @@ async function tellOfSiblings(
 /** A leader of release 0.6.0 needs a request for each volume. */
 async function promoteAll(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
   try {
-    // Before the first request, which counts for all.
+    // Must precede the first request, which applies to the whole group.
     for (const member of members) {
       const isDamaged = copyOn(member, to)?.damage !== undefined;
       await request(session, member.volume, { [promoteDamagedAnnotation]: isDamaged ? to : null });
@@ -161,7 +166,7 @@ async function promoteAll(session: ObjectSession, members: readonly Member[], to
     for (const { volume } of members) await request(session, volume, { [promoteToAnnotation]: to });
     for (const member of members) await awaitPromotion(session, member, members, to, signal);
   } finally {
-    // A request that stays would take effect at an unknown time.
+    // A request that is left behind would take effect at an unknown time.
     for (const { volume } of members)
       await request(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
   }
@@ -194,11 +199,16 @@ function damagedCopy(name: string, board: string, damage: string): UsageError {
   return new UsageError(`the copy of ${name} on ${board} is damaged (${damage}). ${remedy}`);
 }
 
-function consequences(claim: ClaimOverview | undefined, { node, ageMs }: Copy, board: string, nowMs: number): string {
+function consequencesText(
+  claim: ClaimOverview | undefined,
+  { node, ageMs }: Copy,
+  board: string,
+  nowMs: number,
+): string {
   const state =
     ageMs === undefined || claim === undefined
       ? `${node} has not told the age of its copy yet. All changes since that copy are lost.`
-      : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${lackedText(claim, ageMs)}.`;
+      : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${lostChangesText(claim, ageMs)}.`;
   return `${state}\nIf ${board} still has its data, it puts that aside in a claim of its own. Nothing is merged or deleted.\n`;
 }
 

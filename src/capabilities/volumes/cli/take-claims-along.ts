@@ -18,7 +18,7 @@ import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { canRun, isMetered, ranked, suitedBoards } from "../contract/suited-boards.ts";
 import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
-import type { Copy } from "./copy-volume.ts";
+import type { TransferArchive } from "./copy-volume.ts";
 import { moveClaims } from "./move-claims.ts";
 import { podsOf } from "./without-pods.ts";
 
@@ -29,7 +29,7 @@ interface Group {
 
 interface StayingClaims extends Group {
   readonly why: string;
-  /** `offline`: the board is. `tied`: no board can take them. `failed`: their move has. */
+  /** `offline`: the board is offline. `tied`: no other board can take the claims. `failed`: their move has failed. */
   readonly cause: "offline" | "tied" | "failed";
 }
 
@@ -45,7 +45,7 @@ async function takeClaimsAlong(
   session: ObjectSession,
   from: string,
   { stopPods, ...departure }: Departure,
-  copy: Copy,
+  transfer: TransferArchive,
 ): Promise<readonly StayingClaims[]> {
   const staying: StayingClaims[] = [];
   for (const group of await groupsOn(session, from)) {
@@ -56,7 +56,7 @@ async function takeClaimsAlong(
     }
     try {
       const move = { ...departure, from, to: place, stopPods: async () => stopPods?.(group.pods) };
-      await moveClaims(session, group.claims, move, copy);
+      await moveClaims(session, group.claims, move, transfer);
     } catch (thrown) {
       if (thrown instanceof Interruption) throw thrown;
       staying.push({ ...group, cause: "failed", why: messageOf(thrown) });
@@ -66,8 +66,11 @@ async function takeClaimsAlong(
 }
 
 /** The step of `bramble drain`. The pods of a claim whose move has failed stay, as they could start nowhere else. */
-export async function drainClaims({ session, board, deadlineMs, evict, spare }: Drain, copy: Copy): Promise<void> {
-  for (const staying of await takeClaimsAlong(session, board, { force: true, deadlineMs, stopPods: evict }, copy)) {
+export async function drainClaims(
+  { session, board, deadlineMs, evict, spare }: Drain,
+  transfer: TransferArchive,
+): Promise<void> {
+  for (const staying of await takeClaimsAlong(session, board, { force: true, deadlineMs, stopPods: evict }, transfer)) {
     if (staying.cause === "failed") spare(staying.pods, `${staying.why} (--leave-claims drains without moving claims)`);
     else
       session.io.err(
@@ -76,10 +79,15 @@ export async function drainClaims({ session, board, deadlineMs, evict, spare }: 
   }
 }
 
-/** Before `bramble boards remove`. Throws `UsageError` if a board that is connected would take data along. */
-export async function rescueClaims(fleet: FleetConnection, board: string, io: CliContext, copy: Copy): Promise<void> {
+/** Runs before `bramble boards remove`. Throws `UsageError` if data would be lost with a connected board. */
+export async function rescueClaims(
+  fleet: FleetConnection,
+  board: string,
+  io: CliContext,
+  transfer: TransferArchive,
+): Promise<void> {
   const session = await ObjectSession.open(fleet, { ...io, out: io.err }, {});
-  const staying = await takeClaimsAlong(session, board, { force: false }, copy);
+  const staying = await takeClaimsAlong(session, board, { force: false }, transfer);
   const obstacles = staying.filter(({ cause }) => cause !== "offline").map((one) => `${claimNames(one)}: ${one.why}`);
   if (obstacles.length > 0) {
     const remedy = "Move them with `bramble volume move`, or give them up with --leave-claims";

@@ -3,8 +3,8 @@ import type { Command } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { type StartEmptyFlags, startEmpty } from "./begin-volume.ts";
-import { type ClaimFlags, claimDirectory } from "./claim-directory.ts";
-import type { Copy } from "./copy-volume.ts";
+import { type ClaimFlags, createClaimFromDirectory } from "./claim-directory.ts";
+import type { TransferArchive } from "./copy-volume.ts";
 import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories.ts";
 import {
   findInTrash,
@@ -17,7 +17,7 @@ import {
 } from "./loose-directories.ts";
 import { forceText } from "./without-pods.ts";
 
-export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Flags) => Copy): void {
+export function addTrashCommands(volume: Command, open: Open, transferFor: (flags: Flags) => TransferArchive): void {
   const trash = volume.command("trash").description("the data of deleted claims, which boards keep for a while");
   onlyNamespace(trash.command("list").description("show the trash of all boards")).action(async (flags: Flags) => {
     const session = await open(flags);
@@ -26,14 +26,14 @@ export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Fl
     );
     session.io.out(entries.length === 0 ? "The trash is empty.\n" : trashTable(entries, session.io.nowMs()));
   });
-  claimingCommand(trash.command("restore").description("bring a deleted claim back, with its data"))
+  claimCreationCommand(trash.command("restore").description("bring a deleted claim back, with its data"))
     .argument("<claim>", "its name, or an ID from the list")
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
       const namespace = session.namespace ?? "default";
       await untilTrashed(session, name, namespace);
       const entry = await findInTrash(session, name, namespace);
-      await claimDirectory(session, entry, flags, copyOf(flags));
+      await createClaimFromDirectory(session, entry, flags, transferFor(flags));
     });
   onlyNamespace(trash.command("empty").description("remove data from the trash for good"))
     .argument("[ids...]", "IDs from the list; by default all")
@@ -48,11 +48,11 @@ export function addTrashCommands(volume: Command, open: Open, copyOf: (flags: Fl
       session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : straysTable(strays));
     },
   );
-  claimingCommand(volume.command("adopt").description("give a stray directory a claim"))
+  claimCreationCommand(volume.command("adopt").description("give a stray directory a claim"))
     .argument("<id>", "from `bramble volume strays`")
     .action(async (id: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
-      await claimDirectory(session, findStray(await readStrays(session), id), flags, copyOf(flags));
+      await createClaimFromDirectory(session, findStray(await readStrays(session), id), flags, transferFor(flags));
     });
   administratorOptions(volume.command("discard").description("move a stray directory to the trash"))
     .argument("<id>", "from `bramble volume strays`")
@@ -68,7 +68,7 @@ function onlyNamespace(command: Command): Command {
   return administratorOptions(command).option("-n, --namespace <namespace>", "only that of this namespace");
 }
 
-function claimingCommand(command: Command): Command {
+function claimCreationCommand(command: Command): Command {
   return administratorOptions(command)
     .option("-n, --namespace <namespace>", "namespace of the claim; with an ID, by default its former one")
     .option("--as <name>", "the claim's name; by default its former one")

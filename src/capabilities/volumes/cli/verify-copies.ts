@@ -1,4 +1,4 @@
-/** `bramble volume verify`: has each keeper compare its copy with the volume and repair it, and prints what they found. */
+/** `bramble volume verify`: each keeper compares its copy with the volume and repairs it. Prints the findings. */
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -54,7 +54,7 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
   if (!areSound) throw new UsageError(`the check of ${name} has not passed: see above`);
 }
 
-/** Another command may have asked since. */
+/** Leaves the request alone if another command has replaced it. */
 async function withdraw(session: ObjectSession, { volume, id }: Question): Promise<void> {
   const { metadata } = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
   if (metadata.annotations?.[verifyAnnotation] === id) await request(session, volume, { [verifyAnnotation]: null });

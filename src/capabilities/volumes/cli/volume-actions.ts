@@ -1,18 +1,18 @@
 /** The actions behind `bramble volume`. */
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 
-/** The copy of a PersistentVolume's data from one board to another, or between a board and a file of this machine. */
-export interface VolumeCopyRequest {
+/** A transfer of a PersistentVolume's archive between two boards, or between a board and a file of this machine. */
+export interface ArchiveRequest {
   readonly volume: string;
   readonly from?: string;
   readonly to?: string;
-  /** Takes the place of the board that is missing. */
+  /** The source or the target, if only one board is given. */
   readonly file?: string;
-  /** Skips what cannot be read. */
+  /** Skips unreadable files. */
   readonly partial?: boolean;
   /** Reads while pods use the volume. */
   readonly live?: boolean;
-  /** Instead of copying: a board from which the volume has moved, whose old copy is removed. */
+  /** Instead of a transfer: the board from which the volume has moved, whose old directory goes to the trash. */
   readonly remove?: string;
 }
 
@@ -20,12 +20,12 @@ export interface VolumeActions {
   /** Throws `UsageError` for a file that cannot be written, or is no intact archive. Changes nothing. */
   checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void>;
   /**
-   * Resolves when the copy was checked and is in place, with what could not be read. `progress` is called with the bytes
-   * copied and an estimate of their total.
+   * Resolves with the unreadable files, once the archive is verified and in place. `progress` is called with the bytes
+   * transferred and an estimate of their total.
    */
-  copyVolume(
+  transferArchive(
     files: AdministratorFiles,
-    request: VolumeCopyRequest,
+    request: ArchiveRequest,
     progress: (bytes: number, of: number) => void,
     signal: AbortSignal,
   ): Promise<readonly string[]>;

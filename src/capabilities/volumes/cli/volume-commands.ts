@@ -6,12 +6,12 @@ import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/o
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
 import { lossesTable, readOverview } from "./claim-losses.ts";
-import { type Copy, restoreVolume, saveVolume } from "./copy-volume.ts";
+import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
 import { addTrashCommands } from "./trash-commands.ts";
 import { verifyCopies } from "./verify-copies.ts";
-import type { VolumeActions, VolumeCopyRequest } from "./volume-actions.ts";
+import type { ArchiveRequest, VolumeActions } from "./volume-actions.ts";
 import { forceText } from "./without-pods.ts";
 
 const progressEveryMs = 5_000;
@@ -52,7 +52,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     )
     .option("--force", forceText, false)
     .action(async (claim: string, flags: Flags & Pick<Move, "to" | "archive" | "force">) =>
-      moveVolume(await open(flags), claim, flags, copyWith(actions, flags, io)),
+      moveVolume(await open(flags), claim, flags, archiveTransferWith(actions, flags, io)),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
     .argument("<claim>")
@@ -67,7 +67,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
         flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
       ) => {
         await actions.checkVolumeFile(file, "save");
-        await saveVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+        await saveVolume(await open(flags), claim, file, flags, archiveTransferWith(actions, flags, io));
       },
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
@@ -77,15 +77,19 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     .option("--force", forceText, false)
     .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) => {
       await actions.checkVolumeFile(file, "restore");
-      await restoreVolume(await open(flags), claim, file, flags, copyWith(actions, flags, io));
+      await restoreVolume(await open(flags), claim, file, flags, archiveTransferWith(actions, flags, io));
     });
-  addTrashCommands(volume, open, (flags) => copyWith(actions, flags, io));
+  addTrashCommands(volume, open, (flags) => archiveTransferWith(actions, flags, io));
 }
 
-export function copyWith(actions: VolumeActions, flags: AdministratorFiles, io: CliContext): Copy {
-  return async (request: VolumeCopyRequest, signal: AbortSignal) => {
+export function archiveTransferWith(
+  actions: VolumeActions,
+  flags: AdministratorFiles,
+  io: CliContext,
+): TransferArchive {
+  return async (request: ArchiveRequest, signal: AbortSignal) => {
     let saidMs = io.nowMs();
-    return actions.copyVolume(
+    return actions.transferArchive(
       flags,
       request,
       (bytes, of) => {

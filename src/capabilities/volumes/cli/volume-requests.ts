@@ -25,8 +25,12 @@ export function request(
   return insist(session, () => patch(session, persistentVolumeResource, metadata, { metadata: { annotations } }));
 }
 
-/** Repeats an action while its board answers that it is not ready for it. */
-export async function patiently<T>(session: ObjectSession, signal: AbortSignal, action: () => Promise<T>): Promise<T> {
+/** Repeats an action while the board answers that it is not ready. */
+export async function retryUntilReady<T>(
+  session: ObjectSession,
+  signal: AbortSignal,
+  action: () => Promise<T>,
+): Promise<T> {
   const isTemporary = (thrown: unknown) => thrown instanceof ApiError && thrown.reason === "ServiceUnavailable";
   return retry(session.io, { everyMs: askEveryMs, timeoutMs, signal }, isTemporary, action);
 }

@@ -1,4 +1,4 @@
-/** Stops the pods that use a claim while its data is copied. */
+/** Stops the pods that use a claim while its data is transferred. */
 
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
@@ -14,7 +14,7 @@ import { isNotFound } from "../../../client/refusal.ts";
 import { objectPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { type HoldReason, requireMovable, type VolumeFlags } from "../contract/claim-operations.ts";
-import { patiently } from "./volume-requests.ts";
+import { retryUntilReady } from "./volume-requests.ts";
 
 export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
 
@@ -32,7 +32,7 @@ export function withoutPods<T>(
   return withoutPodsOfAll(session, [claim], reason, flags, action);
 }
 
-/** The same for several claims of one namespace, with one stop of each pod. */
+/** Like `withoutPods`, for several claims of one namespace. Each pod is stopped once. */
 export async function withoutPodsOfAll<T>(
   session: ObjectSession,
   claims: readonly PersistentVolumeClaim[],
@@ -51,7 +51,7 @@ export async function withoutPodsOfAll<T>(
         held.push(claim);
       }
       await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
-      return await patiently(session, signal, () => action(signal));
+      return await retryUntilReady(session, signal, () => action(signal));
     } finally {
       if (reason.outlasts !== true) for (const claim of held) await release(session, claim);
     }
@@ -81,7 +81,7 @@ export async function podsOf(
     .filter((pod) => claimsOfPod(pod).some(({ name }) => claims.some(({ metadata }) => metadata.name === name)));
 }
 
-/** Throws `UsageError` for such a pod, unless it is to be stopped by force. */
+/** Throws `UsageError` for a pod on an offline board, unless the pod is to be stopped by force. */
 async function isOnAbsentBoard(
   session: ObjectSession,
   { metadata: { name }, spec }: Pod,

@@ -1,6 +1,6 @@
 /**
- * Claims belong together if one pod uses them, or a chain of pods does. Such a *group* must be on one board, and its data
- * makes sense only as of one moment.
+ * Claims form a *group* if one pod uses them, or a chain of pods does. A group must be on one board, and its data is
+ * consistent only if all of it is from the same moment.
  */
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -33,8 +33,8 @@ export function claimGroups<T>(claims: readonly T[], nameOf: (claim: T) => Claim
 }
 
 /**
- * The other claims of the group. Claims without pods stay in the group that their plans name: the pods may only be being
- * replaced, or belong to a CronJob. `volumeOf` takes the name of a claim in the same namespace.
+ * The other claims of the group. Claims without pods stay in the group that their plans name: the pods may be
+ * restarting, or belong to a CronJob. `volumeOf` takes the name of a claim in the same namespace.
  */
 export function siblingNames(
   claim: ClaimName,

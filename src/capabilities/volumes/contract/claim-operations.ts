@@ -1,4 +1,4 @@
-/** What the commands of other capabilities may do with claims while they replace their data. */
+/** The operations on claims that the commands of other capabilities use to replace a claim's data. */
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -6,22 +6,22 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { UsageError } from "../../../lib/errors.ts";
 
 export interface VolumeFlags {
-  /** Also stop pods that nobody starts again, and pods of boards that are away. */
+  /** Also stops pods that no controller starts again, and pods of offline boards. */
   readonly force: boolean;
 }
 
 export interface HoldReason {
-  /** Shown with pods that wait. */
+  /** Shown as the reason for which pods wait. */
   readonly why: string;
   /** Further annotations, written together with the hold. */
   readonly annotations?: Readonly<Record<string, string>>;
   /** Where the pods will run. */
   readonly board?: string;
-  /** The claim is not released afterwards: its volume has no data until somebody else does that. */
+  /** The claim stays held afterwards: its volume has no data until another party fills and releases it. */
   readonly outlasts?: boolean;
 }
 
-/** Each throws `UsageError` for a problem that a person can solve. */
+/** Each method throws `UsageError` for a problem that the user can solve. */
 export interface ClaimOperations {
   /** The volume that serves the claim. */
   volumeOf(claim: PersistentVolumeClaim): Promise<PersistentVolume>;

@@ -45,7 +45,7 @@ function commandOf(key: string, text: string | undefined): readonly string[] | u
     const words: unknown[] = JSON.parse(text);
     if (words.every((word) => typeof word === "string")) return words;
   } catch {
-    // Reported below, like a list of other things.
+    // Reported below, like a list that has other values than strings.
   }
   throw new Error(`the annotation ${key} must be a shell command, or a JSON list such as ["redis-cli", "save"]`);
 }

@@ -16,9 +16,9 @@ const names = z.array(z.string()).readonly();
 
 const formerSchema = z.object({
   board: z.string(),
-  /** The first epoch in which its directory is not the volume. */
+  /** The first epoch in which the board's directory is no longer the volume. */
   epoch: z.int(),
-  /** `remove` only after a move, which has taken all of it along. */
+  /** `remove` only after a move, which has transferred all data. */
   fate: z.enum(["aside", "remove"]),
 });
 export type FormerBoard = z.infer<typeof formerSchema>;
@@ -30,35 +30,35 @@ const copyPlanSchema = z.object({
   epoch: z.int(),
   intervalMs: z.int().positive(),
   mayBeEmpty: z.boolean(),
-  /** The claim's further settings. They stand in for those of a StorageClass that is missing. Absent before 0.7.0. */
+  /** The claim's other settings, used while its StorageClass is missing. Absent before 0.7.0. */
   asked: z.object({ copies: z.int(), boards: names, promoteAfterMs: z.int().optional() }).optional(),
   /** The boards that keep a copy. */
   keepers: names,
-  /** The boards that remove theirs. */
+  /** The boards that must remove their copies. */
   dropped: names,
   former: z.array(formerSchema).readonly(),
   /** There has been a copy, so the volume must not begin empty. */
   wasCopied: z.boolean(),
   /**
-   * Until `source` has made the volume of its copy. `from` still has the data from before. The claims `along` change to
-   * the same board, or none does.
+   * Present until `source` has turned its copy into the volume. `from` still has the earlier data. The claims `along`
+   * change to the same board, or none does.
    */
   takeover: z.object({ from: z.string().optional(), along: names.optional() }).optional(),
   /** The other claims of the same pods, and the keepers to which this volume is sent together with theirs. */
   group: z.object({ claims: names, keepers: names }).optional(),
   /**
    * `held`: a command replaces or reads the data, and nothing is copied. `lastPass`: the pods have stopped for a move.
-   * `choosing`: the keepers take nothing more, and tell how old their copies are.
+   * `choosing`: the keepers refuse passes, and report the ages of their copies.
    */
   stage: z.enum(["held", "lastPass", "choosing"]).optional(),
-  /** Increases with each stage. A board's answer names it. */
+  /** Increases with each stage. Boards repeat the number in their answers. */
   round: z.int(),
   moveTo: z.string().optional(),
   /** Keepers that have failed, and are chosen last. */
   passedOver: names,
-  /** Keepers whose copies were stale while the source still ran. Only a person promotes them. */
+  /** Keepers whose copies were stale while the source still ran. These copies are never promoted automatically. */
   behind: names,
-  /** Keepers that verify their copies, so that another one can be given up. */
+  /** Keepers that verify their copies, so that another copy can be dropped. */
   verifying: names.optional(),
 });
 export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
@@ -91,7 +91,7 @@ export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
   return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];
 }
 
-/** One pass may fail, and the next one may take a while. */
+/** Leaves time for one failed pass and one slow pass. */
 export function staleAfterMs({ intervalMs }: Pick<CopyPlan, "intervalMs">): number {
   return 2 * intervalMs + 60_000;
 }

@@ -7,21 +7,21 @@ import { memoize } from "../../../lib/memoize.ts";
 import { copyReportsAnnotation } from "./volume-names.ts";
 
 const keptCopySchema = z.object({
-  /** Of the source that has sent it. */
+  /** The epoch of the source that sent the copy. */
   epoch: z.int(),
   isEmpty: z.boolean().optional(),
   isStale: z.boolean().optional(),
-  /** The plan's round, once the last pass has arrived, or the board takes nothing more. */
+  /** The plan's round, once the last pass has arrived or the board refuses further passes. */
   round: z.int().optional(),
-  /** By the source's clock. Only while it stands still: of a stale copy, and while one is chosen. */
+  /** By the source's clock. Reported only while it cannot change: for a stale copy, and in the stage `choosing`. */
   time: z.number().optional(),
-  /** While one is chosen, by the board's monotonic clock. Absent if the board has restarted since the last pass. */
+  /** In the stage `choosing`, by the monotonic clock. Absent if the board has restarted since the last pass. */
   ageMs: z.number().optional(),
-  /** What is wrong with its files, until a pass has repaired them. */
+  /** Describes the copy's damaged files, until a pass has repaired them. */
   damage: z.string().optional(),
   /** Files that are damaged on the source, as the last comparison has shown. */
   sourceDamage: z.string().optional(),
-  /** The requests for a verification that it has served (`copy-verification.ts`), and what the last one has repaired. */
+  /** The verification requests that the keeper has served (`copy-verification.ts`), and the repairs of the last one. */
   verified: z.array(z.string()).optional(),
   repaired: z.string().optional(),
 });
@@ -30,12 +30,12 @@ export type KeptCopy = z.infer<typeof keptCopySchema>;
 const sendFailureSchema = z.object({
   keeper: z.string(),
   message: z.string(),
-  /** Another keeper might do better. */
+  /** The failure might not occur with another keeper. */
   isKeepersFault: z.boolean(),
 });
 export type SendFailure = z.infer<typeof sendFailureSchema>;
 
-/** Says that a board sets the fields which 0.7.0 has added. */
+/** Marks the reports that have the fields added in 0.7.0. */
 export const copyReportFormat = 2;
 
 const copyReportSchema = z.object({
@@ -44,15 +44,15 @@ const copyReportSchema = z.object({
   /** The board has files of a copy, complete or not. */
   isKept: z.boolean().optional(),
   copy: keptCopySchema.optional(),
-  /** The other volumes whose copies on this board show the same moment. */
+  /** The other volumes whose copies on this board are from the same moment. */
   sameMoment: z.array(z.string()).readonly().optional(),
-  /** The disk with these files is missing, so they may be a complete copy. `problem` names the disk. */
+  /** The copy's disk is missing, so a complete copy may still exist. `problem` names the disk. */
   isOutOfReach: z.boolean().optional(),
-  /** The epoch for which its copy has become the volume. */
+  /** The epoch in which the board's copy has become the volume. */
   took: z.int().optional(),
-  /** Up to this epoch it has done what the plan asks of it as a former board. */
+  /** The last epoch for which the board, as a former board, has cleared the volume's directory. */
   cleared: z.int().optional(),
-  /** Those of these epochs in which there was data to put aside. */
+  /** The cleared epochs in which the board had data to put aside. */
   aside: z.array(z.int()).optional(),
   /** The board is the source, and has no directory of the volume. */
   isMissing: z.boolean().optional(),
@@ -81,7 +81,7 @@ const readReports = memoize((node: Node) => {
   return { reports, unreadable, hasNameless: state === "unreadable" || entries.length !== named.length };
 });
 
-/** Those that can be read, by the names of the volumes. A board of an earlier release has none. */
+/** The readable reports, by volume name. A board of an earlier release has none. */
 export function copyReportsOf(node: Node): ReadonlyMap<string, CopyReport> {
   return readReports(node).reports;
 }
@@ -96,8 +96,8 @@ export function unreadableReportText(board: string): string {
   return `the annotation ${copyReportsAnnotation} of the Node ${board} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards to the same release, or run systemctl restart bramble on ${board}`;
 }
 
-/** `reports`: one keeper's, by the names of the volumes. */
-export function showOneMoment(reports: ReadonlyMap<string, CopyReport | undefined>): boolean {
+/** `reports`: the reports of one keeper, by volume name. */
+export function areFromSameMoment(reports: ReadonlyMap<string, CopyReport | undefined>): boolean {
   const volumes = [...reports.keys()];
   return volumes.every((one) =>
     volumes.every((other) => one === other || reports.get(one)?.sameMoment?.includes(other)),

@@ -16,7 +16,7 @@ export const copiedCondition = "bramble.io/Copied";
 export interface CopySettings {
   readonly copies: number;
   readonly intervalMs: number;
-  /** Undefined if only a person promotes a copy. */
+  /** Undefined if copies are never promoted automatically. */
   readonly promoteAfterMs: number | undefined;
   /** The only boards that may keep a copy; empty for any. */
   readonly boards: readonly string[];
@@ -31,7 +31,7 @@ interface Annotated {
 interface Setting<T> {
   readonly key: string;
   readonly rule: string;
-  /** Undefined for a text against the rule. */
+  /** Undefined for a text that breaks the rule. */
   read(text: string): T | undefined;
 }
 

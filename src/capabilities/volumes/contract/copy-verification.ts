@@ -1,15 +1,15 @@
-/** Who asks a keeper to compare its copy with the volume (`docs/design/verified-copies.md`). */
+/** The requests that make a keeper compare its copy with the volume (`docs/design/verified-copies.md`). */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { runsReleaseBefore } from "../../../api/release-version.ts";
 import type { CopyPlan } from "./copy-plan.ts";
 import type { KeptCopy } from "./copy-report.ts";
 
-/** The leader's requests. A person's is the value of `verifyAnnotation`. */
+/** The leader's requests. A user's request is the value of `verifyAnnotation`. */
 export const forMove = "move";
 export const forReplacement = "replacement";
 
-/** The keeper names each request in its report once it has served it, and for as long as the request stands. */
+/** The keeper lists each request in its report, from when it has served the request until that is withdrawn. */
 export function verificationRequests(plan: CopyPlan, byPerson: string | undefined, keeper: string): readonly string[] {
   return [
     ...(plan.moveTo === keeper ? [forMove] : []),
@@ -18,7 +18,7 @@ export function verificationRequests(plan: CopyPlan, byPerson: string | undefine
   ];
 }
 
-/** The copy was compared with the volume, or made from nothing, since this request began; and it is sound now. */
+/** Whether the copy is intact, and was compared with the volume or received in full since the request. */
 export function isVerified(copy: KeptCopy | undefined, request: string): boolean {
   return copy?.verified?.includes(request) === true && copy.damage === undefined;
 }

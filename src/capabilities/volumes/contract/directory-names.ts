@@ -1,6 +1,6 @@
 /** The names in a directory of volumes (`docs/design/trash.md`). */
 
-/** Prefix of a volume's content that is being replaced. Until the new one is in place, it is still the volume's. */
+/** Prefix of a volume's directory while it is being replaced. It is the volume's data until the new one is in place. */
 export const replacedPrefix = ".replaced-";
 
 /** Prefix of a volume's content that is still arriving. */

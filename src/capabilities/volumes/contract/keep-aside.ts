@@ -1,4 +1,4 @@
-/** Data that a board has put aside gets a volume and a claim of its own, so that every tool for claims can look at it. */
+/** Creates a volume and a claim for data that a board has put aside, so that all tools for claims can read the data. */
 import { ApiError } from "../../../api/api-error.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
@@ -12,7 +12,7 @@ import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api
 import { asideName, type FormerBoard } from "./copy-plan.ts";
 import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 
-/** Leaves room for the board's name. */
+/** Leaves space for the board's name. */
 const claimNameLengthMax = 160;
 
 /** The part of the API's client that this needs. */
@@ -20,7 +20,7 @@ interface Creator {
   create<T extends ApiObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
 }
 
-/** May be repeated. Resolves with the place of the data, for messages. */
+/** Idempotent. Resolves with the location of the data, for messages. */
 export async function keepAside(
   client: Creator,
   of: PersistentVolume,
@@ -34,7 +34,7 @@ export async function keepAside(
   let place = `the claim ${claim.metadata.name}`;
   await client.create(persistentVolumeClaimResource, claim, signal).catch((error: unknown) => {
     if (isAlreadyExists(error)) return;
-    // A quota may refuse it, or its namespace may be gone.
+    // A quota may refuse the claim, or its namespace may be gone.
     if (!(error instanceof ApiError) || ![403, 404, 422].includes(error.code)) throw error;
     place = `the volume ${volume.metadata.name}, whose claim was refused: ${error.message}`;
   });

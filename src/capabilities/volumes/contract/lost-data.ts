@@ -1,4 +1,4 @@
-/** What is left to do for a claim whose volume is out of reach, and has no copy. */
+/** The remedies for a claim whose volume is unreachable and has no copy. */
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { ClaimName } from "./claim-groups.ts";
@@ -9,7 +9,7 @@ export interface AsideClaim {
   readonly board: string;
 }
 
-/** The newest first. `volumes`: all of the fleet. */
+/** Newest first. `volumes`: all volumes of the fleet. */
 export function asideClaimsOf(of: PersistentVolume, volumes: readonly PersistentVolume[]): readonly AsideClaim[] {
   const epochOf = ({ metadata }: PersistentVolume) => Number(metadata.name.split("-").at(-1));
   return volumes

@@ -1,9 +1,9 @@
-/** Which directories no volume names. */
+/** Finds the directories that belong to no volume. */
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
 
-/** A board knows a volume that a person has made only while one of its pods uses it, so it may report too many. */
+/** A board sees a manually created volume only while one of its pods uses it, so it may report too many strays. */
 export function straysOf(report: VolumeReport | undefined, volumes: readonly PersistentVolume[]): LooseDirectory[] {
   const isNamed = ({ name }: LooseDirectory) =>
     volumes.some(

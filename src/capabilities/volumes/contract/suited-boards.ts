@@ -1,4 +1,4 @@
-/** The boards to which a volume's data can go, as a copy or for good. */
+/** Chooses the boards that can take a copy of a volume, or the volume itself. */
 
 import { siteLabel } from "../../../api/board-labels.ts";
 import { isNodeReady, type Node } from "../../../api/kinds/node.ts";
@@ -17,17 +17,17 @@ import { copyPlanOf } from "./copy-plan.ts";
 export interface Destination {
   readonly volume: PersistentVolume;
   readonly storageClass: StorageClass | undefined;
-  /** Those that use the volume. */
+  /** The pods that use the volume. */
   readonly pods: readonly Pod[];
   readonly nodes: readonly Node[];
-  /** All of the fleet. */
+  /** All volumes of the fleet. */
   readonly volumes: readonly PersistentVolume[];
 }
 
 /** The Nodes that can take the data now, the best one first. */
 export function suitedBoards({ volume, storageClass, pods, nodes, volumes }: Destination): readonly Node[] {
   const source = nodes.find(({ metadata }) => metadata.name === volume.metadata.labels?.[boardLabel]);
-  const promised = promisedBytes(volumes.filter(({ metadata }) => metadata.name !== volume.metadata.name));
+  const promised = allocatedBytes(volumes.filter(({ metadata }) => metadata.name !== volume.metadata.name));
   // The size of other disks is unknown.
   const neededBytes = isOnDataDisk(volume) ? storageBytes(volume.spec.capacity) : 0;
   const leftBytes = (node: Node) => diskBytes(node) - (promised.get(node.metadata.name) ?? 0);
@@ -53,7 +53,7 @@ export function isMetered({ metadata }: Node): boolean {
   return metadata.annotations?.[meteredAnnotation] === "true";
 }
 
-/** Whether the pods' selectors and tolerations allow the board. Taints of passing states, such as a cordon, do not count. */
+/** Whether the pods' selectors and tolerations allow the board. Temporary taints, such as a cordon, are ignored. */
 export function canRun(pods: readonly Pod[], node: Node): boolean {
   const taints = node.spec.taints?.filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
   return pods.every(
@@ -75,8 +75,8 @@ function isOnDataDisk({ spec }: PersistentVolume): boolean {
   return spec.local?.path.includes("/") !== true;
 }
 
-/** The capacities of each board's volumes and copies together. */
-function promisedBytes(volumes: readonly PersistentVolume[]): ReadonlyMap<string, number> {
+/** The total capacity of the volumes and copies on each board. */
+function allocatedBytes(volumes: readonly PersistentVolume[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const volume of volumes.filter(isOnDataDisk)) {
     for (const board of [volume.metadata.labels?.[boardLabel] ?? "", ...(copyPlanOf(volume)?.keepers ?? [])])

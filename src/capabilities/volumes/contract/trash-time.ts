@@ -27,7 +27,7 @@ export function validateTrashTime(storageClass: ApiObject): Cause[] {
   return [invalid(`metadata.annotations[${trashTimeAnnotation}]`, text.slice(0, 100), rule)];
 }
 
-/** The annotations for copies work on a claim too, so people expect that of this one. */
+/** Warns of this annotation on a claim. Users expect it to work there, because the annotations for copies do. */
 export function trashTimeWarnings(claim: ApiObject): string[] {
   if (trashTimeOf(claim) === undefined) return [];
   return [`${trashTimeAnnotation} has no effect on a claim: an administrator sets it on the claim's StorageClass`];

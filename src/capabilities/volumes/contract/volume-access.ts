@@ -1,4 +1,4 @@
-/** What other capabilities may do with the volumes of the board on which they run (`docs/design/trash.md`). */
+/** The access of other capabilities to the volumes of their own board (`docs/design/trash.md`). */
 import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
@@ -8,12 +8,12 @@ export const volumeAccessService = defineService<VolumeAccess>("access to volume
 
 export interface VolumeAccess {
   readonly directories: DirectoryAccess;
-  /** Whether a pod of the board uses the PersistentVolume or waits for it, also one that is still ending. */
+  /** Whether a pod of the board uses the PersistentVolume or waits for it. Terminating pods count. */
   isUsed(volume: string): boolean;
   /**
-   * Runs `lastPass` while no container writes to any of the data: after each pod's hooks, with all writers in one pause.
-   * They go on afterwards, whatever happens. Rejects if a hook fails, if a writer has started meanwhile, or after a pause of
-   * 60 s, without waiting for `lastPass`: what that has read counts only if this resolves.
+   * Runs each pod's hooks, pauses all writers of the data together, and runs `lastPass`. Always resumes the writers.
+   * Rejects if a hook fails, if a writer has started meanwhile, or after a pause of 60 s, without waiting for
+   * `lastPass`. The data that `lastPass` has read is valid only if this call resolves.
    */
   holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
 }
@@ -33,12 +33,12 @@ export interface VolumePlace {
 export interface DirectoryAccess {
   /** The volume's directory, which may not exist. Undefined for a volume that was created by hand. */
   directoryOf(place: VolumePlace): string | undefined;
-  /** Call it before the directory is read or replaced. False if its disk is missing; rejects if that does not answer. */
+  /** Call this before reading or replacing the directory. False if its disk is missing; rejects if the disk hangs. */
   open(directory: string): Promise<boolean>;
-  /** Empties the trash as far as `bytes` need it on the disk of `path`. Returns why they do not fit, if they do not. */
+  /** Empties the trash until `bytes` fit on the disk of `path`. If they still do not fit, returns the reason. */
   makeSpace(path: string, bytes: number): Promise<string | undefined>;
-  /** Removes data that was still arriving for a volume, and whose source still has it. Its name has `incomingPrefix`. */
+  /** Removes partly received data of a volume; the source still has that data. The name must have `incomingPrefix`. */
   removeIncoming(path: string): Promise<void>;
-  /** Makes `source` the volume's directory. The former one gets the name `aside`; without that, it must be empty. */
+  /** Makes `source` the volume's directory. The former one is renamed to `aside`; without `aside`, it must be empty. */
   replaceAside(directory: string, source: string, aside: string | undefined): Promise<void>;
 }

@@ -1,8 +1,8 @@
 /**
- * Copies of PersistentVolumes as tar archives: between two boards, or between a board and a client.
+ * Transfers of PersistentVolumes as tar archives: between two boards, or between a board and a client.
  *
- * A client opens a WebSocket at `volumesPath` and the volume's name. `from` and `to` in the query name boards; the client
- * takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
+ * A client opens a WebSocket at `volumesPath` and the volume's name. `from` and `to` in the query name boards; the
+ * client takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
  */
 import { z } from "zod";
 import { jsonLine, jsonLines } from "../../../protocol/json-lines.ts";
@@ -12,7 +12,7 @@ export const volumesPath = "/bramble/v1/volumes/";
 const byteCount = z.number().nonnegative();
 
 export const volumeNoteSchema = z.discriminatedUnion("type", [
-  /** About how long the archive will be; before its first bytes. */
+  /** The estimated size of the archive, sent before its first bytes. */
   z.object({ type: z.literal("size"), bytes: byteCount }),
   /** Sent to a client while an archive passes from board to board. */
   z.object({ type: z.literal("progress"), bytes: byteCount }),
@@ -25,7 +25,7 @@ export const volumeNoteSchema = z.discriminatedUnion("type", [
   }),
   /** From the receiver: everything is on its disk, and not in use yet. */
   z.object({ type: z.literal("received"), bytes: byteCount, sha256: z.string() }),
-  /** To the receiver: the copy is correct and replaces the volume's content. */
+  /** To the receiver: the archive is correct and replaces the volume's content. */
   z.object({ type: z.literal("keep") }),
   /** To a client: the request is done. */
   z.object({ type: z.literal("done") }),

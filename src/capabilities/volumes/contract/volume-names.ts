@@ -3,8 +3,8 @@
 /** On claims: the board that gets the volume, as Kubernetes' scheduler writes it. */
 export const selectedNodeAnnotation = "volume.kubernetes.io/selected-node";
 
-/** On PersistentVolumes that Bramble created: the volume of the same board whose data they begin with. */
-export const copyOfAnnotation = "bramble.io/copy-of";
+/** On PersistentVolumes that Bramble created as clones: the original volume, which is on the same board. */
+export const cloneOfAnnotation = "bramble.io/copy-of";
 
 /** On PersistentVolumes, by `bramble volume move`: the board that gets a copy, and then the volume. */
 export const moveToAnnotation = "bramble.io/move-to";
@@ -21,7 +21,7 @@ export const promoteDamagedAnnotation = "bramble.io/promote-damaged";
 /** On PersistentVolumes, by `bramble volume verify`: with each new value, the keepers compare their copies with the volume. */
 export const verifyAnnotation = "bramble.io/verify";
 
-/** On claims, by `bramble volume start-empty`: when the claim has begun anew. Backups of its former data then stay. */
+/** On claims, by `bramble volume start-empty`: the time of the empty start. Backups of the former data are kept. */
 export const startedEmptyAnnotation = "bramble.io/started-empty";
 
 /** On the claim of data that was put aside: the claim whose data it was. */
@@ -58,5 +58,5 @@ export const emptyStartPrefix = "empty-";
 /** On Nodes, by commands: IDs with commas between them. Stray directories go to the trash; those in the trash are removed. */
 export const discardAnnotation = "bramble.io/discard";
 
-/** On Nodes, by users: directories of volumes on other disks, with commas between them. A new card does not know them. */
+/** On Nodes, by users: comma-separated volumes directories on other disks. A reflashed board has no record of them. */
 export const volumeDisksAnnotation = "bramble.io/volume-disks";

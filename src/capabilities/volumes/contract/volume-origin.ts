@@ -1,4 +1,4 @@
-/** What is needed to make the claim of a directory again, after the fleet has forgotten both the claim and its volume. */
+/** The data needed to recreate the claim of a directory, after both the claim and its volume were deleted. */
 
 import { z } from "zod";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
@@ -8,8 +8,8 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 
 /**
- * On a PersistentVolume, from when its claim is deleted: the claim's labels and annotations, by which Helm knows its own, and the
- * source of a clone, which its manifest cannot add later.
+ * On a PersistentVolume, once its claim is deleted: the claim's labels and annotations, by which Helm recognizes its
+ * objects, and the source of a clone, which a manifest cannot add later.
  */
 export const claimMetadataAnnotation = "bramble.io/claim-metadata";
 
@@ -49,10 +49,10 @@ export function originOf({ metadata, spec }: PersistentVolume): VolumeOrigin | u
   };
 }
 
-/** Each directory in a board's trash has this text on the board's Node. */
+/** Limited, because the board's Node holds this text for each directory in the trash. */
 const metadataLengthMax = 2_000;
 const sourceLengthMax = 800;
-/** These describe one binding, or one manifest, and would be wrong on another claim. */
+/** These annotations describe one binding or one manifest, and would be wrong on another claim. */
 const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
 
 /** The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left out. */

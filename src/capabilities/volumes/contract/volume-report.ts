@@ -6,23 +6,23 @@ import { memoize } from "../../../lib/memoize.ts";
 import { volumeReportAnnotation } from "./volume-names.ts";
 import { volumeOriginSchema } from "./volume-origin.ts";
 
-/** A directory with users' data that is no volume. */
+/** A directory with user data that is not a volume. */
 const looseDirectorySchema = z.object({
-  /** What commands call it. */
+  /** The ID by which commands name the directory. */
   id: z.string(),
   /** The name that it has as a volume's directory. */
   name: z.string(),
-  /** The directory of volumes on another disk than the board's own, as a StorageClass names it. */
+  /** The volumes directory that a StorageClass names, if that is not on the board's own disk. */
   disk: z.string().optional(),
-  /** It is a copy of the volume, and may be older than the volume was. */
+  /** The directory is a copy, and may be older than the volume was. */
   isCopy: z.boolean().optional(),
   origin: volumeOriginSchema.optional(),
-  /** Absent until the board has counted them. */
+  /** Absent until the board has measured the size. */
   bytes: z.number().optional(),
 });
 export type LooseDirectory = z.infer<typeof looseDirectorySchema>;
 
-/** Why a directory went to the trash, in words for people. */
+/** The reasons for which a directory goes to the trash, as users see them. */
 const trashReasons = {
   deleted: "its volume was deleted",
   replaced: "other data replaced it",
@@ -47,7 +47,7 @@ const volumeReportSchema = z.object({
   trash: z.array(trashedSchema).default([]),
   /** Directories that no volume of the board names. */
   strays: z.array(looseDirectorySchema).default([]),
-  /** How many more of both the board has than fit into the report. */
+  /** The number of trashed and stray directories that do not fit into the report. */
   unlisted: z.int().default(0),
   /** Volumes whose directories exist, and that lack `createdAnnotation`. */
   created: z.array(z.string()).default([]),
@@ -66,7 +66,7 @@ export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | un
   return state === "absent" ? volumeReportSchema.parse({}) : value;
 });
 
-/** Of the lists of directories. Each change of the Node writes the whole report to the voters' disks. */
+/** Limits the lists of directories: each change of the Node writes the whole report to the voters' disks. */
 const listLengthMax = 48_000;
 
 /** Empty if there is nothing to report. */
@@ -77,7 +77,9 @@ export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string
     return length <= listLengthMax;
   };
   const unique = [...report.trash.filter((each) => !isSpare(each)), ...report.strays];
-  const listed = new Set([...inTurns(unique), ...inTurns(report.trash.filter(isSpare))].filter(fits));
+  const listed = new Set(
+    [...interleaveByNamespace(unique), ...interleaveByNamespace(report.trash.filter(isSpare))].filter(fits),
+  );
   const lists = Object.entries({
     ...report,
     trash: report.trash.filter((each) => listed.has(each)),
@@ -89,8 +91,8 @@ export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string
     : volumeReport.text({ ...Object.fromEntries(lists), ...(unlisted > 0 && { unlisted }) });
 }
 
-/** One of each namespace after the other, so that no namespace pushes the others out of the report. */
-function inTurns(directories: readonly LooseDirectory[]): LooseDirectory[] {
+/** Orders round-robin by namespace, so that no namespace pushes the others out of the report. */
+function interleaveByNamespace(directories: readonly LooseDirectory[]): LooseDirectory[] {
   return Array.from(Map.groupBy(directories, ({ origin }) => origin?.namespace).values())
     .flatMap((own) => own.map((directory, turn) => ({ directory, turn })))
     .sort((one, other) => one.turn - other.turn)

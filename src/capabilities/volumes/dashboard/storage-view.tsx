@@ -83,7 +83,7 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
               <Used claim={claim} />
             </td>
             <td class="cell-number cell-size" data-label="Capacity">
-              {spokenSize(sizeOf(claim))}
+              {sizeOrDash(sizeOf(claim))}
             </td>
             <td class="cell-board" data-label="Node">
               {claim.node === undefined ? (
@@ -120,7 +120,7 @@ function Used({ claim: { namespace, name, usedBytes } }: { readonly claim: Claim
   return isFull && usedBytes !== undefined ? (
     <Badge tone="warning">{`${formatBytes(usedBytes)}, full`}</Badge>
   ) : (
-    spokenSize(usedBytes)
+    sizeOrDash(usedBytes)
   );
 }
 
@@ -139,7 +139,7 @@ function Copies({ claim: { copies = [] } }: { readonly claim: ClaimState }) {
   );
 }
 
-function spokenSize(bytes: number | undefined) {
+function sizeOrDash(bytes: number | undefined) {
   return bytes === undefined ? <span class="nothing">–</span> : formatBytes(bytes);
 }
 

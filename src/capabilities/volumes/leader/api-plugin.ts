@@ -9,7 +9,7 @@ import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
 import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
 import { trashTimeOf, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
-import { openVolumeCopy } from "./archives/serve-volume-copy.ts";
+import { openArchiveTransfer } from "./archives/serve-volume-copy.ts";
 
 export const volumesApiPlugin: ApiPlugin = {
   kindRules: [
@@ -24,7 +24,7 @@ export const volumesApiPlugin: ApiPlugin = {
       name: "copies of claims",
       since: "0.6.0",
       onOlderBoards: "they neither send nor keep copies",
-      // Not the StorageClass, which every new leader creates.
+      // The StorageClass does not count, because every new leader creates it.
       isUsedBy: (object) =>
         isClaim(object) &&
         (object.spec.storageClassName === copiedClassName ||
@@ -41,8 +41,8 @@ export const volumesApiPlugin: ApiPlugin = {
     localClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
     localClass(copiedClassName, { [copiesAnnotation]: "1" }),
   ],
-  // A copy replaces data although its WebSocket is a GET, so it needs the right to POST, too.
-  streams: [{ prefix: volumesPath, rights: (asked) => [asked, { ...asked, verb: "post" }], open: openVolumeCopy }],
+  // A transfer replaces data although its WebSocket is a GET, so it needs the right to POST, too.
+  streams: [{ prefix: volumesPath, rights: (asked) => [asked, { ...asked, verb: "post" }], open: openArchiveTransfer }],
 };
 
 function localClass(name: string, annotations: Record<string, string>): FirstObject {

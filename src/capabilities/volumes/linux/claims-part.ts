@@ -1,4 +1,4 @@
-/** Gives the board's other parts what they need of volumes: claims, archives, measurements, and the space in the trash. */
+/** Provides the board's other parts with claims, archives, volume measurements, and the space in the trash. */
 import {
   claimDriverService,
   makeSpaceService,

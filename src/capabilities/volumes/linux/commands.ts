@@ -7,7 +7,7 @@ import { lossesTable } from "../cli/claim-losses.ts";
 import { assign, readVolumeOf } from "../cli/copy-volume.ts";
 import { drainClaims, rescueClaims } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
-import { addVolumeCommands, copyWith } from "../cli/volume-commands.ts";
+import { addVolumeCommands, archiveTransferWith } from "../cli/volume-commands.ts";
 import { podsOf, release, withoutPodsOfAll } from "../cli/without-pods.ts";
 import type { ClaimOperations } from "../contract/claim-operations.ts";
 
@@ -16,21 +16,21 @@ const leaveClaims = (description: string) => new Option("--leave-claims", descri
 export const volumeCommands: CommandSet<VolumeActions> = {
   actions: {
     checkVolumeFile: async (path, purpose) => (await import("./copy-volume.ts")).checkVolumeFile(path, purpose),
-    copyVolume: async (files, request, progress, signal) =>
-      (await import("./copy-volume.ts")).copyVolume(files, request, progress, signal),
+    transferArchive: async (files, request, progress, signal) =>
+      (await import("./copy-volume.ts")).transferArchive(files, request, progress, signal),
   },
   extend: (actions, io) => ({
     commands: { afterExec: (program) => addVolumeCommands(program, actions, io, sessionOpener(actions, io)) },
     beforeDrain: {
       option: leaveClaims("do not move claims to other boards: their pods wait for this one"),
       async run(drain, flags) {
-        if (!flags["leaveClaims"]) await drainClaims(drain, copyWith(actions, flags, io));
+        if (!flags["leaveClaims"]) await drainClaims(drain, archiveTransferWith(actions, flags, io));
       },
     },
     beforeBoardRemoval: {
       option: leaveClaims("cut it off at once, without moving its claims first; for a board that was stolen"),
       async run({ fleet, board }, flags) {
-        if (!flags["leaveClaims"]) await rescueClaims(fleet, board, io, copyWith(actions, flags, io));
+        if (!flags["leaveClaims"]) await rescueClaims(fleet, board, io, archiveTransferWith(actions, flags, io));
       },
     },
     statusSection: lossesTable,

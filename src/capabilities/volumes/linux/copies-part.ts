@@ -1,4 +1,4 @@
-/** Starts the board's work with copies of volumes when there is some: a plan in its slice, or a record on its disk. */
+/** Starts copying volumes once the board needs it: when its slice has a plan, or its disk has a record. */
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

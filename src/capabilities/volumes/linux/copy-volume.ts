@@ -1,4 +1,4 @@
-/** Copies volumes between boards, and between boards and files of this machine. */
+/** Transfers archives of volumes between boards, and between boards and files of this machine. */
 
 import { open, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname } from "node:path";
@@ -9,9 +9,9 @@ import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { requireNewFile } from "../../../platform/host/new-file.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import { ArchiveSummer } from "../board/archives/archive-sum.ts";
-import type { VolumeCopyRequest } from "../cli/volume-actions.ts";
+import type { ArchiveRequest } from "../cli/volume-actions.ts";
 import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";
-import { type ClientEnds, requestVolumeCopy } from "./volume-client.ts";
+import { type ClientEnds, requestArchiveTransfer } from "./volume-client.ts";
 
 /** Two blocks of zeros. */
 const endMarkBytes = 1024;
@@ -19,16 +19,16 @@ const endMarkBytes = 1024;
 type Progress = (bytes: number, of: number) => void;
 
 /** Returns the files that could not be read, if the request allows that. Throws `ApiError` and `UsageError`. */
-export async function copyVolume(
+export async function transferArchive(
   files: AdministratorFiles,
-  request: VolumeCopyRequest,
+  request: ArchiveRequest,
   progress: Progress,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const { volume, file, partial, live, ...boards } = request;
   const { server, user } = await administratorTransport(files);
   const ask = (ends: ClientEnds, onNote: (note: VolumeNote) => void, more: Readonly<Record<string, string>> = {}) =>
-    requestVolumeCopy(
+    requestArchiveTransfer(
       { ...user, server: `https://${server}` },
       volume,
       { ...boards, ...more, ...(partial === true && { partial: "true" }), ...(live === true && { live: "true" }) },
@@ -49,7 +49,7 @@ export async function copyVolume(
   return [];
 }
 
-/** Throws `UsageError` for a file with which the copy would fail. */
+/** Throws `UsageError` for a file with which the transfer would fail. */
 export async function checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void> {
   if (purpose === "save") return requireNewFile(path);
   await sizeOfArchive(path);
@@ -120,14 +120,14 @@ async function restore(path: string, ask: Ask, progress: Progress): Promise<void
   }
   const whole = (): NoteOf<"whole"> => {
     const result = sum.result();
-    // The board discards a copy whose sender does not confirm it.
+    // The board discards an archive that its sender does not confirm.
     requireSum(path, expected, result.sha256);
     return { type: "whole", ...result };
   };
   await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
 }
 
-/** Throws `UsageError` for a file without the mark at the end: tar(1) itself does not miss it after a cut between two files. */
+/** Throws `UsageError` for a file without the end mark: tar(1) accepts an archive that is cut between two files. */
 async function sizeOfArchive(path: string): Promise<number> {
   const end = Buffer.alloc(endMarkBytes, 1);
   let size = 0;
@@ -157,7 +157,7 @@ function requireSum(path: string, expected: string | undefined, found: string): 
   throw new UsageError(`${path} is damaged: it does not match ${sumPath(path)}. The volume is unchanged`);
 }
 
-/** As sha256sum(1) writes and checks it. */
+/** The checksum file, in the format of sha256sum(1). */
 function sumPath(path: string): string {
   return `${path}.sha256`;
 }

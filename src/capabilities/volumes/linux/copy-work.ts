@@ -21,7 +21,7 @@ import { BlockCopier } from "./copier/block-copier.ts";
 import { copyFiles } from "./copier/copy-files.ts";
 import { type CopyListener, copyPort, dialBoard, listenForCopies } from "./copier/mesh-links.ts";
 
-/** For voters that have restarted since the last pass. */
+/** The ages are sent again for voters that have restarted since the last pass. */
 const agesEveryMs = { usual: 30_000, metered: 600_000 };
 
 const recordsEveryMs = 10_000;
@@ -47,7 +47,7 @@ export class CopyWork {
   #server: { readonly address: string; readonly listener: CopyListener } | undefined;
   #reported: string | undefined;
   /** The times of the copies in the last message, and when that was sent. */
-  #told: { readonly times: string; readonly atMs: number } | undefined;
+  #lastSent: { readonly times: string; readonly atMs: number } | undefined;
 
   constructor(context: Context, recordsDirectory: string) {
     const { board, desired } = context;
@@ -57,7 +57,7 @@ export class CopyWork {
     this.#endRenewals = board.credentials.onChange((pki) => this.#server?.listener.renew(pki));
     desired.slice.subscribe(() => this.#loop.wake());
     desired.isInStep.follow(() => {
-      this.#told = undefined;
+      this.#lastSent = undefined;
       this.#loop.wake();
     });
   }
@@ -84,7 +84,7 @@ export class CopyWork {
     const text = copyReportsText(copies.reports);
     if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
     this.#reported = text;
-    const againMs = this.#tellAges(copies);
+    const againMs = this.#sendAges(copies);
     await this.#listen(
       copies,
       volumes.some(({ plan }) => plan.keepers.includes(node)),
@@ -166,15 +166,15 @@ export class CopyWork {
     this.#server = { address, listener: await listenForCopies(address, board.credentials.current, accept) };
   }
 
-  /** After each pass, and now and then. Returns the time until the next message. */
-  #tellAges({ ages }: BoardCopies): number | undefined {
+  /** Sends the ages after each pass, and periodically. Returns the time until the next message. */
+  #sendAges({ ages }: BoardCopies): number | undefined {
     const { link, clock, board, services } = this.#context;
     if (ages.length === 0) return undefined;
     const everyMs = board.telemetry.metered ? agesEveryMs.metered : agesEveryMs.usual;
     const times = ages.map(({ volume, time }) => `${volume} ${time}`).join();
-    const leftMs = this.#told?.times === times ? this.#told.atMs + everyMs - clock.monotonicMs() : 0;
+    const leftMs = this.#lastSent?.times === times ? this.#lastSent.atMs + everyMs - clock.monotonicMs() : 0;
     if (leftMs > 0) return leftMs;
-    this.#told = { times, atMs: clock.monotonicMs() };
+    this.#lastSent = { times, atMs: clock.monotonicMs() };
     const payload = Buffer.from(JSON.stringify({ copies: [...ages] } satisfies BoardTelemetry));
     services.traffic.send({ kind: "telemetry", bytes: payload.length });
     link.sendTelemetry(payload);

@@ -1,10 +1,10 @@
-/** Asks a voter to copy a PersistentVolume, and sends or receives its archive. */
+/** Asks a voter to transfer a PersistentVolume, and sends or receives its archive. */
 import { UsageError } from "../../../lib/errors.ts";
 import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
 import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
 import { type NoteOf, type VolumeNote, volumeNoteSchema, volumesPath } from "../contract/volume-copy.ts";
 
-/** The client's end of a copy; neither for a copy between boards. */
+/** The client's end of a transfer. A transfer between boards has neither field. */
 export interface ClientEnds {
   /** Called with one chunk after another. */
   readonly write?: (bytes: Buffer) => Promise<void>;
@@ -12,8 +12,8 @@ export interface ClientEnds {
   readonly read?: { readonly archive: AsyncIterable<Uint8Array>; readonly whole: () => NoteOf<"whole"> };
 }
 
-/** `query` is that of `protocol/volume-copy.ts`. Resolves when the request is done; throws `ApiError` and `UsageError`. */
-export function requestVolumeCopy(
+/** `query`: see `contract/volume-copy.ts`. Resolves when the request is done; throws `ApiError` and `UsageError`. */
+export function requestArchiveTransfer(
   user: KubeconfigUser,
   volume: string,
   query: Readonly<Record<string, string>>,

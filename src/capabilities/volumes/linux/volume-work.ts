@@ -1,4 +1,4 @@
-/** Connects the care of the volumes' directories to this board's slice, Node and events. */
+/** Connects `BoardVolumes` to this board's slice, Node and events. */
 
 import type { BoardPartContext, RunningPart } from "../../../platform/board/board-part.ts";
 import type { BoardClaims } from "../board/board-claims.ts";
@@ -28,7 +28,7 @@ export function startVolumeWork(context: BoardPartContext<{ readonly claims: Boa
     isUsed: (volume) => claims.isUsed(volume),
     onReport(report) {
       const text = volumeReportText(report);
-      // A board that has never had anything to report needs no annotation that says so.
+      // A board that has never had anything to report writes no empty annotation.
       hasReported ||= Boolean(text || ownNode()?.metadata.annotations?.[volumeReportAnnotation]);
       if (hasReported) reporter.node.annotate({ [volumeReportAnnotation]: text });
     },

@@ -1,4 +1,4 @@
-/** Starts the board's care of its volumes' directories when it has some: a volume in its slice, or their directory. */
+/** Starts managing volume directories once the board has a volume in its slice, or a volumes directory. */
 
 import { existsSync } from "node:fs";
 import { Lazy } from "../../../lib/lazy.ts";

@@ -92,7 +92,7 @@ export class SimulatedStage implements Stage, Disposable {
     const running = brambleCommand(line, {
       actions: {
         connect: async () => connectionTo(this.#voter.api),
-        copyVolume: () => Promise.reject(new Error("the simulation sends no archives through a voter")),
+        transferArchive: () => Promise.reject(new Error("the simulation sends no archives through a voter")),
       },
       nowMs: clock.nowMs(),
       meanwhile: (delayMs) => delay(clock, delayMs, new AbortController().signal),

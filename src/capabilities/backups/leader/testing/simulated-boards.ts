@@ -18,7 +18,7 @@ export class SimulatedBoards implements BoardStreams {
   unreadable: string[] = [];
   /** The number of files in each volume, by its name, and in each path. */
   readonly files = new Map<string, number>();
-  /** Of the directories at paths. */
+  /** The origin of the directory at each path. */
   readonly origins = new Map<string, string>();
   readonly away = new Set<string>();
   /** The reasons for which jobs fail. */

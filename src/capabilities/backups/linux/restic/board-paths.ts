@@ -1,4 +1,4 @@
-/** Paths of this board in backups: where they really are, and how their content is replaced. */
+/** Resolves the paths of this board that are in backups, and replaces their content. */
 import { chmod, chown, lstat, mkdir, readdir, readFile, realpath, rename } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { ignoreMissing } from "../../../../lib/errors.ts";
@@ -15,10 +15,10 @@ export interface ChosenPath {
 }
 
 export interface FoundPath {
-  /** Without links. */
+  /** The path with symbolic links resolved. */
   readonly real: string;
   readonly type: "directory" | "mountPoint" | "file" | "missing";
-  /** Of a directory, if its file system knows when it was created. Another directory at the same path has another. */
+  /** Identifies a directory by its creation time, if the file system records that. A recreated directory differs. */
   readonly origin?: string;
 }
 
@@ -48,12 +48,12 @@ export async function findPath({ path, root }: ChosenPath): Promise<FoundPath> {
   return { real, type, ...(found.birthtimeMs > 0 && { origin: Math.round(found.birthtimeMs).toString(36) }) };
 }
 
-/** Where the data for a path arrives: on its file system. A restore that was broken off may have left it. */
+/** Where the data for a path is received, on the same file system. An aborted restore may have left files there. */
 export function incomingPlace({ real, type }: FoundPath): string {
   return join(type === "mountPoint" ? real : dirname(real), `.bramble-incoming-${basename(real)}`);
 }
 
-/** Removes only what a restore has fetched, which the repository still has. */
+/** Removes only data that a restore has fetched, which the repository still has. */
 export function clearIncoming(found: FoundPath): Promise<void> {
   return removeTree(incomingPlace(found));
 }
@@ -62,7 +62,7 @@ export function clearIncoming(found: FoundPath): Promise<void> {
 export async function replacePath(found: FoundPath, fetched: string, mark: number): Promise<string | undefined> {
   const { real, type } = found;
   if (type === "mountPoint") return replaceEntries(found, fetched, mark);
-  // An empty directory goes aside, too: a running pod may be about to write to it.
+  // An empty directory is put aside, too: a running pod may be about to write to it.
   const aside = type === "missing" ? undefined : await freeName(`${real}.aside-${mark}`);
   if (aside !== undefined) await rename(real, aside);
   await rename(fetched, real);
@@ -99,7 +99,7 @@ async function freeName(path: string): Promise<string> {
   return (await lstat(path).catch(ignoreMissing)) === undefined ? path : freeName(`${path}-1`);
 }
 
-/** The part that does not exist stays as it is written. */
+/** Resolves the existing part of the path, and keeps the rest as written. */
 async function realPathOf(path: string): Promise<string> {
   return (await realpath(path).catch(ignoreMissing)) ?? join(await realPathOf(dirname(path)), basename(path));
 }

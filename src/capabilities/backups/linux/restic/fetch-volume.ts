@@ -23,7 +23,7 @@ export async function fetchVolume(
     `--target=${place}`,
     snapshot,
   ]);
-  // It has the name that the volume had then.
+  // The top directory has the name that the volume had at the time of the backup.
   const [top, ...others] = await readdir(place, { withFileTypes: true });
   if (top === undefined || !(top.isDirectory() || (mayBeFile && top.isFile())) || others.length > 0)
     throw new BackupError("BackupMissing", `the snapshot ${snapshot} is not that of a claim: choose another backup`);

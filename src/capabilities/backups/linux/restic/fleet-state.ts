@@ -20,7 +20,7 @@ export async function saveState(
   return (await takeSnapshot(restic, labels, [...parentOptions(null), ...names], {})).snapshot;
 }
 
-/** Returns the path of the state, which has its keys beside it, and lasts as long as `restic`. Throws `BackupError`. */
+/** Returns the state file's path. It and the keys beside it last as long as `restic`. Throws `BackupError`. */
 export async function fetchState(
   restic: Restic,
   snapshot: string,

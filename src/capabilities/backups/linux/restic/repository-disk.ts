@@ -6,12 +6,12 @@ import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
 /**
- * While its disk is not mounted, a path leads to the card below the mount point. The repository's own directory may be
- * missing, but not its parent. Throws `BackupError`.
+ * While its disk is not mounted, a path leads to the SD card below the mount point. The repository's own directory may
+ * be missing, but not its parent. Throws `BackupError`.
  */
 export async function requireRepositoryDisk(repository: Repository, dataDirectory: string): Promise<void> {
   const { address: path, place, allowSystemDisk } = repository;
-  // It may be a server's directory.
+  // The path may be on a file server.
   await boardMounts.requireAnswer(dirname(path));
   if ((await deviceOf(dirname(path))) === undefined)
     throw new BackupError(

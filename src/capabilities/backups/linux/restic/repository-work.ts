@@ -1,4 +1,4 @@
-/** What is done to a repository as a whole: opening, listing, removing and checking. */
+/** Operations on a whole repository: opening, listing, removing and checking. */
 import { readdir } from "node:fs/promises";
 import { z } from "zod";
 import { resticSnapshotSchema, type SnapshotList, shortId } from "../../contract/backup-catalogue.ts";
@@ -8,9 +8,9 @@ import { deletionRefused } from "./restic-failure.ts";
 import { removeStaleLocks } from "./stale-locks.ts";
 
 const openMsMax = 120_000;
-/** Of `forget`, from restic 0.19 on. */
+/** The exit status of an incomplete `forget`, from restic 0.19 on. */
 const partlyRemovedStatus = 3;
-/** restic 0.14 has no exit status for it, and asks the same question whatever keeps it from the repository's first file. */
+/** restic 0.14 has no exit status for a missing repository, and prints the same hint for any failure to open one. */
 const missingPattern = /does not exist|no such file/i;
 
 /** Takes no lock, so it works on a repository that is full, locked or read-only. Throws `BackupError`, like all below. */
@@ -48,7 +48,7 @@ export async function openRepository(restic: Restic, mayCreate: boolean): Promis
   return { snapshots: [], unreadable: [] };
 }
 
-/** What an interrupted `restic init` or a new file system may have left. */
+/** Names that an interrupted `restic init` or a new file system may have left. */
 const harmlessNames = ["data", "index", "keys", "locks", "snapshots", "lost+found"];
 
 async function requireNoOtherFiles({ repository: { address, place } }: Restic): Promise<void> {
@@ -60,7 +60,7 @@ async function requireNoOtherFiles({ repository: { address, place } }: Restic): 
   );
 }
 
-/** Some versions of restic end with 0 although they could remove nothing. */
+/** Some versions of restic exit with 0 although they could remove nothing. */
 export async function forgetSnapshots(restic: Restic, snapshots: readonly string[]): Promise<void> {
   const forgotten = await restic.run(["forget", "--quiet", ...snapshots], { tolerates: partlyRemovedStatus });
   const left = (await restic.list("snapshots", openMsMax)).filter((id) => snapshots.includes(shortId(id)));

@@ -7,7 +7,7 @@ import { parseRepository } from "../../contract/repository-address.ts";
 export interface ResticAccess {
   readonly options: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** By path; they must exist while restic runs. */
+  /** File contents by path. The files must exist while restic runs. */
   readonly files: Readonly<Record<string, string>>;
   /** The file to which ssh adds its messages. restic would pass them on, but loses them if ssh ends quickly. */
   readonly sshLog?: string;

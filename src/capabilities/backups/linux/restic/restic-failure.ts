@@ -1,6 +1,6 @@
 /**
- * Explains why restic has failed. Versions from 0.17 on have exit statuses for the common causes; earlier ones end with 1,
- * and only their wording tells.
+ * Explains why restic has failed. Versions from 0.17 on have exit statuses for the common causes; earlier ones exit
+ * with 1, so their messages are matched.
  */
 import { z } from "zod";
 import { jsonAs, jsonOf } from "../../../../lib/json-of.ts";
@@ -10,7 +10,7 @@ import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 export interface ResticEnd {
   /** restic's first argument, such as `backup`. */
   readonly command: string;
-  /** Undefined if a signal ended it. */
+  /** Undefined if a signal ended restic. */
   readonly status: number | undefined;
   readonly stderr: string;
   /** The messages of the ssh that restic has started. */
@@ -28,16 +28,16 @@ const fullPattern = /no space left|insufficient storage|quota ?exceeded|XMinioSt
 const capPattern = /cap[ _]exceeded/i;
 const deniedPattern =
   /permission denied|access ?denied|access key|signature|forbidden|unauthorized|host key verification|certificate/i;
-/** What `check` says of data that it has received, or that the server does not have. */
+/** The messages of `check` about data that is damaged, or missing on the server. */
 const damagePattern =
   /ciphertext verification|does not match|invalid data|not found in (index|repo)|unexpected file size|does not exist|no such file/i;
 const transportPattern =
   /connection (refused|reset|lost|closed)|broken pipe|time(d )?out|unreachable|no route|no such host|dial tcp|unexpected EOF|: EOF|HTTP response|server response|internal ?error|unavailable|slow ?down|reduce your request|ssh command exited/i;
-/** Linux takes no longer path. */
+/** Linux's PATH_MAX. */
 const pathBytesMax = 4_096;
 
-/** From 0.17 on, restic tries a failed request again for a quarter of an hour. A short command is not worth that. */
-export function isHopeless(stderr: string, isShort: boolean): boolean {
+/** From 0.17 on, restic retries a failed request for a quarter of an hour. That is too long for a short command. */
+export function isRetryPointless(stderr: string, isShort: boolean): boolean {
   return (
     fullPattern.test(stderr) ||
     capPattern.test(stderr) ||
@@ -84,7 +84,7 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
       "CheckFailed",
       `${at} is damaged (${quote(line)}): \`restic check --read-data\` tells which files are concerned`,
     );
-  // A refused signature "does not match", too.
+  // The message for a refused signature also contains "does not match".
   const damage = lines.find((line) => damagePattern.test(line) && !deniedPattern.test(line));
   if (command === "check" && damage !== undefined) return damaged(damage);
   const cap = find(capPattern);
@@ -102,7 +102,7 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
   const transport = find(transportPattern);
   // `check` ends in the same way for damage and for data that it could not fetch.
   if (command === "check" && transport === undefined) return damaged(find(/^Fatal: /) ?? lines.at(-1));
-  // ssh tells the cause before restic tells of its end.
+  // ssh prints the cause before restic reports that ssh has ended.
   const cause =
     find(/^subprocess /) ??
     (command === "check" ? transport : find(/^Fatal: /)) ??

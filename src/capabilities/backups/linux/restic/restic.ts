@@ -7,9 +7,9 @@ import { installProgram } from "../../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { type ResticAccess, resticAccess } from "./restic-access.ts";
-import { isHopeless, resticFailure } from "./restic-failure.ts";
+import { isRetryPointless, resticFailure } from "./restic-failure.ts";
 
-/** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the card. */
+/** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the SD card. */
 const scratchParent = "/dev/shm";
 const scratchName = "bramble-restic";
 const errorLengthMax = 32_768;
@@ -18,7 +18,7 @@ const mebibyte = 1024 * 1024;
 
 export interface ResticRun {
   readonly cwd?: string;
-  /** A command that runs restic, which is appended to it. */
+  /** A wrapper command, to which restic's command line is appended. */
   readonly behind?: readonly string[];
   readonly timeoutMs?: number;
   /** Ends this run only. */
@@ -29,7 +29,7 @@ export interface ResticRun {
 
 export interface ResticOutcome {
   readonly output: Buffer;
-  /** Its last part. */
+  /** Only the end of the output. */
   readonly stderr: string;
   readonly status: number;
 }
@@ -51,15 +51,15 @@ export class Restic implements AsyncDisposable {
   }
 
   /**
-   * Installs restic if it is missing; throws `UsageError` if that fails. `user` names who may `removeScratch` afterwards.
-   * Without `cache`, a directory, restic's cache lasts as long as this object.
+   * Installs restic if it is missing; throws `UsageError` if that fails. `user` is the name for a later
+   * `removeScratch`. Without the directory `cache`, restic's cache lasts as long as this object.
    */
   static async open(repository: Repository, user: string, signal: AbortSignal, cache?: string): Promise<Restic> {
     if (!isInstalled("restic")) await installProgram("restic");
     if (repository.address.startsWith("sftp:") && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
     const restic = new Restic(repository, await makeScratch(user), signal, cache);
     try {
-      // restic 0.14 does not create it for a check, and then fetches each listing of a directory by itself.
+      // restic 0.14 does not create the cache for a check, and then fetches each directory listing separately.
       await mkdir(restic.#cache, { recursive: true });
       for (const [path, text] of Object.entries(restic.#access.files)) await writeFile(path, text, { mode: 0o600 });
       return restic;
@@ -78,7 +78,7 @@ export class Restic implements AsyncDisposable {
     signal.throwIfAborted();
     if (end.status !== undefined && [0, run.tolerates].includes(end.status))
       return { output, stderr: end.stderr, status: end.status };
-    // What it has said until then may name the cause.
+    // restic's output before the timeout may name the cause.
     if (!isLate || end.stderr.includes("retrying"))
       throw resticFailure(
         { ...end, sshLog, command: args[0] ?? "" },
@@ -99,7 +99,7 @@ export class Restic implements AsyncDisposable {
     await rm(this.scratch, { recursive: true, force: true });
   }
 
-  /** What ssh has said since the last call. */
+  /** The messages of ssh since the last call. */
   async #takeSshLog(): Promise<string> {
     const path = this.#access.sshLog;
     if (path === undefined) return "";
@@ -118,7 +118,7 @@ export class Restic implements AsyncDisposable {
       cwd,
       env: this.#environment(),
       stdio: ["ignore", "pipe", "pipe"],
-      // So that ssh ends with it.
+      // A process group of its own, so that ssh ends with restic.
       detached: true,
       timeoutMs,
       signal,
@@ -128,7 +128,7 @@ export class Restic implements AsyncDisposable {
       keepsStderrEnd: true,
     });
     restic.child.stderr?.on("data", () => {
-      if (isHopeless(restic.stderr(), timeoutMs !== undefined)) restic.stop();
+      if (isRetryPointless(restic.stderr(), timeoutMs !== undefined)) restic.stop();
     });
     const { status, error, stderr, output, isLate, isStopped } = await finishProcess(restic);
     if (error !== undefined) return { status: 1, stderr: `Fatal: ${error.message}`, output, isLate };
@@ -174,7 +174,7 @@ export function makeScratch(user: string): Promise<string> {
   return mkdtemp(join(scratchParent, scratchPrefix(user)));
 }
 
-/** Removes what a killed process of that user has left. */
+/** Removes the scratch directories that a killed process of that user has left. */
 export async function removeScratch(user: string): Promise<void> {
   const names = (await readdir(scratchParent)).filter((name) => name.startsWith(scratchPrefix(user)));
   for (const name of names) await rm(join(scratchParent, name), { recursive: true, force: true });

@@ -1,7 +1,7 @@
 /**
- * Saves directories that are being written to. The first passes run beside the writers. If anything has changed meanwhile,
- * second passes read the changed files while the writers are held still, once for all. The result is what a power cut would
- * have left.
+ * Saves directories that are being written to. The first passes run beside the writers. If anything has changed
+ * meanwhile, second passes read the changed files during one common pause of the writers. The result is
+ * crash-consistent.
  */
 import { randomUUID } from "node:crypto";
 import { constants } from "node:fs";
@@ -23,11 +23,11 @@ import { parentOptions, type TakenSnapshot, takeSnapshot } from "./take-snapshot
 const marginMs = 2_000;
 const gateCheckMs = 20;
 
-/** A restic that waits for the pause keeps about 70 MB. Further ones start within the pause. */
+/** Each restic that waits for the pause uses about 70 MB. Further ones start during the pause. */
 const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
 
 interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty"> {
-  /** Or a single file. */
+  /** May also be a single file. */
   readonly directory: string;
 }
 
@@ -88,7 +88,7 @@ export async function saveVolumes<Volume extends SavedVolume>(
 }
 
 async function firstPass(restic: Restic, { directory, labels, parent, mayBeEmpty }: SavedVolume): Promise<Begun> {
-  const place = { cwd: dirname(directory), behind: confinedTo(directory) };
+  const place = { cwd: dirname(directory), behind: noSymlinkMountCommand(directory) };
   const pass = async (options: readonly string[], run: ResticRun) => {
     const args = ["--one-file-system", ...options, "--", basename(directory)];
     const taken = await takeSnapshot(restic, labels, args, { ...place, ...run });
@@ -188,8 +188,8 @@ async function openGate(gate: string, restic: Promise<unknown>) {
 }
 
 /**
- * A write through a memory map changes a file's times only if the page was clean. So all pages are written out first, and a
- * file whose time has changed since then may change again unseen: `mark` makes restic read it in any case.
+ * A write through a memory map changes a file's times only if the page was clean. So all pages are flushed first. A
+ * file whose time has changed since then may change again unseen, so `mark` makes restic always read it.
  */
 async function watchChanges(directory: string, scratch: string) {
   const reference = join(scratch, `since-${randomUUID()}`);
@@ -200,7 +200,7 @@ async function watchChanges(directory: string, scratch: string) {
   const find = (...action: string[]) =>
     runLongCommand(["env", "PATH=/usr/bin:/bin", "find", directory, "-xdev", "-cnewer", reference, ...action]);
   return {
-    // It fails over a file that has just been removed.
+    // The search fails if a file has just been removed.
     exist: () =>
       find("-print", "-quit").then(
         (found) => found !== "",
@@ -211,6 +211,6 @@ async function watchChanges(directory: string, scratch: string) {
 }
 
 /** A mount on which no link is followed, even if a pod replaces a directory by one while restic is in it. */
-function confinedTo(directory: string): string[] {
+function noSymlinkMountCommand(directory: string): string[] {
   return ["unshare", "--mount", "sh", "-c", 'mount --bind -o ro,nosymfollow "$0" "$0" && exec "$@"', directory];
 }

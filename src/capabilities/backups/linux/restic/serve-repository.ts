@@ -11,7 +11,7 @@ import { pipeline } from "node:stream/promises";
 import { hasErrorCode, ignoreCodes } from "../../../../lib/errors.ts";
 import { syncDirectory } from "../../../../platform/host/write-durably.ts";
 
-/** Stays free, because removing old backups has to write, too. */
+/** This much space stays free, because removing old backups has to write, too. */
 const reservedBytes = 32 * 1024 * 1024;
 const connectionsMax = 32;
 const namePattern = /^[0-9a-f]{64}$/;
@@ -26,7 +26,7 @@ export interface ServedRepository extends Disposable {
 export async function serveRepository(directory: string, host: string): Promise<ServedRepository> {
   const login = `bramble:${randomBytes(24).toString("hex")}`;
   const expected = sha256(`Basic ${btoa(login)}`);
-  // A pack may take long on a thin link.
+  // A pack may take long on a slow link.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     const end = (status: number) => response.writeHead(status, { "content-length": 0 }).end();
     if (!timingSafeEqual(sha256(request.headers.authorization ?? ""), expected)) return void end(401);
@@ -47,7 +47,7 @@ export async function serveRepository(directory: string, host: string): Promise<
   };
 }
 
-/** Returns the status of an answer without a body; undefined if it has answered. */
+/** Returns the status of a response without a body; undefined if the response is already sent. */
 async function answer(root: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
   const [isKnown, type, name] = pathPattern.exec(request.url ?? "") ?? [];
   if (isKnown === undefined) return 404;

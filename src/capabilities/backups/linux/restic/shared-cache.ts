@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { makeScratch } from "./restic.ts";
 
-/** The leader sends a board's next job at once. The cache is in memory, so it goes soon after the last one. */
+/** The leader sends a board's next job at once. The cache uses memory, so it is removed soon after the last job. */
 const idleMsMax = 15_000;
 
 export class SharedCache {
@@ -32,7 +32,7 @@ export class SharedCache {
   #remove(): void {
     const path = this.#path;
     this.#path = undefined;
-    // What stays is removed at the board's next start.
+    // Leftovers are removed at the board's next start.
     if (path !== undefined) rm(path, { recursive: true, force: true }).catch(() => {});
   }
 }

@@ -13,8 +13,8 @@ const staleAfterMs = 30 * 60_000;
 const lockSchema = z.object({ time: z.string(), hostname: z.string(), pid: z.int() });
 
 /**
- * `mistaken`: its program has ended, and another one has the PID. `unreadable`: its program has just renewed or removed it, or
- * a power cut has damaged it for good.
+ * `mistaken`: the lock's process has ended, and another one has the PID. `unreadable`: the process has just renewed or
+ * removed the lock, or a power cut has damaged the lock.
  */
 type LockState = "held" | "stale" | "mistaken" | "unreadable";
 
@@ -25,7 +25,7 @@ export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promi
     states.add(await stateOf(restic, id, timeoutMs));
     if (states.has("held")) break;
   }
-  // A held lock keeps the repository from being pruned anyway, so the others can wait for the next run.
+  // A held lock prevents pruning anyway, so the other locks can wait for the next run.
   if (states.has("held")) return;
   if (states.has("mistaken")) {
     // An unreadable lock may be held, so the mistaken one stays until it is stale by its age.

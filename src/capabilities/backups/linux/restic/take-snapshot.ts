@@ -19,7 +19,7 @@ export interface TakenSnapshot {
   readonly isComplete: boolean;
 }
 
-/** Without them, restic loads every snapshot to find the parent. `null`: there is none. */
+/** Without these options, restic loads every snapshot to find the parent. `null`: there is no parent. */
 export function parentOptions(parent: string | null | undefined): string[] {
   if (parent === undefined) return [];
   return [parent === null ? "--force" : `--parent=${parent}`];

@@ -2,7 +2,7 @@
 import type { DeviceFile, DeviceFiles, FoundDevice, PathContent } from "../ports.ts";
 
 export class SimulatedDevices implements DeviceFiles {
-  /** How often the board has asked for anything. */
+  /** Counts the board's calls. */
   calls = 0;
   /** By port. */
   readonly #sticks = new Map<string, FoundDevice>();

@@ -26,7 +26,7 @@ export class ArchiveSummer {
     }
   }
 
-  /** Call it once, at the end. */
+  /** Call this once, after the last chunk. */
   result(): ArchiveSum {
     return { bytes: this.#bytes, sha256: this.#hash.digest("hex") };
   }

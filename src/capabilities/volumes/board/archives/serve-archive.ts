@@ -1,4 +1,4 @@
-/** Serves the streams that send and receive the content of this board's volumes as archives, or give it up. */
+/** Serves the streams that send or receive a volume of this board as an archive, or move its directory to the trash. */
 
 import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
 import type { RequestOf, StreamServers } from "../../../../agent/streams/stream-servers.ts";
@@ -7,7 +7,7 @@ import { encodeNote, notesIn } from "../../contract/volume-copy.ts";
 import { ArchiveSummer } from "./archive-sum.ts";
 import { VolumeArchives, type VolumeArchivesOptions } from "./volume-archives.ts";
 
-/** How many unreadable files are named. Further ones are only counted. */
+/** Maximum number of unreadable files that are named. Further ones are only counted. */
 const problemsMax = 50;
 
 export function archiveServers(options: VolumeArchivesOptions): StreamServers {
@@ -44,7 +44,7 @@ async function send(
   await stream.write(2, encodeNote({ type: "whole", ...sum.result(), problems }));
 }
 
-/** The archive is on channel 0, the answer on channel 1, and the decision about the copy on channel 2. */
+/** The archive is on channel 0, the answer on channel 1, and the decision to keep the archive on channel 2. */
 async function receive(
   archives: VolumeArchives,
   stream: StreamEndpoint,

@@ -1,6 +1,6 @@
 /**
- * Reads, replaces and gives up the content of this board's volumes as archives. Only directories that Bramble has created
- * are touched.
+ * Reads and replaces this board's volumes as archives, and trashes the directories of moved volumes. Touches only
+ * directories that Bramble has created.
  */
 
 import { dirname } from "node:path";
@@ -18,7 +18,7 @@ import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
 export interface VolumeArchivesOptions {
   readonly directories: VolumeDirectories;
   readonly archiver: Archiver;
-  /** Whether a pod of this board uses the PersistentVolume, also one that is still ending. */
+  /** Whether a pod of this board uses the PersistentVolume. Terminating pods count. */
   readonly isUsed: (volume: string) => boolean;
   /** Whether the PersistentVolume belongs to this board. */
   readonly isHere: (volume: string) => boolean;
@@ -53,8 +53,8 @@ export class VolumeArchives {
   }
 
   /**
-   * Unpacks an archive beside the volume's present content. `keep` then replaces that, and `discard` removes the copy.
-   * Throws `StreamRefusal`, before anything is read, if the volume is in use or the disk too full.
+   * Unpacks an archive beside the volume's directory. `keep` then replaces the directory; `discard` removes the new
+   * files. Throws `StreamRefusal`, before anything is read, if the volume is in use or the disk too full.
    */
   async receive(target: VolumePlace, sizeBytes: number, signal: AbortSignal): Promise<IncomingArchive> {
     const directory = await this.#directoryOf(target);
@@ -109,7 +109,7 @@ export class VolumeArchives {
     if (this.#options.isHere(source.volume)) {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
     }
-    // The other board may have got other data, as from a file. So this directory does not count as spare.
+    // The other board may have different data, such as that of a file. So this directory does not count as spare.
     await this.#options.directories.giveUp(directory, "reassigned");
   }
 
@@ -137,6 +137,6 @@ export interface IncomingArchive {
   /** Resolves when everything is on the disk. */
   unpack(archive: AsyncIterable<Uint8Array>): Promise<ArchiveSum>;
   keep(): Promise<void>;
-  /** Call it in any case, at the end. */
+  /** Always call this at the end. */
   discard(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** All of a board's work with the copies of volumes (`docs/design/claim-copies.md`). */
+/** Sends and keeps the copies of volumes on one board (`docs/design/claim-copies.md`). */
 
 import { messageOf } from "../../../../lib/errors.ts";
 import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
@@ -15,7 +15,7 @@ import { VolumeDuty } from "./volume-duty.ts";
 const offerMsMax = 15_000;
 
 export interface BoardCopiesOptions extends CopyContext {
-  /** Those on the board's Node, from an earlier process. */
+  /** The reports that an earlier process left on the board's Node. */
   readonly reports: ReadonlyMap<string, CopyReport>;
   /** `reports`, `ages` or `orphans` may have changed. */
   readonly onChange: () => void;
@@ -42,7 +42,7 @@ export class BoardCopies {
     return copies;
   }
 
-  /** Call it again while there are `damagedRecords`, which a person may have removed. */
+  /** Call this again while there are `damagedRecords`: an administrator may have removed the files. */
   async readRecords(): Promise<void> {
     const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
     for (const [name, record] of records)
@@ -50,7 +50,7 @@ export class BoardCopies {
     this.#damaged = records.flatMap(([name, record]) => (record === undefined ? name : []));
   }
 
-  /** The volumes for which the board does nothing, because it cannot read what it has done so far. */
+  /** The volumes whose records are unreadable. The board does nothing for these volumes. */
   get damagedRecords(): readonly string[] {
     return this.#damaged;
   }
@@ -68,7 +68,7 @@ export class BoardCopies {
     }
   }
 
-  /** Serves a board that has connected, and has proven its name. */
+  /** Serves a connection from an authenticated board. */
   async accept(from: string, link: CopyLink): Promise<void> {
     const { node, clock, log } = this.#options;
     try {
@@ -101,7 +101,7 @@ export class BoardCopies {
     return Array.from(this.#duties).flatMap(([volume, { kept }]) => (kept.age ? [{ volume, ...kept.age }] : []));
   }
 
-  /** The places of complete copies whose volumes the fleet no longer has. They may be all that is left of the data. */
+  /** The paths of complete copies whose volumes no longer exist. Such a copy may be the only data left. */
   get orphans(): readonly string[] {
     return Array.from(this.#duties.values()).flatMap(({ isOrphan, kept }) => (isOrphan ? [kept.place] : []));
   }

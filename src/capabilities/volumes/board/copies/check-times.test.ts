@@ -1,12 +1,12 @@
 import { expect, it } from "vitest";
-import type { WeekShare } from "../transfer/ports.ts";
+import type { EntryRange } from "../transfer/ports.ts";
 import { readEveryMs, shareBetween } from "./check-times.ts";
 
 const dayMs = 24 * readEveryMs;
 
 /** The part of all entries that a board reads which starts every day, and runs for so many hours. */
 function readIn(days: number, hours: number): number {
-  const shares: WeekShare[] = [];
+  const shares: EntryRange[] = [];
   for (let day = 0; day < days; day += 1) {
     const startMs = Date.UTC(2030, 0, 1, 8) + day * dayMs;
     let untilMs = startMs - 2 * readEveryMs;

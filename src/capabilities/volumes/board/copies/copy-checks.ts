@@ -1,6 +1,6 @@
 /**
- * When a keeper checks its copy of one volume, and what it has found (`docs/design/verified-copies.md`). Nothing here is
- * stored: the checks of a sound copy write nothing.
+ * Schedules a keeper's checks of one copy, and holds their findings (`docs/design/verified-copies.md`). Nothing here is
+ * stored: the checks of an intact copy write nothing.
  */
 
 import { delay } from "../../../../lib/clock.ts";
@@ -13,9 +13,9 @@ import { readEveryMs, shareBetween, statusEveryMs } from "./check-times.ts";
 import type { Offer } from "./greeting.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 
-/** Of the content before a promotion, for which an application waits. */
+/** Time limit for reading the content before a promotion, because an application is waiting. */
 const promotionReadMsMax = 3_000;
-/** The board's applications start first. */
+/** The first read waits, so that the board's applications can start. */
 const firstReadMs = 600_000;
 
 export class CopyChecks {
@@ -27,13 +27,13 @@ export class CopyChecks {
   #damage: string | undefined;
   #sourceDamage: { readonly text: string; readonly epoch: number } | undefined;
   #lacksSums = false;
-  /** The requests in the board's own slice, and those that it has served. */
+  /** The verification requests in the board's own slice, and those that the board has served. */
   #requests: readonly string[] = [];
   #verified = new Set<string>();
   #repaired: string | undefined;
   #checkedRound: number | undefined;
 
-  /** `earlier`: what an earlier process has reported. It stands until a check says otherwise. */
+  /** `earlier`: the report of an earlier process. It is valid until a check has another result. */
   constructor(context: CopyContext, place: string, earlier: KeptCopy | undefined, onChange: () => void) {
     this.#context = context;
     this.#place = place;
@@ -55,12 +55,12 @@ export class CopyChecks {
     return this.#verified.has(forMove) && this.#damage === undefined;
   }
 
-  /** Likewise by a promotion. */
+  /** Whether the copy may become the volume by a promotion. */
   get isReadyForPromotion(): boolean {
     return this.#damage === undefined || this.#volume?.promotesDamaged === this.#context.node;
   }
 
-  /** The checks run while the board keeps a complete copy. Before a promotion, this resolves once it is checked. */
+  /** Runs the checks while the board keeps a complete copy. Before a promotion, resolves once the copy is checked. */
   async follow(volume: PlannedVolume | undefined, isComplete: boolean): Promise<void> {
     const { node } = this.#context;
     const requests = volume === undefined ? [] : verificationRequests(volume.plan, volume.verify, node);
@@ -92,7 +92,7 @@ export class CopyChecks {
     pass: (checks: PassChecks) => Promise<T>,
   ): Promise<T> {
     const isLast = offer.lastPass !== undefined;
-    // The source may have heard of a request before this board.
+    // The source may have received a request before this board.
     const requests = new Set([...this.#requests, ...(offer.verify ?? []), ...(isLast ? [forMove] : [])]);
     this.#verified = this.#verified.intersection(requests);
     const isFull = this.#verified.size < requests.size;
@@ -126,7 +126,7 @@ export class CopyChecks {
   async #readContent(signal: AbortSignal): Promise<never> {
     const { clock } = this.#context;
     await delay(clock, firstReadMs, signal);
-    // Includes what was due while the board restarted.
+    // Includes the entries that were due while the board restarted.
     for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
       const next = shareBetween(untilMs, clock.nowMs());
       await this.#check({ share: next.share }, signal);
@@ -134,7 +134,7 @@ export class CopyChecks {
     }
   }
 
-  /** A copy that cannot be checked is not known to be sound. */
+  /** A copy that cannot be checked does not count as intact. */
   async #check(scope: CheckScope, signal: AbortSignal): Promise<void> {
     const health = await this.#context.copier.check(this.#place, scope, signal).catch((thrown: unknown) => ({
       damage: `it cannot be checked: ${oneLine(messageOf(thrown), 300)}`,

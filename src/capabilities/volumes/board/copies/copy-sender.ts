@@ -19,15 +19,15 @@ import type { Shipment } from "./shipments.ts";
 
 /** The keeper may first have to finish the journal of an earlier pass. */
 const answerMsMax = 120_000;
-/** A failure is reported once it has lasted: a keeper may only be restarting. Somebody waits for a move. */
+/** A failure is reported only after this time, as the keeper may be restarting. Shorter for a move: a user waits. */
 const quietMs = { copy: 30_000, move: 6_000 };
-/** A keeper that restarts forgets that it has got the last pass. */
+/** The last pass is repeated, because a keeper that restarts loses its record of that pass. */
 const lastPassEveryMs = 5_000;
-const keepersFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
+const keeperFaults: readonly CopyFailure[] = ["TargetFull", "TargetFailed", "LinkLost", "BadPeer"];
 
 export interface SenderOptions {
   readonly shipment: Shipment;
-  /** The end of earlier senders of these volumes. */
+  /** Resolves when the earlier senders of these volumes have ended. */
   readonly after: Promise<unknown>;
   /** Limits the passes that read the board's disks at the same time. */
   readonly passes: Semaphore;
@@ -35,7 +35,7 @@ export interface SenderOptions {
 }
 
 export class CopySender {
-  /** By volume, the first cause of a failure that lasts. Later texts may differ in figures, and each would be a write. */
+  /** The first cause of a lasting failure, by volume. Later texts may differ in numbers, each costing a write. */
   readonly failures = new Map<string, SendFailure>();
   readonly #context: CopyContext;
   readonly #options: SenderOptions;
@@ -54,7 +54,7 @@ export class CopySender {
     return this.#options.shipment.volumes.some(({ name }) => name === volume);
   }
 
-  /** Resolves when the pods run on, and the link is closed. */
+  /** Resolves when the pods are resumed and the link is closed. */
   stop(): Promise<void> {
     this.#stopping.abort(new Error("the volume's plan has changed, or the board is stopping"));
     return this.#running;
@@ -95,7 +95,7 @@ export class CopySender {
     }
   }
 
-  /** A sender that is stopped does not wait for its turn, but for a pass that has begun. */
+  /** Stopping the sender cancels the wait for a turn, but waits for a pass that has begun. */
   async #passInTurn(passes: Semaphore): Promise<void> {
     let pass: Promise<void> | undefined;
     const turn = passes.run(() => {
@@ -109,7 +109,7 @@ export class CopySender {
     }
   }
 
-  /** The first volume that fails ends the passes of all. Rejects with a `PassError`. */
+  /** If one volume fails, the passes of all volumes end. Rejects with a `PassError`. */
   async #pass(): Promise<void> {
     const { clock, holdStill } = this.#context;
     const { volumes } = this.#options.shipment;
@@ -184,5 +184,5 @@ function failureOf(keeper: string, thrown: unknown): SendFailure {
     reason === "SourceEmpty"
       ? `the volume is empty, and does not replace a copy that has files. If it may, annotate the claim with ${copyEmptyAnnotation}=true`
       : oneLine(messageOf(thrown), 400);
-  return { keeper, message, isKeepersFault: reason !== undefined && keepersFaults.includes(reason) };
+  return { keeper, message, isKeepersFault: reason !== undefined && keeperFaults.includes(reason) };
 }

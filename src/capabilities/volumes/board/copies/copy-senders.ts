@@ -6,7 +6,7 @@ import { CopySender } from "./copy-sender.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 import { shipmentKey, shipmentsOf } from "./shipments.ts";
 
-/** A first copy of hours leaves room for the others. */
+/** More than one, so that a first copy that takes hours does not block the others. */
 const passesAtOnce = 2;
 
 export class CopySenders {
@@ -25,7 +25,7 @@ export class CopySenders {
     this.#onChange = onChange;
   }
 
-  /** `volumes`: all of the slice that have a plan. */
+  /** `volumes`: all volumes of the slice that have a plan. */
   follow(volumes: readonly PlannedVolume[]): void {
     this.#volumes = volumes;
     const shipments = shipmentsOf(volumes, this.#context.node, this.#present);
@@ -45,7 +45,7 @@ export class CopySenders {
     }
   }
 
-  /** Resolves when no pass reads the volume that should not. */
+  /** Resolves when the passes that must no longer read the volume have ended. */
   async notePresence(volume: string, isThere: boolean): Promise<void> {
     if (isThere) this.#present.add(volume);
     else this.#present.delete(volume);

@@ -10,9 +10,9 @@ export const offerSchema = z.object({
   epoch: z.int(),
   /** The plan's round, for the last pass of a move. */
   lastPass: z.int().optional(),
-  /** The requests for a verification that the source knows. Absent from release 0.6.0, which cannot compare. */
+  /** The verification requests that the source has seen. Absent from release 0.6.0, which cannot compare. */
   verify: z.array(z.string()).readonly().optional(),
-  /** The same for all `size` volumes of one pass. The keeper takes all of them or none; one of release 0.6.0 ignores it. */
+  /** The same for all `size` volumes of a pass. The keeper accepts all or none. Release 0.6.0 ignores this. */
   group: z.object({ id: z.string(), size: z.int() }).optional(),
   /** By the source's clock, which also dates the copy. */
   nowMs: z.number(),

@@ -1,4 +1,4 @@
-/** Keeps the passes of a group's volumes in step on the source: they share each pause, and each decision about one. */
+/** Synchronizes the passes of a group's volumes on the source: they share each pause, and each decision to pause. */
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import type { HoldStill } from "../../contract/volume-access.ts";
 
@@ -11,7 +11,7 @@ export class JointPass {
   #lastPasses: (() => Promise<unknown>)[] = [];
   #pause = Promise.withResolvers<unknown>();
 
-  /** `hold` holds all claims of the group. `signal` must abort when one of the `size` passes fails. */
+  /** `hold` pauses the writers of all claims of the group. `signal` must abort when one of the `size` passes fails. */
   constructor(size: number, hold: HoldStill, signal: AbortSignal) {
     this.#size = size;
     this.#hold = hold;
@@ -44,7 +44,7 @@ export class JointPass {
       this.#lastPasses = [];
       this.#pause = Promise.withResolvers();
       pause.resolve(this.#hold(() => Promise.all(lastPasses.map(async (pass) => pass()))));
-      // This one outlasts the signal, so that the pods run again before the sender ends.
+      // This wait ignores the signal, so that the pods run again before the sender ends.
       await pause.promise;
     }
     return begin();

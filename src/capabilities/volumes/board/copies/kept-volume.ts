@@ -11,13 +11,13 @@ import type { CopyContext } from "./ports.ts";
 export interface KeptOptions {
   readonly name: string;
   readonly directory: string;
-  /** What an earlier process has reported. */
+  /** The report of an earlier process. */
   readonly earlier: KeptCopy | undefined;
   readonly moments: Moments;
   readonly onChange: () => void;
 }
 
-/** Its methods that return promises must not overlap. */
+/** Calls of the asynchronous methods must not overlap. */
 export class KeptVolume {
   /** Beside the volume's directory, so that a promotion is a rename. */
   readonly place: string;
@@ -26,9 +26,9 @@ export class KeptVolume {
   readonly #name: string;
   readonly #moments: Moments;
   #state: CopyState | undefined;
-  /** The last pass of this process, also one that found no change: by the source's clock, and by the monotonic one. */
+  /** This process's last pass, even one without changes: by the source's clock, and by the monotonic one. */
   #confirmed: { readonly time: number; readonly atMs: number; readonly lastPass: number | undefined } | undefined;
-  /** Without a pass, a copy gets its whole time from here on before it counts as stale. */
+  /** Until the first pass, the time after which a copy is stale counts from here. */
   readonly #startedMs: number;
 
   constructor(context: CopyContext, { name, directory, earlier, moments, onChange }: KeptOptions) {
@@ -44,7 +44,7 @@ export class KeptVolume {
     return this.#state !== undefined;
   }
 
-  /** Reads what the disk has. */
+  /** Reads the copy's state from the disk. */
   async open(): Promise<void> {
     try {
       this.#state = await this.#context.copier.open(this.place, this.#moments.timeOf(this.#name));
@@ -78,7 +78,7 @@ export class KeptVolume {
     this.#confirmed = { time: isLater ? result.time : offer.nowMs, atMs, lastPass: offer.lastPass };
   }
 
-  /** The time until the copy is stale; not positive if it is. */
+  /** The time until the copy is stale; zero or less if it is stale already. */
   freshMs(staleAfterMs: number): number {
     return (this.#confirmed?.atMs ?? this.#startedMs) + staleAfterMs - this.#context.clock.monotonicMs();
   }
@@ -91,7 +91,7 @@ export class KeptVolume {
     return { time, ageMs: Math.round(this.#context.clock.monotonicMs() - atMs) };
   }
 
-  /** What does not change with each pass. */
+  /** Only the facts that do not change with each pass. */
   report(epoch: number, staleAfterMs: number): KeptCopy | undefined {
     if (this.#state === undefined) return undefined;
     return {

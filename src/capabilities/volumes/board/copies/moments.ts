@@ -1,6 +1,6 @@
 /**
- * Which of a keeper's copies show one moment. A pass of a group is decided by one write of this record, when the journals
- * of all its volumes are ready. After a power cut, the journals that the record names are applied, and the others dropped.
+ * Records which of a keeper's copies are from the same moment. One write of this record commits a group's pass, once
+ * all its journals are ready. After a power cut, only the journals that the record names are applied.
  */
 import { Semaphore } from "../../../../lib/semaphore.ts";
 import type { Offer } from "./greeting.ts";
@@ -8,8 +8,8 @@ import type { CopyFiles, Moment } from "./ports.ts";
 
 type Group = NonNullable<Offer["group"]>;
 
-interface Meeting {
-  /** Of the volumes whose journals are ready. */
+interface PendingPass {
+  /** The copy times of the volumes whose journals are ready. */
   readonly times: Map<string, number>;
   readonly decision: PromiseWithResolvers<void>;
 }
@@ -18,8 +18,8 @@ export class Moments {
   readonly #files: Pick<CopyFiles, "writeMoments">;
   readonly #writes = new Semaphore(1);
   /** By the ids of the passes. */
-  readonly #meetings = new Map<string, Meeting>();
-  /** Volumes whose copies have another time than the record, as after a pass of their own. */
+  readonly #pendingPasses = new Map<string, PendingPass>();
+  /** Volumes whose copies have another time than the record, such as after a pass without their group. */
   readonly #differing = new Set<string>();
   #moments: readonly Moment[];
 
@@ -33,7 +33,7 @@ export class Moments {
     return this.#momentOf(volume)?.[volume];
   }
 
-  /** `time`: that of the copy on the disk; undefined without one. */
+  /** `time`: the time of the copy on the disk; undefined if there is no copy. */
   note(volume: string, time: number | undefined): void {
     const recorded = this.timeOf(volume);
     if (recorded === undefined || recorded === time) this.#differing.delete(volume);
@@ -46,27 +46,30 @@ export class Moments {
     return names.includes(volume) ? names.filter((name) => name !== volume).sort() : [];
   }
 
-  /** Resolves when all volumes of the pass are ready, and the record says so. Once all are, `signal` no longer counts. */
+  /** Resolves when all volumes of the pass are ready and recorded. Once all are ready, `signal` is ignored. */
   async agree({ id, size }: Group, volume: string, time: number, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const meeting = this.#meetings.get(id) ?? { times: new Map<string, number>(), decision: Promise.withResolvers() };
-    const { times, decision } = meeting;
+    const pending = this.#pendingPasses.get(id) ?? {
+      times: new Map<string, number>(),
+      decision: Promise.withResolvers(),
+    };
+    const { times, decision } = pending;
     const giveUp = () => {
-      if (this.#meetings.get(id) !== meeting) return;
-      this.#meetings.delete(id);
+      if (this.#pendingPasses.get(id) !== pending) return;
+      this.#pendingPasses.delete(id);
       decision.reject(signal.reason);
     };
     times.set(volume, time);
-    if (times.size < size) this.#meetings.set(id, meeting);
+    if (times.size < size) this.#pendingPasses.set(id, pending);
     else {
-      this.#meetings.delete(id);
+      this.#pendingPasses.delete(id);
       decision.resolve(this.#writes.run(() => this.#record(times)));
     }
     signal.addEventListener("abort", giveUp);
     await decision.promise.finally(() => signal.removeEventListener("abort", giveUp));
   }
 
-  /** The board no longer has a copy of the volume. */
+  /** Call this when the board no longer has a copy of the volume. */
   forget(volume: string): Promise<void> {
     return this.#writes.run(async () => {
       if (this.timeOf(volume) !== undefined) await this.#write(without(this.#moments, [volume]));

@@ -1,4 +1,4 @@
-/** What a volume's plan means for one board. Pure. */
+/** Derives one board's role from a volume's plan. Pure. */
 import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 
@@ -10,7 +10,7 @@ export function hasDuty(plan: CopyPlan, board: string): boolean {
 
 export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
 
-/** What the source reports of the volume's directory. */
+/** The state of the volume's directory, as the source reports it. */
 export function presenceOf({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
   if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
   return wasCopied ? { isMissing: true } : {};
@@ -22,7 +22,7 @@ export function receiversOf({ source, takeover, stage, keepers, moveTo }: CopyPl
   return keepers.filter((keeper) => stage === undefined || (stage === "lastPass" && keeper === moveTo));
 }
 
-/** Why the board takes nothing from `sender`. `keptEpoch` is that of its copy. */
+/** Why the board refuses passes from `sender`. `keptEpoch` is the epoch of the board's copy. */
 export function refusalOf(
   plan: CopyPlan | undefined,
   board: string,

@@ -1,4 +1,4 @@
-/** What a board's work with copies gets from the rest of the board. */
+/** The ports that the code for copies needs from the rest of the board. */
 import { z } from "zod";
 import type { Clock } from "../../../../lib/clock.ts";
 import type { Logger } from "../../../../lib/logger.ts";
@@ -13,26 +13,26 @@ export interface PlannedVolume {
   readonly directory: string;
   readonly claim: { readonly namespace: string; readonly name: string };
   readonly plan: CopyPlan;
-  /** It is being deleted, and its policy does not retain its data. */
+  /** The volume is being deleted, and its reclaim policy does not retain the data. */
   readonly isDeleted: boolean;
   /** The values of `verifyAnnotation` and `promoteDamagedAnnotation`. */
   readonly verify?: string | undefined;
   readonly promotesDamaged?: string | undefined;
 }
 
-/** What the board must remember of a volume across a power cut. It changes with roles, never with a pass. */
+/** The board's durable state for one volume. It changes when roles change, never with a pass. */
 export const volumeRecordSchema = z.object({
   directory: z.string(),
-  /** There may be files of a copy. `epoch` is that of the last source that has completed it, or 0. */
+  /** Files of a copy may exist. `epoch` is that of the last source that completed the copy, or 0. */
   copy: z.object({ epoch: z.int() }).optional(),
   /** See `CopyReport`. */
   cleared: z.int().optional(),
-  /** The epoch for which the copy becomes the volume, from before the first step of that. */
+  /** The epoch in which the copy becomes the volume. Written before the takeover's first step. */
   taking: z.int().optional(),
 });
 export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;
 
-/** Copies that show one moment: the time of each, by the name of its volume. */
+/** Copies from the same moment: the time of each copy, by volume name. */
 export type Moment = Readonly<Record<string, number>>;
 export const momentsSchema = z.array(z.record(z.string(), z.number()));
 
@@ -41,7 +41,7 @@ export interface CopyFiles {
   /** By the names of the volumes. Undefined for a record that is damaged, or from a later release. */
   readRecords(): Promise<ReadonlyMap<string, VolumeRecord | undefined>>;
   writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
-  /** Empty if they cannot be read: no copies then count as one moment, until the next pass. */
+  /** Empty if the file is unreadable: until the next pass, no copies then count as being from the same moment. */
   readMoments(): Promise<readonly Moment[]>;
   writeMoments(moments: readonly Moment[]): Promise<void>;
   /** Rejects if the disk for a volume's directory is missing. */
@@ -58,7 +58,7 @@ export interface CopyContext {
   readonly log: Logger;
   readonly copier: VolumeCopier;
   readonly files: CopyFiles;
-  /** Connects to a board, which has proven its name. */
+  /** Connects to a board, and authenticates it. */
   dial(board: string, signal: AbortSignal): Promise<CopyLink>;
   holdStill<T>(claims: readonly PlannedVolume["claim"][], lastPass: () => Promise<T>): Promise<T>;
   /** Records an event on the volume's claim. */

@@ -1,4 +1,4 @@
-/** Which volumes a board sends together, and to whom. Pure. */
+/** Decides which volumes a board sends together, and to which keepers. Pure. */
 import { verificationRequests } from "../../contract/copy-verification.ts";
 import { receiversOf } from "./plan.ts";
 import type { PlannedVolume } from "./ports.ts";
@@ -10,8 +10,8 @@ export interface Shipment {
 }
 
 /**
- * `present`: the volumes whose directories exist. A group waits while one of its volumes cannot be sent, because a pass of
- * the others would end the moment that the keeper's copies share.
+ * `present`: the volumes whose directories exist. A group waits while one of its volumes cannot be sent: after a pass
+ * of the others, the keeper's copies would no longer be from the same moment.
  */
 export function shipmentsOf(
   volumes: readonly PlannedVolume[],
@@ -29,7 +29,7 @@ export function shipmentsOf(
     });
 }
 
-/** By name. The plans are written one after the other, so it is enough that one of two names the other. */
+/** Sorted by name. Plans are written one by one, so two volumes belong together if either plan names the other. */
 function groupOf(volume: PlannedVolume, volumes: readonly PlannedVolume[], keeper: string): PlannedVolume[] {
   const hasJoined = ({ plan }: PlannedVolume) => plan.group?.keepers.includes(keeper) === true;
   if (!hasJoined(volume)) return [volume];
@@ -43,7 +43,7 @@ function groupOf(volume: PlannedVolume, volumes: readonly PlannedVolume[], keepe
   return [...group].sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-/** A sender lasts as long as all that it goes by. */
+/** A sender is replaced when this key changes, so the key has everything that the sender depends on. */
 export function shipmentKey({ keeper, volumes }: Shipment): string {
   const keys = volumes.map(({ name, claim, plan, verify }) => {
     const { epoch, round, intervalMs, mayBeEmpty, moveTo } = plan;

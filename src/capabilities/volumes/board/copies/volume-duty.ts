@@ -1,4 +1,4 @@
-/** Does this board's part in one volume's plan: sends, keeps, takes over, or puts aside. `planRemovals` decides what goes. */
+/** Carries out this board's role in a volume's plan: sends, keeps, takes over, or puts aside (`planRemovals`). */
 
 import { messageOf } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
@@ -25,7 +25,7 @@ const diskEveryMs = 10_000;
 export interface DutyOptions {
   readonly name: string;
   readonly record: VolumeRecord;
-  /** What an earlier process has reported. It stands until the disk has been read. */
+  /** The report of an earlier process. It is used until the disk has been read. */
   readonly report: CopyReport | undefined;
   readonly senders: CopySenders;
   readonly moments: Moments;
@@ -41,7 +41,7 @@ export class VolumeDuty {
   readonly #context: CopyContext;
   readonly #options: DutyOptions;
   readonly #loop: PartLoop;
-  /** For all that touches the copy or the record. */
+  /** Serializes all access to the copy and the record. */
   readonly #turns = new Semaphore(1);
   #record: VolumeRecord;
   #volume: PlannedVolume | undefined;
@@ -91,7 +91,7 @@ export class VolumeDuty {
     this.#loop.wake();
   }
 
-  /** Answers the offer, and takes the pass. The source learns of every failure, and reports it. */
+  /** Answers the offer, and receives the pass. Every failure is sent to the source, which reports it. */
   async receive(from: string, offer: Offer, link: CopyLink): Promise<void> {
     const offeredMs = this.#context.clock.monotonicMs();
     const refusal = this.#refusal(from, offer.epoch);
@@ -155,7 +155,7 @@ export class VolumeDuty {
     }
   }
 
-  /** Looks for the volume's directory on behalf of the senders. Returns when to look again. */
+  /** Checks for the senders whether the volume's directory exists. Returns when to check again. */
   async #send(volume: PlannedVolume | undefined): Promise<number | undefined> {
     const { node, files } = this.#context;
     const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
@@ -197,7 +197,7 @@ export class VolumeDuty {
     });
   }
 
-  /** Reads the copy. A keeper also finds one whose record is lost. */
+  /** Reads the copy. A keeper also finds a copy whose record is lost. */
   async #open(isKeeper: boolean): Promise<void> {
     const { place } = this.kept;
     const isGone = isKeeper && !(await this.#context.files.isThere(place));
@@ -218,7 +218,7 @@ export class VolumeDuty {
         await files.rename(directory, asideName(directory, entry));
         log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
       }
-      // Before `cleared`, after which the leader forgets the entry.
+      // Must precede the write of `cleared`, after which the leader drops the entry.
       this.#aside = await this.#asideEpochs(directory, plan);
       await this.#remember({ cleared: entry.epoch });
     }
@@ -242,7 +242,7 @@ export class VolumeDuty {
     this.#took = epoch;
   }
 
-  /** No pass is in progress, and none is accepted: the copy's time stands. */
+  /** Freezes the copy's report in the stage `choosing`. No pass runs then, so the copy's time is final. */
   #freeze(plan: CopyPlan | undefined): void {
     const copy =
       plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#copyReport(plan) : undefined;

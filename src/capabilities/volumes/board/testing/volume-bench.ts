@@ -1,4 +1,4 @@
-/** A board's care of its volumes on a real directory, with a clock that the test advances. */
+/** Runs `BoardVolumes` on a real directory, with a clock that the test advances. */
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
@@ -58,7 +58,7 @@ export class VolumeBench {
     return this.#running;
   }
 
-  /** Without `stop` before it, this is a start after a power cut: the clock of the former process stands still. */
+  /** Without a `stop` before, this simulates a power cut: the clock of the former process stands still. */
   start(): void {
     const virtual = new VirtualClock();
     const clock = {
@@ -99,7 +99,7 @@ export class VolumeBench {
     this.#process.clock.advance(durationMs);
   }
 
-  /** Waits for a check that begins after this call, and for whose report `holds`. */
+  /** Waits for a check that begins after this call, and whose report satisfies `holds`. */
   until(what: string, holds: (report: Report) => boolean): Promise<Report> {
     // The next report may be of a check that is under way.
     const first = this.#reports + 2;
@@ -123,7 +123,7 @@ export class VolumeBench {
     await writeFile(join(this.directoryOf(number), "note"), note, { flush: true });
   }
 
-  /** As the agent does for a deleted volume. */
+  /** Deletes the volume as the agent does. */
   async delete(number: number): Promise<void> {
     await this.directories.giveUp(this.directoryOf(number), "deleted");
     this.forget(number);

@@ -19,7 +19,7 @@ export function hashBlocks(segment: Buffer): Buffer {
   return hashes;
 }
 
-/** Neighbouring blocks of one segment that have changed. In bytes. */
+/** Adjacent changed blocks of one segment, in bytes. */
 export interface Run {
   readonly at: number;
   length: number;

@@ -1,4 +1,4 @@
-/** One board's end of a copy's link: the greeting, messages, signs of life, and failures that both boards learn of. */
+/** One board's end of a copy's link: the greeting, messages, heartbeats, and the exchange of errors. */
 import { type Clock, deadline, endsWithin } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
@@ -8,9 +8,9 @@ import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts
 import { type Message, type Received, wireVersion } from "./messages.ts";
 import type { CopyLink } from "./ports.ts";
 
-/** Followed by the version in one byte. This much stays the same in every release. */
+/** Followed by the version in one byte. Greeting and version byte have the same format in every release. */
 const greeting = Buffer.from("bramble-copy");
-const beatMs = 10_000;
+const heartbeatMs = 10_000;
 const silenceMsMax = 45_000;
 /** Closing a socket with unread input resets it, and the other board may lose the last message. */
 const lingerMs = 2_000;
@@ -31,13 +31,13 @@ export class Channel {
   #cancelBeat = () => {};
   #cancelSilence = () => {};
 
-  /** `onBytes` learns how many bytes have passed, in either direction. */
+  /** `onBytes` is called with the number of bytes sent or received. */
   constructor(link: CopyLink, clock: Clock, signal: AbortSignal, onBytes: (count: number) => void) {
     this.#onBytes = onBytes;
     this.#link = link;
     this.#clock = clock;
     this.signal = AbortSignal.any([signal, this.#failure.signal]);
-    this.#beat(Buffer.concat([greeting, Uint8Array.of(wireVersion)]));
+    this.#sendHeartbeats(Buffer.concat([greeting, Uint8Array.of(wireVersion)]));
     this.#reading = this.#read().catch((thrown: unknown) => this.#fail(thrown));
   }
 
@@ -48,7 +48,7 @@ export class Channel {
     this.#onBytes(bytes.length);
     await untilAborted(
       this.#link.write(bytes).catch(async (thrown: unknown) => {
-        // The other board's last message may say why.
+        // The other board's last message may contain the cause.
         await endsWithin(this.#clock, lingerMs, this.#reading);
         throw linkLost(thrown);
       }),
@@ -56,7 +56,7 @@ export class Channel {
     );
   }
 
-  /** Sends the message now, with all that were put before it. */
+  /** Sends the message now, together with all buffered ones. */
   async send(message: Message, payload?: Uint8Array): Promise<void> {
     await this.writer.put(message, payload);
     await this.writer.flush();
@@ -88,15 +88,15 @@ export class Channel {
     this.#cancelSilence();
   }
 
-  /** Tells the other board, and closes the link. */
+  /** Sends the error to the other board, and closes the link. */
   closeWith({ reason, message }: CopyError): Promise<void> {
     return this.close({ type: "failed", reason, message: message.slice(0, 2_000) });
   }
 
-  #beat(bytes: Uint8Array): void {
-    // Reading finds out about a broken link.
+  #sendHeartbeats(bytes: Uint8Array): void {
+    // The read loop detects a broken link.
     this.#link.write(bytes).catch(() => {});
-    this.#cancelBeat = this.#clock.after(beatMs, () => this.#beat(emptyFrame));
+    this.#cancelBeat = this.#clock.after(heartbeatMs, () => this.#sendHeartbeats(emptyFrame));
   }
 
   async #read(): Promise<void> {

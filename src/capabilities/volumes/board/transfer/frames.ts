@@ -1,6 +1,6 @@
 /**
- * Messages as bytes, on the link and in journals. A frame is a length and a batch of messages, compressed by zstd with a
- * checksum. A message is two lengths, its JSON and its payload. Lengths have four bytes, big-endian.
+ * Encodes messages for the link and for journals. A frame is a length and a batch of messages, compressed by zstd with
+ * a checksum. A message is two lengths, its JSON and its payload. Lengths have four bytes, big-endian.
  */
 import { promisify } from "node:util";
 import { constants, zstdCompress, zstdDecompress } from "node:zlib";
@@ -11,10 +11,10 @@ const batchBytes = 256 * 1024;
 const frameBytesMax = 8 * 2 ** 20;
 const packing = { params: { [constants.ZSTD_c_compressionLevel]: 1, [constants.ZSTD_c_checksumFlag]: 1 } };
 const unpacking = { maxOutputLength: frameBytesMax, params: { [constants.ZSTD_d_windowLogMax]: 23 } };
-/** Of the compressor's output. Each chunk takes a turn of the event loop. */
+/** The size of the compressor's output chunks. Each chunk takes a turn of the event loop. */
 const chunkSize = 128 * 1024;
 
-/** Has no messages, and shows that its sender is alive. */
+/** A heartbeat: a frame without messages. */
 export const emptyFrame = Buffer.alloc(4);
 
 export class MessageWriter {

@@ -10,7 +10,7 @@ import { crc32 } from "node:zlib";
 /** For find's `-printf`. No path contains `//`. */
 export const lineFormat = String.raw`%P//%y %i %n %s %C@ %T@\0`;
 
-/** A page ends after one path in so many, chosen by the path alone, so that an insertion changes only its own page. */
+/** Average page length. The path alone decides where a page ends, so an insertion changes only its own page. */
 const linesPerPage = 256;
 const pageBytesMax = 256 * 1024;
 
@@ -23,7 +23,7 @@ export interface Entry {
   readonly inode: string;
   readonly links: number;
   readonly size: number;
-  /** The time of the last change, by the kernel. Unlike the modification time, no program can set it. */
+  /** The ctime. Unlike the modification time, no program can set it. */
   readonly changedMs: number;
   /** Present if an equal stamp does not prove that the entry is unchanged. */
   readonly doubt: string | undefined;
@@ -60,16 +60,16 @@ export function digestOf(content: Uint8Array | string): string {
   return hash("sha256", content).slice(0, 32);
 }
 
-/** In the order of their lines' bytes. A directory may come after some of its entries. */
+/** Compares the lines bytewise. A directory may come after some of its entries. */
 export function isBefore(one: Pick<Entry, "path">, other: Pick<Entry, "path">): boolean {
   return `${one.path}//` < `${other.path}//`;
 }
 
 /** Cuts sorted lines into pages, and counts them. */
 export class PageCutter {
-  /** All entries but directories. */
+  /** Counts all entries except directories. */
   files = 0;
-  /** Of regular files. */
+  /** The total size of the regular files. */
   bytes = 0;
   #lines: string[] = [];
   #pageBytes = 0;

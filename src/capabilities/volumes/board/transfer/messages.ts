@@ -1,9 +1,9 @@
-/** What two boards say to each other during a copy, and what a journal holds (`docs/design/volume-copies.md`). */
+/** The messages between two boards during a copy, which journals also store (`docs/design/volume-copies.md`). */
 import { z } from "zod";
 import { copyFailures } from "./copy-error.ts";
 import { isVolumePath } from "./volume-path.ts";
 
-/** Of the messages, their frames and the listing. Both boards must have the same. */
+/** The version of the messages, frames and listing. Both boards must have the same. */
 export const wireVersion = 1;
 
 const count = z.int().nonnegative();
@@ -23,7 +23,7 @@ const attributes = z.object({
 });
 export type Attributes = z.infer<typeof attributes>;
 
-/** The names of a file with hard links share one content, which is known by the source's `inode`. */
+/** Hard links to a file share one content, identified by the source's `inode`. */
 const content = z.object({
   path: entryPath,
   inode: z
@@ -48,7 +48,7 @@ export type CopyRecord = z.infer<typeof copyRecord>;
 const changes = [
   z.object({ type: z.literal("remove"), path: entryPath }),
   z.object({ type: z.literal("directory"), path, attributes }),
-  /** Replacing an entry of the copy changes its directory's time, also where the source's has not changed. */
+  /** Replacing an entry of the copy changes its directory's time, even if that time has not changed at the source. */
   z.object({ type: z.literal("directoryTime"), path, modifiedNs: nanoseconds }),
   /** Payload: the link's target. */
   z.object({ type: z.literal("symlink"), path: entryPath, attributes }),
@@ -73,14 +73,14 @@ const fromSource = [
   z.object({ type: z.literal("passEnd") }),
   z.object({ type: z.literal("commit"), record: copyRecord }),
   z.object({ type: z.literal("unchanged"), time: z.number() }),
-  /** `digest`: of the sums. `changed`: the positions of the entries that have none, because they are no longer as listed. */
+  /** `digest` covers the sums. `changed`: the positions of entries without a sum, changed since the listing. */
   z.object({ type: z.literal("sums"), digest, changed: z.array(count) }),
   /** Payload: the sums of the last answer, with commas between them. */
   z.object({ type: z.literal("eachSum") }),
 ] as const;
 
 const fromTarget = [
-  /** Before `copy`, and only if the source has offered it. About these lines of a page, or all of them. */
+  /** For these lines of a page, or all lines. Sent only before `copy`, and if the source has offered sums. */
   z.object({ type: z.literal("askSums"), digest, lines: z.array(count).optional() }),
   z.object({ type: z.literal("askEachSum") }),
   z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),

@@ -1,4 +1,4 @@
-/** A copy of a directory on another board, as the board's part sees it. */
+/** The port that copies a directory to another board. */
 import type { HoldStill } from "../../contract/volume-access.ts";
 
 /** Bytes in both directions between the two boards. A TCP socket is one. */
@@ -8,56 +8,55 @@ export interface CopyLink extends AsyncIterable<Uint8Array> {
   close(): void;
 }
 
-/** A complete copy: what a power cut at `time` would have left. */
+/** A complete copy: a crash-consistent state of the volume at `time`. */
 export interface CopyState {
   /** Milliseconds since 1970, by the source's clock. */
   readonly time: number;
-  /** All entries but directories. */
+  /** Counts all entries except directories. */
   readonly files: number;
   readonly bytes: number;
 }
 
 export interface CopyResult extends CopyState {
-  /** If false, the copy is as it was. The volume was then held still only for another one of its group. */
+  /** If false, the copy is unchanged, and any pause was only for another volume of the group. */
   readonly hasChanged: boolean;
-  /** By this board. */
   readonly sentBytes: number;
   readonly heldMs: number;
-  /** On the target, if it has checked its copy or has made it from nothing. */
+  /** Set on the target, if it has checked its copy or has received it in full. */
   readonly findings?: PassFindings;
 }
 
-/** Each text names a few entries, and what is wrong with them. */
+/** Each text names a few entries and their defects. */
 export interface PassFindings {
-  /** What the copy still has after the pass. */
+  /** The damage that remains in the copy after the pass. */
   readonly damage: string | undefined;
   readonly repaired: string | undefined;
-  /** Entries that the source cannot read, or that have changed there by themselves. */
+  /** Entries that the source cannot read, or that are silently corrupted there. */
   readonly sourceDamage: string | undefined;
 }
 
-/** What the target checks with a pass (`docs/design/verified-copies.md`). */
+/** The checks that the target runs with a pass (`docs/design/verified-copies.md`). */
 export interface PassChecks {
   /** Finds damage first, which the pass repairs. `status` reads only entries that have changed or have no sum. */
   readonly before?: "status" | "content" | undefined;
-  /** The source answers questions about its content. One of release 0.6.0 does not. */
+  /** The source can send checksums of its content. Release 0.6.0 cannot. */
   readonly canCompare?: boolean;
   /** The last pass of a move: the status is checked meanwhile, and no time is spent on sums. */
   readonly isLast?: boolean;
 }
 
-/** A part of all entries. Both are fractions of 1, and the part wraps around. */
-export interface WeekShare {
+/** A range of the entries. Both numbers are fractions of 1, and the range wraps around. */
+export interface EntryRange {
   readonly from: number;
   readonly length: number;
 }
 
 /** The content that a check reads, besides the status of all entries. */
 export interface CheckScope {
-  /** At full speed, from the beginning, for at most so long. */
+  /** Reads from the beginning at full speed, for at most this time. */
   readonly readMsMax?: number;
-  /** At a limited rate, while passes go on. */
-  readonly share?: WeekShare;
+  /** Reads these entries at a limited rate, while passes continue. */
+  readonly share?: EntryRange;
 }
 
 export interface CopyHealth {
@@ -70,8 +69,8 @@ export interface SendOptions {
   /** Called up to three times, and not at all if nothing has changed. */
   readonly holdStill: HoldStill;
   /**
-   * For a volume that is sent together with others. Waits until each of their passes has asked, and tells whether all have
-   * voted true. So a volume without changes takes part in the pause that another one needs.
+   * For a volume of a group. Waits until each pass of the group has voted, and returns whether all votes are true. So
+   * an unchanged volume joins the pause that another one needs.
    */
   readonly all?: ((vote: boolean) => Promise<boolean>) | undefined;
   /** The copy fails if one last pass takes longer. 20 s unless given. */
@@ -82,8 +81,8 @@ export interface SendOptions {
 }
 
 /**
- * For a copy that counts only together with others. Called with the time that the copy will have, once its journal is on the
- * disk. If it rejects, the copy stays as it was. `signal` aborts when the link fails.
+ * For a copy that is valid only with the others of its group. Called with the copy's new time, once its journal is on
+ * the disk. If the call rejects, the copy stays unchanged. `signal` aborts when the link fails.
  */
 export type Agree = (time: number, signal: AbortSignal) => Promise<void>;
 
@@ -93,9 +92,9 @@ export interface VolumeCopier {
   send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult>;
   /** `place` is a directory that belongs to this one copy. */
   receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks, agree?: Agree): Promise<CopyResult>;
-  /** Compares the copy's files with what was recorded of them. Damage that it finds is found again until it is repaired. */
+  /** Compares the copy's files with their recorded state. Damage is reported by every check until it is repaired. */
   check(place: string, scope: CheckScope, signal: AbortSignal): Promise<CopyHealth>;
-  /** Finishes or drops what a power cut has left. Undefined if there is no complete copy. `agreedTime`: see `Agree`. */
+  /** Finishes or drops an interrupted pass. Undefined if there is no complete copy. `agreedTime`: see `Agree`. */
   open(place: string, agreedTime?: number): Promise<CopyState | undefined>;
   /**
    * Renames the complete copy's files to `directory`, which is missing or empty and on the same file system, and removes

@@ -1,24 +1,24 @@
-/** What a target records of each entry that it has written, and what a later reading of the entry means. Pure. */
+/** Seals: the checksums that a target records for each entry it writes, and how a later reading is judged. Pure. */
 import { crc32 } from "node:zlib";
 import { digestOf, type Entry } from "./listing.ts";
 
 export interface Seal {
-  /** Of the entry's status line on the target; or what is wrong with the entry, until a pass replaces it. */
+  /** The checksum of the entry's status line on the target; or the entry's defect, until a pass replaces the entry. */
   readonly mark: number | "differs" | "unreadable" | undefined;
-  /** Of its content and attributes. Both boards compute it in the same way. */
+  /** The checksum of the entry's content and attributes. Both boards compute it in the same way. */
   readonly sum: string | undefined;
 }
 
 /** Release 0.6.0 records nothing, and a power cut may lose the newest seals. */
 export const noSeal: Seal = { mark: undefined, sum: undefined };
-/** In place of a sum. */
+/** Replaces the sum of an entry that cannot be read. */
 export const unreadable = "unreadable";
 
 /** An entry as it is on the target's disk now. */
 export interface Reading {
   readonly mark: number;
   readonly sum: string;
-  /** It shares its content with exactly the names that do so at the source. */
+  /** The entry has the same hard links as at the source. */
   readonly isLinkedRight: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface Status {
   readonly modifiedSeconds: number;
 }
 
-/** By the type bits of a mode. */
+/** Indexed by the type bits of a mode. */
 const kinds = "?pc?d?b?f?l?s???";
 
 export function markOf(statusLine: string): number {
@@ -52,13 +52,13 @@ export function statusOf(line: string): Status {
   return { path, mark, kind, links, size, modifiedSeconds };
 }
 
-/** What every file system keeps of a time: whole seconds from 1901 to 2038. */
+/** Reduces a time to the range that every file system can store: whole seconds from 1901 to 2038. */
 export function portableSeconds(seconds: number): number {
   return Math.min(Math.max(seconds, -(2 ** 31)), 2 ** 31 - 1);
 }
 
 /** Undefined if the entry has the type and the size that the listing names. */
-export function plainDifference(entry: Entry, status: Status): string | undefined {
+export function typeOrSizeDifference(entry: Entry, status: Status): string | undefined {
   if (status.kind !== entry.kind) return "has another type";
   return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
 }
@@ -72,15 +72,15 @@ export function isAsListed(entry: Entry, status: Status): boolean {
 
 export interface Verdict {
   readonly seal: Seal;
-  /** The copy has what was sent, and the source no longer has, although no program has changed the entry. */
+  /** The copy has the data that was sent, but the source differs, although no program has changed the entry. */
   readonly isSourceDamaged?: boolean;
 }
 
 /**
- * The seal decides which side is damaged. Without one the source counts, if it can be read: the pods use its data.
- * `own` is undefined for a missing entry; `atSource`, if the source was not asked or has changed the entry since.
+ * The seal decides which side is damaged. Without a seal, a readable source wins, because the pods use its data. `own`
+ * is undefined for a missing entry; `atSource`, if the source was not asked or has changed the entry since.
  */
-export function judge(entry: Entry, seal: Seal, own: Reading | undefined, atSource: string | undefined): Verdict {
+export function judgeEntry(entry: Entry, seal: Seal, own: Reading | undefined, atSource: string | undefined): Verdict {
   if (own === undefined) return { seal };
   if (own.sum === unreadable) return { seal: { ...seal, mark: "unreadable" } };
   if (!own.isLinkedRight) return { seal: { ...seal, mark: "differs" } };
@@ -89,12 +89,12 @@ export function judge(entry: Entry, seal: Seal, own: Reading | undefined, atSour
   if (seal.sum !== undefined && own.sum !== seal.sum) return { seal: { ...seal, mark: "differs" } };
   const kept = seal.sum === undefined ? seal : sound;
   if (atSource === unreadable) return { seal: kept, isSourceDamaged: true };
-  // A doubted line may stand for newer content, which the next pass brings.
+  // A line with a doubt may stand for newer content, which the next pass sends.
   if (atSource === undefined || entry.doubt !== undefined) return { seal: kept };
   return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
 }
 
-/** A digest of the rest, and a line for each entry of the page. */
+/** A digest of the following lines, then one line for each entry of the page. */
 export function sealsText(seals: readonly Seal[]): string {
   const lines = seals.map(({ mark = "", sum = "" }) => `${mark} ${sum}`).join("\n");
   return `${digestOf(lines)}\n${lines}`;

@@ -1,6 +1,6 @@
 /** A path within a volume is a string with one character for each byte (latin1), so that any name survives. The root is "". */
 
-/** Each level keeps a descriptor open. */
+/** Maximum depth, because each level keeps a descriptor open. */
 export const levelsMax = 256;
 const nameBytesMax = 255;
 

@@ -1,4 +1,4 @@
-/** Empties the trash: when a directory's time is over, when a person asks for it, and when a disk needs space. */
+/** Empties the trash: when a directory expires, when a user asks for it, and when a disk needs space. */
 import { type Clock, pulseMs, untilNext } from "../../../../lib/clock.ts";
 import type { Part } from "../../../../lib/parts/part-loop.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
@@ -9,7 +9,7 @@ const checkMs = 2 * pulseMs;
 export interface CollectorOptions {
   readonly directories: Pick<VolumeDirectories, "trash" | "calls">;
   readonly clock: Clock;
-  /** The IDs that a person has asked to remove. */
+  /** The IDs that a user has asked to remove. */
   readonly discarded: () => readonly string[];
 }
 
@@ -19,7 +19,7 @@ export function collectorPart({ directories: { trash, calls }, clock, discarded 
       .requireAnswer(disk)
       .then(() => calls.space(disk))
       .catch(() => undefined);
-    // A disk that is away keeps its trash.
+    // The trash of an unavailable disk is left alone.
     if (space !== undefined && lacksReserve(space)) await trash.removeWhile(space.device, lacksReserve);
   }
 
@@ -31,7 +31,7 @@ export function collectorPart({ directories: { trash, calls }, clock, discarded 
       remedy: "see `bramble volume trash list`, and dmesg on the board",
       condition: "Degraded",
     },
-    // Removing a million files takes long on a card.
+    // Removing a million files takes long on an SD card.
     reconcileMsMax: Number.POSITIVE_INFINITY,
     async reconcile() {
       const failures: unknown[] = [];

@@ -1,11 +1,11 @@
-/** Decides what leaves the trash, and in which order. Pure. */
+/** Decides which directories are removed from the trash, and in which order. Pure. */
 import { z } from "zod";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import { isSpare, trashedSchema } from "../../contract/volume-report.ts";
 
 /** The file beside a directory in the trash. */
 export const trashNoteSchema = trashedSchema.omit({ id: true, disk: true }).extend({
-  /** Counts the directories that went to the trash, because the board's clock may jump. */
+  /** A sequence number, because the board's clock may jump. */
   number: z.int(),
   /** For how long the directory was in the trash while earlier processes ran. */
   keptMs: z.number(),
@@ -14,17 +14,17 @@ export type TrashNote = z.infer<typeof trashNoteSchema>;
 
 export interface TrashEntry {
   readonly id: string;
-  /** The directory of volumes in whose trash it is. */
+  /** The volumes directory whose trash has the entry. */
   readonly disk: string;
   readonly path: string;
   readonly note: TrashNote;
   /** The note's file cannot be read, and is left as it is. */
   readonly isNoteDamaged: boolean;
-  /** When this process first saw it, by the monotonic clock. */
+  /** When this process first saw the entry, by the monotonic clock. */
   readonly seenMs: number;
 }
 
-/** Only running time counts: a clock that jumps ahead cannot be told from a board that was off. */
+/** Only running time counts: a forward clock jump looks the same as a board that was off. */
 export function keptMsOf({ note, seenMs }: TrashEntry, monotonicMs: number): number {
   return note.keptMs + monotonicMs - seenMs;
 }
@@ -33,7 +33,7 @@ export function isExpired(entry: TrashEntry, monotonicMs: number): boolean {
   return keptMsOf(entry, monotonicMs) >= entry.note.keepMs;
 }
 
-/** When a disk needs space: first what has expired, then what the fleet has elsewhere, then the oldest. */
+/** When a disk needs space: first expired entries, then data that the fleet has elsewhere, then the oldest. */
 export function inRemovalOrder(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[] {
   const rankOf = (entry: TrashEntry) => (isExpired(entry, monotonicMs) ? 0 : isSpare(entry.note) ? 1 : 2);
   return entries.toSorted((one, other) => rankOf(one) - rankOf(other) || one.note.number - other.note.number);
@@ -48,7 +48,7 @@ export function lacksReserve({ sizeBytes, freeBytes, inodes }: DiskSpace, bytes 
   return lacksInodes || freeBytes - bytes < Math.min(reserve.share * sizeBytes, reserve.bytesMax);
 }
 
-/** The trash is not emptied for something that would not fit even then. A size that is unknown may be enough. */
+/** The trash is emptied only if the bytes would fit afterwards. An entry of unknown size counts as large enough. */
 export function wouldFit(bytes: number, { freeBytes }: DiskSpace, entries: readonly TrashEntry[]): boolean {
   return entries.reduce((sum, { note }) => sum + (note.bytes ?? Number.POSITIVE_INFINITY), freeBytes) >= bytes;
 }

@@ -18,7 +18,7 @@ import { defaultTrashMs } from "../../contract/trash-time.ts";
 import type { DiskCalls } from "../disk-calls.ts";
 import { inRemovalOrder, keptMsOf, type TrashEntry, type TrashNote, trashNoteSchema, wouldFit } from "./plan.ts";
 
-/** `<id>-<name>`, or `<id>-copy-<name>`. The name tells a person with a shell what it is, also without its note. */
+/** `<id>-<name>`, or `<id>-copy-<name>`. The name identifies the directory in a shell, even without its note. */
 const entryName = /^([0-9a-f]{8})-(copy-)?(.+)$/;
 const noteName = /^([0-9a-f]{8})\.json(\.new)?$/;
 const removingPrefix = "removing-";
@@ -31,7 +31,7 @@ export type RemovalCause = "expired" | "emptied" | "space";
 export interface TrashOptions {
   readonly calls: DiskCalls;
   readonly clock: Clock;
-  /** Whether a volume is about to get this directory. It is then not removed. */
+  /** Whether a volume is about to get this directory, which then must not be removed. */
   readonly isWanted: (id: string) => boolean;
   readonly onPut: (entry: TrashEntry) => void;
   readonly onRemoved: (entry: TrashEntry, cause: RemovalCause) => void;
@@ -42,9 +42,9 @@ export class Trash implements SpareSpace {
   readonly #entries = new Map<string, TrashEntry>();
   /** Directories whose removal was interrupted, or has failed. */
   readonly #remains = new Set<string>();
-  /** For changes of names in the trash, which take a moment. */
+  /** Serializes renames in the trash, which are quick. */
   readonly #renames = new Semaphore(1);
-  /** For removals, which may take minutes. A caller that needs space waits for the one in progress. */
+  /** Serializes removals, which may take minutes. A caller that needs space waits for the one in progress. */
   readonly #removals = new Semaphore(1);
 
   constructor(options: TrashOptions) {
@@ -73,7 +73,7 @@ export class Trash implements SpareSpace {
         isNoteDamaged: false,
         seenMs: clock.monotonicMs(),
       };
-      // Deleting a claim must free a full disk, where the note finds no space.
+      // Deleting a claim must free a full disk, even if the note cannot be written.
       await this.#writeNote(entry, entry.note).catch((thrown: unknown) => {
         if (!hasErrorCode(thrown, "ENOSPC") && !hasErrorCode(thrown, "EDQUOT")) throw thrown;
       });
@@ -85,7 +85,7 @@ export class Trash implements SpareSpace {
     });
   }
 
-  /** Reads the trash of that directory of volumes again. Writes nothing, unless a power cut has left a note alone. */
+  /** Rereads the trash of that volumes directory. Writes nothing, unless a power cut left an orphaned note. */
   read(disk: string): Promise<void> {
     return this.#renames.run(() => this.#read(disk));
   }
@@ -124,8 +124,8 @@ export class Trash implements SpareSpace {
   }
 
   /**
-   * Removes directories on the file system `device`, one after the other, for as long as `isShort` holds. `bytes`: what has
-   * to fit there. Rejects after it has tried all, if one could not be removed.
+   * Removes directories on the file system `device` one by one, while `isShort` is true. `bytes`: the space needed. If
+   * a directory cannot be removed, tries the others and then rejects.
    */
   removeWhile(device: DiskSpace["device"], isShort: (space: DiskSpace) => boolean, bytes = 0): Promise<void> {
     const { calls, clock } = this.#options;
@@ -144,7 +144,7 @@ export class Trash implements SpareSpace {
     });
   }
 
-  /** Several directories of volumes may share a file system. One that does not answer is on none that is in use. */
+  /** Several volumes directories may share a file system. Unresponsive ones are left out. */
   async #disksOn(device: DiskSpace["device"]): Promise<readonly string[]> {
     const { calls } = this.#options;
     const found: string[] = [];
@@ -158,7 +158,7 @@ export class Trash implements SpareSpace {
     return found;
   }
 
-  /** The rename comes first, so that a power cut leaves no half of a directory to be restored. */
+  /** Renames first, so that a half-removed directory cannot be restored after a power cut. */
   async #remove(id: string, cause: RemovalCause): Promise<void> {
     const { calls, isWanted, onRemoved } = this.#options;
     const doomed = await this.#renames.run(async () => {
@@ -197,7 +197,7 @@ export class Trash implements SpareSpace {
         id,
         disk,
         path: join(trash, name),
-        note: note ?? standInNote(volume, copy !== undefined),
+        note: note ?? fallbackNote(volume, copy !== undefined),
         isNoteDamaged: note === undefined,
         seenMs: this.#options.clock.monotonicMs(),
       });
@@ -220,6 +220,6 @@ async function readNote(path: string): Promise<TrashNote | undefined> {
 }
 
 /** A directory without a readable note is kept for the usual time, and counts as newer than those that have one. */
-function standInNote(name: string, isCopy: boolean): TrashNote {
+function fallbackNote(name: string, isCopy: boolean): TrashNote {
   return { name, isCopy, reason: "unknown", keepMs: defaultTrashMs, keptMs: 0, number: 2 ** 40 };
 }

@@ -1,4 +1,4 @@
-/** The ends of a volume's copy: where the archive comes from, and where it goes. */
+/** The source and the sink of an archive transfer. */
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../protocol/board-stream.ts";
 import { encodeNote, type NoteOf, notesIn } from "../../contract/volume-copy.ts";
 
@@ -6,14 +6,14 @@ export interface ArchiveSource {
   /** An estimate. */
   readonly sizeBytes: number;
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** After the last chunk. Throws if the archive is incomplete. */
+  /** Call this after the last chunk. Throws if the archive is incomplete. */
   whole(): Promise<NoteOf<"whole">>;
   close(): void;
 }
 
 export interface ArchiveSink {
   write(bytes: Uint8Array): Promise<void>;
-  /** Resolves when the copy was checked and is in place. Throws if it differs from the source. */
+  /** Resolves when the archive is verified and in place. Throws if it differs from the source. */
   finish(whole: NoteOf<"whole">): Promise<void>;
   close(): void;
 }

@@ -1,4 +1,4 @@
-/** The client of a volume's copy, over a WebSocket: binary messages are the archive, text messages are notes. */
+/** The client of an archive transfer, over a WebSocket: binary messages are the archive, text messages are notes. */
 import type { WebSocket } from "ws";
 import { LinkClosedError } from "../../../../apiserver/streams/byte-link.ts";
 import { Inbox } from "../../../../apiserver/streams/inbox.ts";
@@ -12,7 +12,7 @@ import type { ArchiveSink, ArchiveSource } from "./archive-ends.ts";
 const unreadBytesMax = 1024 * 1024;
 const normalClosure = 1000;
 
-export class CopyClient {
+export class ArchiveClient {
   readonly #socket: WebSocket;
   readonly #inbox: Inbox;
   #whole: NoteOf<"whole"> | undefined;
@@ -32,7 +32,7 @@ export class CopyClient {
     socket.on("error", () => socket.terminate());
   }
 
-  say(note: VolumeNote): Promise<void> {
+  sendNote(note: VolumeNote): Promise<void> {
     return this.#send(JSON.stringify(note));
   }
 
@@ -49,7 +49,7 @@ export class CopyClient {
   }
 
   sink(): ArchiveSink {
-    return { write: (bytes) => this.#send(bytes), finish: (whole) => this.say(whole), close: () => {} };
+    return { write: (bytes) => this.#send(bytes), finish: (whole) => this.sendNote(whole), close: () => {} };
   }
 
   end(): void {

@@ -1,4 +1,4 @@
-/** Copies a PersistentVolume between boards, or between a board and the client (`contract/volume-copy.ts`). */
+/** Transfers a volume's archive between boards, or between a board and the client (`contract/volume-copy.ts`). */
 import { ApiError } from "../../../../api/api-error.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { asRefusal } from "../../../../apiserver/streams/board-refusal.ts";
@@ -7,12 +7,12 @@ import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-
 import type { Clock } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { type ArchiveSink, type ArchiveSource, openBoardSink, openBoardSource } from "./archive-ends.ts";
-import { CopyClient } from "./copy-client.ts";
+import { ArchiveClient } from "./copy-client.ts";
 
 const progressMs = 1_000;
 
 /** Opens the boards' ends before the connection is accepted. Throws `ApiError`. */
-export async function openVolumeCopy(
+export async function openArchiveTransfer(
   { objects, boards, clock }: StreamSources,
   name: string,
   { request, socket, head, query, protocol, signal }: Upgrade,
@@ -40,31 +40,31 @@ export async function openVolumeCopy(
   }
   return async () => {
     const webSocket = await acceptWebSocket(request, socket, head, "");
-    if (webSocket !== undefined) await serve(new CopyClient(webSocket, clock), source, sink, clock);
+    if (webSocket !== undefined) await serve(new ArchiveClient(webSocket, clock), source, sink, clock);
     source?.close();
     sink?.close();
   };
 }
 
 async function serve(
-  client: CopyClient,
+  client: ArchiveClient,
   from: ArchiveSource | undefined,
   to: ArchiveSink | undefined,
   clock: Clock,
 ): Promise<void> {
   try {
-    if (from !== undefined) await client.say({ type: "size", bytes: from.sizeBytes });
+    if (from !== undefined) await client.sendNote({ type: "size", bytes: from.sizeBytes });
     if ((from ?? to) !== undefined) {
       let saidMs = clock.monotonicMs();
       await transfer(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
         if (to === undefined || clock.monotonicMs() - saidMs < progressMs) return;
         saidMs = clock.monotonicMs();
-        await client.say({ type: "progress", bytes });
+        await client.sendNote({ type: "progress", bytes });
       });
     }
-    await client.say({ type: "done" });
+    await client.sendNote({ type: "done" });
   } catch (thrown) {
-    await client.say({ type: "failed", message: messageOf(thrown) }).catch(() => {});
+    await client.sendNote({ type: "failed", message: messageOf(thrown) }).catch(() => {});
   }
   client.end();
 }

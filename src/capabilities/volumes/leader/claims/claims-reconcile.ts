@@ -159,7 +159,7 @@ export function claimsController(context: ControllerContext): Controller {
   });
 }
 
-/** The key of the claim whose data this one begins with. */
+/** The key of the claim that this claim is cloned from. */
 function sourceKey(claim: PersistentVolumeClaim | undefined): string | undefined {
   if (claim === undefined) return undefined;
   const { namespace } = claim.metadata;

@@ -6,13 +6,13 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
-import { copyOfAnnotation, provisionedByAnnotation } from "../../contract/volume-names.ts";
+import { cloneOfAnnotation, provisionedByAnnotation } from "../../contract/volume-names.ts";
 
 /** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
 const diskParameter = "path";
 
 /** Why no volume can be created for the class. */
-export function classMistake({ metadata, parameters }: StorageClass): string | undefined {
+export function storageClassProblem({ metadata, parameters }: StorageClass): string | undefined {
   const disk = ownValue(parameters, diskParameter);
   const isPlain = disk === undefined || (disk.startsWith("/") && !disk.split("/").includes(".."));
   return isPlain
@@ -28,8 +28,8 @@ export function localVolumeFor(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   board: string,
-  /** The name of the volume whose data it begins with. */
-  copyOf: string | undefined,
+  /** For a clone, the name of the original volume. */
+  cloneOf: string | undefined,
 ): PersistentVolume {
   const { name, namespace, uid } = claim.metadata;
   const volumeName = `pvc-${uid ?? ""}`;
@@ -43,7 +43,7 @@ export function localVolumeFor(
       labels: { [boardLabel]: board },
       annotations: {
         [provisionedByAnnotation]: localProvisioner,
-        ...(copyOf !== undefined && { [copyOfAnnotation]: copyOf }),
+        ...(cloneOf !== undefined && { [cloneOfAnnotation]: cloneOf }),
       },
       finalizers: [localVolumeFinalizer],
     },

@@ -24,12 +24,12 @@ import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } 
 import { sameJson } from "../../../../lib/same-json.ts";
 import { selectedNodeAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
-import { classMistake, localVolumeFor } from "./local-volume.ts";
+import { localVolumeFor, storageClassProblem } from "./local-volume.ts";
 import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
 
 export type ClaimStep =
   | { readonly step: "none" }
-  /** The claim waits for a person or a pod. `reason` and `message` explain it. */
+  /** The claim waits for a user or a pod. `reason` and `message` explain why. */
   | { readonly step: "explain"; readonly reason: string; readonly message: string; readonly type: "Normal" | "Warning" }
   | { readonly step: "protect" }
   | { readonly step: "unprotect" }
@@ -50,7 +50,7 @@ export interface ClaimSnapshot {
   readonly pods: readonly Pod[];
   readonly volumes: ReadonlyMap<string, PersistentVolume>;
   readonly classes: readonly StorageClass[];
-  /** The claim whose data this one begins with, if there is one. */
+  /** For a clone, the original claim. */
   readonly source?: PersistentVolumeClaim | undefined;
   readonly nodes: ReadonlyMap<string, Node>;
 }
@@ -68,7 +68,7 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
     : planUnbound(snapshot);
 }
 
-/** The volume's data outlasts the claim, in the trash or retained, and may get the same claim again. */
+/** The volume's data outlives the claim, in the trash or retained, and may later get the same claim again. */
 function planRelease({ claim, volumes }: ClaimSnapshot): ClaimStep {
   const volume = volumeOfClaim(claim, (name) => volumes.get(name));
   const text = claimMetadataText(claim);
@@ -97,7 +97,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   if (claim.status.phase === "Bound") {
     const requested = claim.spec.resources.requests;
     const isOurs = volume.metadata.finalizers?.includes(localVolumeFinalizer) === true;
-    // A claim can only ask for more if its class allows that.
+    // A claim can only request more space if its class allows expansion.
     if (isOurs && storageBytes(requested) > storageBytes(capacity))
       return isTooLarge(storageBytes(requested), volume, nodes) ?? { step: "growVolume", volume };
     if (!isOurs || sameJson(claim.status.capacity, capacity)) return { step: "none" };
@@ -107,7 +107,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   return { step: "setStatus", status };
 }
 
-/** The size of other disks than that with the board's data is unknown. */
+/** Only the size of the board's data disk is known. */
 function isTooLarge(bytes: number, volume: PersistentVolume, nodes: ClaimSnapshot["nodes"]): ClaimStep | undefined {
   const node = nodes.get(volume.metadata.labels?.[boardLabel] ?? "");
   if (node === undefined || volume.spec.local?.path.startsWith("/") === true || bytes <= diskBytes(node))
@@ -154,20 +154,20 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
       `storage class "${storageClass.metadata.name}" creates directories, and the claim has volumeMode Block: create a PersistentVolume of the type local that names a block device`,
     );
   }
-  const mistake = classMistake(storageClass);
+  const mistake = storageClassProblem(storageClass);
   if (mistake !== undefined) return warning("ProvisioningFailed", mistake);
   const origin = findOrigin(snapshot, node.metadata.name);
   if ("step" in origin) return origin;
-  return { step: "createVolume", volume: localVolumeFor(claim, storageClass, node.metadata.name, origin.copyOf) };
+  return { step: "createVolume", volume: localVolumeFor(claim, storageClass, node.metadata.name, origin.cloneOf) };
 }
 
-/** The volume whose data the claim begins with, or why there is none yet. */
+/** The volume that the claim is cloned from, or why there is none yet. */
 function findOrigin(
   { claim, source, volumes }: ClaimSnapshot,
   board: string,
-): ClaimStep | { readonly copyOf: string | undefined } {
+): ClaimStep | { readonly cloneOf: string | undefined } {
   const wanted = dataSourceOf(claim.spec, claim.metadata.namespace);
-  if (wanted === undefined) return { copyOf: undefined };
+  if (wanted === undefined) return { cloneOf: undefined };
   const failed = (message: string) => warning("ProvisioningFailed", message);
   if ("refusal" in wanted) return failed(wanted.refusal);
   const name = `persistentvolumeclaim "${wanted.claim}"`;
@@ -182,7 +182,7 @@ function findOrigin(
   const size = storageBytes(volume.spec.capacity);
   return storageBytes(claim.spec.resources.requests) < size
     ? failed(`the claim must ask for at least as much storage as ${name} has`)
-    : { copyOf: volume.metadata.name };
+    : { cloneOf: volume.metadata.name };
 }
 
 /** The newest default StorageClass, as in Kubernetes. */
@@ -256,8 +256,8 @@ export function planVolume(
 }
 
 /**
- * The boards on which pods have used the volume reclaim it, one by one. Which ones these are is recorded while the claim
- * exists, because its pods are gone afterwards.
+ * Each board on which pods have used the volume reclaims it in turn. These boards are recorded while the claim exists,
+ * because its pods are gone afterwards.
  */
 function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: VolumeFilesContext): VolumeStep {
   const known = boardsWithData(volume);
@@ -266,7 +266,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
     return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
   }
   if (phase !== "Released") return { step: "none" };
-  // Released by a version that kept the data, which somebody may rely on.
+  // An earlier release has released this volume and kept the data. Users may rely on that.
   if (known === undefined) {
     return {
       step: "explain",
@@ -274,7 +274,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
       message: `the data of the last claim is kept, because no board is recorded as having it: to remove it, set the annotation ${usedOnAnnotation} to the name of the board`,
     };
   }
-  // A deleted board has taken its data along.
+  // The data of a deleted board is gone with the board.
   if (known.some((board) => nodes.has(board))) return { step: "none" };
   return reclaimOf(volume) === "remove" ? { step: "delete" } : { step: "makeAvailable" };
 }

@@ -29,7 +29,7 @@ export function volumesController(context: ControllerContext): Controller {
     if (volume === undefined) return done;
     const { claimRef } = volume.spec;
     const cached = claims.cache.get(`${claimRef?.namespace ?? ""}/${claimRef?.name ?? ""}`);
-    // If the claim is gone its data is deleted, so the API is asked instead of the cache.
+    // A missing claim leads to the deletion of its data, so this asks the API instead of the cache.
     const claim =
       claimRef?.uid === undefined || cached?.metadata.uid === claimRef.uid
         ? cached

@@ -1,4 +1,4 @@
-/** Says on a claim how old its copies are at most, or what is wrong with them. Pure. */
+/** Computes a claim's condition: the maximum age of its copies, or their problem. Pure. */
 import { formatTime } from "../../../../api/meta/time.ts";
 import { shortDuration } from "../../../../api/printing.ts";
 import type { ClaimName } from "../../contract/claim-groups.ts";
@@ -8,7 +8,7 @@ import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-sett
 import { remedyWithoutCopy } from "../../contract/lost-data.ts";
 import { damageOf, sourceDamageText } from "./damage.ts";
 import { type CopyFacts, failureOf, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
-import { boardBeforeGroups, claimNames, copiedSiblings, hasPlan, isOneMoment, siblingsKeptOn } from "./group.ts";
+import { boardWithoutGroupSupport, claimNames, copiedSiblings, hasPlan, isOneMoment, siblingsKeptOn } from "./group.ts";
 import { promotionCandidates } from "./promotion.ts";
 
 export interface CopyCondition {
@@ -17,34 +17,40 @@ export interface CopyCondition {
   readonly message: string;
 }
 
-const lacking = (reason: string, message: string): CopyCondition => ({ status: "False", reason, message });
+const falseCondition = (reason: string, message: string): CopyCondition => ({ status: "False", reason, message });
 
-export const unsupported = lacking(
+export const unsupported = falseCondition(
   "Unsupported",
   `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
 );
 
 export function unreadablePlan(volume: string): CopyCondition {
-  return lacking("Unreadable", unreadablePlanText(volume));
+  return falseCondition("Unreadable", unreadablePlanText(volume));
 }
 
 export function unreadableReport(facts: CopyFacts): CopyCondition | undefined {
   const board = unreadableBoard(facts);
-  return board === undefined ? undefined : lacking("Unreadable", unreadableReportText(board));
+  return board === undefined ? undefined : falseCondition("Unreadable", unreadableReportText(board));
 }
 
 export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
-  return unreadableReport(facts) ?? ofSource(facts, plan, claim) ?? withSiblings(facts, plan, ofKeepers(facts, plan));
+  return (
+    unreadableReport(facts) ??
+    sourceCondition(facts, plan, claim) ??
+    withSiblings(facts, plan, keepersCondition(facts, plan))
+  );
 }
 
-function ofSource(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
+function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
   const { source } = plan;
   const { isMissing, problem } = reportOf(facts, source);
   const isThere = isReady(facts, source);
-  if (isThere && problem !== undefined) return lacking("Failing", `${source}: ${problem}`);
-  if (isThere && plan.takeover !== undefined) return lacking("Promoting", `the copy on ${source} becomes the volume`);
+  if (isThere && problem !== undefined) return falseCondition("Failing", `${source}: ${problem}`);
+  if (isThere && plan.takeover !== undefined)
+    return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
   const sourceDamage = sourceDamageText(facts, plan, `${claim.name} -n ${claim.namespace}`);
-  if (isThere && !isMissing) return sourceDamage === undefined ? undefined : lacking("SourceDamaged", sourceDamage);
+  if (isThere && !isMissing)
+    return sourceDamage === undefined ? undefined : falseCondition("SourceDamaged", sourceDamage);
   const holders = holdersOf(facts, plan);
   const { obstacle } = promotionCandidates(facts, plan);
   const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
@@ -53,8 +59,8 @@ function ofSource(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondi
     holders.length > 0
       ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
       : withoutCopyText(facts, plan, claim);
-  if (isThere) return lacking("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
-  return lacking("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
+  if (isThere) return falseCondition("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
+  return falseCondition("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
 }
 
 function withoutCopyText(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {
@@ -65,7 +71,7 @@ function withoutCopyText(facts: CopyFacts, { source, keepers }: CopyPlan, claim:
   return `no board has a copy. ${remedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
-/** Adds what the other claims of its pods mean for the claim's own copies. */
+/** Adjusts the claim's own condition for the other claims of its pods. */
 function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
   const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
   const copied = copiedSiblings(facts);
@@ -74,30 +80,34 @@ function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): Cop
   if (own.status === "False" || facts.siblings.length === 0) return own;
   const elsewhere = facts.siblings.find(({ board }) => board !== plan.source);
   if (elsewhere !== undefined)
-    return lacking(
+    return falseCondition(
       "Apart",
       `${elsewhere.claim}, a claim of the same pods, is on ${elsewhere.board}, so they cannot run: bring both to one board with bramble volume move`,
     );
   const uncopied = facts.siblings.filter(({ settings }) => settings.copies === 0);
   if (uncopied.length > 0) {
     const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot go on with this copy alone: add ${copiesAnnotation}=1 there`;
-    return facts.settings.promoteAfterMs === undefined ? adding(text) : lacking("Apart", text);
+    return facts.settings.promoteAfterMs === undefined ? adding(text) : falseCondition("Apart", text);
   }
   if (plan.keepers.some((keeper) => isOneMoment([facts, ...copied], keeper))) return adding(together);
   const isShared = (keeper: string) => copied.every((one) => !hasPlan(one) || one.plan.keepers.includes(keeper));
   const shared = plan.keepers.find(isShared);
   if (shared === undefined)
-    return lacking(
+    return falseCondition(
       "Apart",
       `no board keeps the copies of this claim and of ${claimNames(copied)}, which the same pods use: give all the same ${copyBoardsAnnotation}, and see their conditions`,
     );
-  const earlier = siblingsKeptOn(facts, shared).length === copied.length ? boardBeforeGroups(facts, shared) : undefined;
+  const earlier =
+    siblingsKeptOn(facts, shared).length === copied.length ? boardWithoutGroupSupport(facts, shared) : undefined;
   if (earlier !== undefined)
     return adding(`the copies of ${claimNames(copied)} are from other moments, until ${earlier} has release 0.7.0`);
-  return lacking("Copying", `the copy on ${shared} is not yet from one moment with those of ${claimNames(copied)}`);
+  return falseCondition(
+    "Copying",
+    `the copy on ${shared} is not yet from one moment with those of ${claimNames(copied)}`,
+  );
 }
 
-function ofKeepers(facts: CopyFacts, plan: CopyPlan): CopyCondition {
+function keepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {
   const { settings } = facts;
   const keepers = plan.keepers.filter((keeper) => keeper !== plan.moveTo || plan.keepers.length <= settings.copies);
   const troubles = keepers.flatMap((keeper) => troubleOf(facts, plan, keeper) ?? []);
@@ -110,28 +120,34 @@ function ofKeepers(facts: CopyFacts, plan: CopyPlan): CopyCondition {
   if (keepers.length < settings.copies) {
     const among = settings.boards.length === 0 ? "" : ` of ${copyBoardsAnnotation}`;
     const message = `there are boards for ${keepers.length} of ${settings.copies} copies: no further board${among} is Ready, uncordoned and not metered, and has a disk of the claim's size`;
-    troubles.push(lacking("NoBoard", message));
+    troubles.push(falseCondition("NoBoard", message));
   }
   const { reason = "Copying" } = troubles.find((trouble) => trouble.reason !== "Copying") ?? {};
-  return lacking(reason, troubles.map(({ message }) => message).join("; "));
+  return falseCondition(reason, troubles.map(({ message }) => message).join("; "));
 }
 
 function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondition | undefined {
   const { copy, problem } = reportOf(facts, keeper);
-  if (!isReady(facts, keeper)) return lacking("KeeperAway", `${keeper}, which keeps a copy, is offline`);
+  if (!isReady(facts, keeper)) return falseCondition("KeeperAway", `${keeper}, which keeps a copy, is offline`);
   const failure = problem ?? failureOf(facts, plan, keeper)?.message;
   if (copy?.damage !== undefined) {
     const repair = failure === undefined ? "the next pass repairs it" : `its repair fails: ${failure}`;
-    return lacking("Damaged", `the copy on ${keeper} is damaged (${copy.damage}); ${repair}`);
+    return falseCondition("Damaged", `the copy on ${keeper} is damaged (${copy.damage}); ${repair}`);
   }
   const stale = copy?.isStale ? copyText(facts, keeper) : undefined;
   if (failure !== undefined)
-    return lacking("Failing", `${stale === undefined ? "" : `${stale}; `}copying to ${keeper} fails: ${failure}`);
+    return falseCondition(
+      "Failing",
+      `${stale === undefined ? "" : `${stale}; `}copying to ${keeper} fails: ${failure}`,
+    );
   if (stale !== undefined)
-    return lacking("Stale", facts.copying === undefined ? stale : `${stale}; the claim is held (${facts.copying})`);
+    return falseCondition(
+      "Stale",
+      facts.copying === undefined ? stale : `${stale}; the claim is held (${facts.copying})`,
+    );
   if (copy?.epoch === plan.epoch) return undefined;
   const silent = [plan.source, keeper].find((board) => facts.boards.get(board)?.report === undefined);
-  return lacking(
+  return falseCondition(
     "Copying",
     silent ? `waiting for ${silent}, which needs release 0.6.0 or later` : `copying to ${keeper}`,
   );

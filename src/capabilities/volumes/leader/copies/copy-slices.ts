@@ -1,4 +1,4 @@
-/** Gives each board the volumes of which it has a copy. */
+/** Adds to each board's slice the volumes of which the board has a copy. */
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";

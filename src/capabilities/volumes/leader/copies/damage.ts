@@ -1,4 +1,4 @@
-/** What the keepers' checks mean for a move, and for the claim's condition. Pure. */
+/** The effect of the keepers' checks on a move, and on the claim's condition. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { forMove } from "../../contract/copy-verification.ts";
 import { type CopyFacts, reportOf } from "./facts.ts";
@@ -7,17 +7,20 @@ export function damageOf(facts: Pick<CopyFacts, "boards">, keeper: string): stri
   return reportOf(facts, keeper).copy?.damage;
 }
 
-/** The keepers that have intact files of which the volume has damaged ones. */
-export function betterThanSource(facts: Pick<CopyFacts, "boards">, { keepers, epoch }: CopyPlan): readonly string[] {
+/** The keepers that have intact versions of files that are damaged in the volume. */
+export function keepersWithIntactFiles(
+  facts: Pick<CopyFacts, "boards">,
+  { keepers, epoch }: CopyPlan,
+): readonly string[] {
   return keepers.filter((keeper) => {
     const { copy } = reportOf(facts, keeper);
     return copy?.sourceDamage !== undefined && copy.epoch === epoch;
   });
 }
 
-/** Undefined unless a keeper has found the volume itself damaged. `claim`: as commands take it. */
+/** Undefined unless a keeper has found the volume itself damaged. `claim`: name and namespace as command arguments. */
 export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string): string | undefined {
-  const [keeper] = betterThanSource(facts, plan);
+  const [keeper] = keepersWithIntactFiles(facts, plan);
   if (keeper === undefined) return undefined;
   const damage = reportOf(facts, keeper).copy?.sourceDamage;
   return `the disk of ${plan.source} has damaged the volume (${damage}). To go on with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
@@ -25,7 +28,7 @@ export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string
 
 /** Why the volume must not move to that board. */
 export function moveRefusal(facts: CopyFacts, plan: CopyPlan, to: string): string | undefined {
-  const better = betterThanSource(facts, plan);
+  const better = keepersWithIntactFiles(facts, plan);
   // The target's own comparison may still be under way.
   if (better.length > 0 && !better.includes(to) && plan.stage === "lastPass")
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;

@@ -5,12 +5,12 @@ import type { CopySettings } from "../../contract/copy-settings.ts";
 import type { AsideClaim } from "../../contract/lost-data.ts";
 
 export interface CopyBoard {
-  /** By the leader's monotonic clock; undefined while the board is Ready. */
+  /** The time offline, by the leader's monotonic clock; undefined while the board is Ready. */
   readonly awayMs: number | undefined;
   readonly isCordoned: boolean;
-  /** The claim's pods would start there. */
+  /** The claim's pods could run on this board. */
   readonly runsPods: boolean;
-  /** Of a board that is away: its last one. Undefined until it has a part in the plan, and from an earlier release. */
+  /** An offline board's last report stays. Undefined until the board is in the plan, and from earlier releases. */
   readonly report: CopyReport | undefined;
   /** There may be a report, which cannot be read. */
   readonly isUnreadable?: boolean;
@@ -18,7 +18,7 @@ export interface CopyBoard {
 
 export interface CopyFacts {
   readonly volume: string;
-  /** Its name; empty for a volume without one. */
+  /** The claim's name; empty for a volume without a claim. */
   readonly claim: string;
   /** The board that the volume's label names. */
   readonly board: string;
@@ -26,27 +26,27 @@ export interface CopyFacts {
   readonly settings: CopySettings;
   /** The volume is being deleted, and serves no claim. */
   readonly isDeleted: boolean;
-  /** The policy `Retain`: its directories and copies outlast it. */
+  /** The reclaim policy is `Retain`: the directories and copies outlive the volume. */
   readonly isRetained?: boolean;
   readonly asides?: readonly AsideClaim[];
   /** The claim's annotation `bramble.io/copying`. */
   readonly copying: string | undefined;
-  /** What a person has asked for. */
+  /** The boards that a user has requested. */
   readonly moveTo: string | undefined;
   /** The claims that move only together. */
   readonly moveWith?: readonly string[] | undefined;
   readonly promoteTo: string | undefined;
-  /** The board whose copy the person takes although it is damaged. */
+  /** The board whose copy the user accepts although it is damaged. */
   readonly promotesDamaged?: string | undefined;
-  /** All that have a Node. */
+  /** All boards that have a Node. */
   readonly boards: ReadonlyMap<string, CopyBoard>;
-  /** Those that can take a new copy, the best one first. */
+  /** The boards that can take a new copy, best first. */
   readonly suited: readonly string[];
   /** The boards with pods that may use the claim. */
   readonly usedOn: readonly string[];
-  /** The other volumes of the same pods, which can run only where all are. Their own `siblings` are empty. */
+  /** The other volumes of the same pods, which need all on one board. Each sibling's `siblings` is empty. */
   readonly siblings: readonly CopyFacts[];
-  /** Since this leader first saw the plan's round, or the directory's loss. */
+  /** The time since this leader first saw the plan's round, or the loss of the directory. */
   readonly roundMs: number;
 }
 
@@ -63,7 +63,7 @@ export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolea
   return awayMsOf(facts, board) === undefined;
 }
 
-/** The source is there, and has the volume. */
+/** Whether the source is Ready and has the volume. */
 export function isServing(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
   const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
   return isKnown && takeover === undefined && reportOf(facts, source).isMissing !== true;

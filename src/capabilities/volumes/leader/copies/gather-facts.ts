@@ -26,7 +26,7 @@ import {
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 
 export interface FleetObjects {
-  /** By name, so that every leader chooses the same. */
+  /** Sorted by name, so that every leader chooses the same boards. */
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
   readonly classes: readonly StorageClass[];
@@ -39,11 +39,11 @@ export interface FleetObjects {
 export interface ClaimedVolume {
   readonly volume: PersistentVolume;
   readonly claim: PersistentVolumeClaim | undefined;
-  /** Those of the claim's namespace for which `mayWrite` holds. */
+  /** The pods of the claim's namespace for which `mayWrite` is true. */
   readonly pods: readonly Pod[];
 }
 
-/** A pod that was deleted by force may stay for a finalizer, but the fleet has given it up. */
+/** A force-deleted pod may remain because of a finalizer, but no longer counts as a writer. */
 export function mayWrite(pod: Pod): boolean {
   return !isPodFinished(pod) && pod.metadata.deletionGracePeriodSeconds !== 0;
 }
@@ -107,8 +107,8 @@ function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: Flee
 }
 
 /**
- * A class that is missing may only be being replaced, so the plan's settings stand in for it. A volume without a claim
- * keeps the copies that it has, until it is deleted.
+ * A missing class may soon be created again, so the plan's settings are used meanwhile. A volume without a claim keeps
+ * its copies until it is deleted.
  */
 export function settingsOf(
   volume: PersistentVolume,

@@ -1,6 +1,6 @@
-/** A volume among the other volumes of its pods. Pure. */
+/** Plans for a volume together with the other volumes of its pods. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
-import { showOneMoment } from "../../contract/copy-report.ts";
+import { areFromSameMoment } from "../../contract/copy-report.ts";
 import { type CopyFacts, holdersOf, reportOf } from "./facts.ts";
 
 /** A volume of a group that has a plan. */
@@ -15,19 +15,19 @@ export function copiedSiblings({ siblings, board }: CopyFacts): readonly CopyFac
   return siblings.filter((sibling) => sibling.board === board && sibling.settings.copies > 0);
 }
 
-/** The siblings that a promotion on `keeper` takes along. */
+/** The siblings that are promoted together with this volume on `keeper`. */
 export function siblingsKeptOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
   return siblings
     .filter(hasPlan)
     .filter((sibling) => sibling.plan.source === board && holdersOf(sibling, sibling.plan).includes(keeper));
 }
 
-/** The shortest of the group. */
+/** The shortest copy interval in the group. */
 export function groupIntervalMs(facts: CopyFacts): number {
   return Math.min(...[facts, ...copiedSiblings(facts)].map(({ settings }) => settings.intervalMs));
 }
 
-/** A first copy may take hours, so a volume joins the passes of its group only when it has one. */
+/** A first copy may take hours, so a volume joins the passes of its group only once that copy is complete. */
 export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
   if (facts.siblings.length === 0) return undefined;
   const joined = [...holdersOf(facts, plan), ...(plan.group?.keepers ?? [])];
@@ -38,11 +38,11 @@ export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
 }
 
 export function isOneMoment(members: readonly CopyFacts[], keeper: string): boolean {
-  return showOneMoment(new Map(members.map((member) => [member.volume, reportOf(member, keeper)])));
+  return areFromSameMoment(new Map(members.map((member) => [member.volume, reportOf(member, keeper)])));
 }
 
-/** The source or the keeper has release 0.6.0, which copies each volume by itself. */
-export function boardBeforeGroups({ boards, board }: CopyFacts, keeper: string): string | undefined {
+/** The source or the keeper, if it runs release 0.6.0, which copies each volume separately. */
+export function boardWithoutGroupSupport({ boards, board }: CopyFacts, keeper: string): string | undefined {
   return [board, keeper].find((name) => {
     const report = boards.get(name)?.report;
     return report !== undefined && report.format === undefined;

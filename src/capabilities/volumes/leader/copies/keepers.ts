@@ -1,12 +1,12 @@
-/** Chooses the boards that keep a volume's copies. No copy is given up before those that replace it are verified. Pure. */
+/** Chooses the boards that keep a volume's copies. No copy is dropped before its replacements are verified. Pure. */
 import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forReplacement, isVerified } from "../../contract/copy-verification.ts";
 import { ranked } from "../../contract/suited-boards.ts";
-import { betterThanSource } from "./damage.ts";
+import { keepersWithIntactFiles } from "./damage.ts";
 import { awayMsOf, type CopyFacts, failureOf, isReady, isServing, reportOf } from "./facts.ts";
 import { copiedSiblings, hasPlan, isOneMoment } from "./group.ts";
 
-/** Longer than a reboot: a new copy wears a card. */
+/** Longer than a reboot, because writing a new copy wears out an SD card. */
 export const keeperLostAfterMs = 300_000;
 
 type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | "wasCopied" | "verifying">;
@@ -25,7 +25,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
     };
 
   const holders = withFiles.filter((board) => reportOf(facts, board).copy !== undefined);
-  // A board that was told to remove its copy may have done so since its last report.
+  // A board that was ordered to remove its copy may have done so since its last report.
   const passedOver = union(
     plan.passedOver,
     plan.dropped,
@@ -55,16 +55,16 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   };
 }
 
-/** The volumes of a group rank the boards by the same facts, so they come to the same ones. */
+/** The volumes of a group rank the boards by the same facts, so they choose the same keepers. */
 function choose(facts: CopyFacts, plan: CopyPlan): readonly string[] {
   const own = { ...facts, plan };
   const members = [own, ...copiedSiblings(facts)];
   const [first] = members.toSorted((one, other) => (one.claim < other.claim ? -1 : 1));
   const count = (test: (member: CopyFacts) => boolean | undefined) => members.filter(test).length;
-  const better = betterThanSource(facts, plan);
+  const better = keepersWithIntactFiles(facts, plan);
   const best = ranked(candidatesOf(own), (board) => [
     count((member) => member.plan?.passedOver.includes(board)),
-    // Only while there is another choice does it matter that the pods could not follow.
+    // A board on which the pods cannot run is penalized only if they can run on another suited board.
     count(({ suited, boards }) => suited.some((other) => boards.get(other)?.runsPods) && !boards.get(board)?.runsPods),
     -count((member) => candidatesOf(member).includes(board)),
     -count((member) => reportOf(member, board).copy !== undefined),
@@ -87,7 +87,7 @@ function candidatesOf(facts: CopyFacts): readonly string[] {
   );
 }
 
-/** A copy that was current a moment ago is not given up for one failure. */
+/** A copy that was current a moment ago is not dropped after a single failure. */
 function hasFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const { copy, problem } = reportOf(facts, keeper);
   const isAtFault = problem !== undefined || failureOf(facts, plan, keeper)?.isKeepersFault === true;
@@ -105,13 +105,13 @@ function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: re
   const { settings } = facts;
   const { copy } = reportOf(facts, holder);
   if (chosen.includes(holder) || !isServing(facts, plan)) return false;
-  if (settings.copies === 0) return plan.dropped.includes(holder) || hasShownData(facts, plan);
+  if (settings.copies === 0) return plan.dropped.includes(holder) || hasConfirmedData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
-  if (betterThanSource(facts, plan).includes(holder)) return false;
+  if (keepersWithIntactFiles(facts, plan).includes(holder)) return false;
   const hasMoment = (board: string) => isOneMoment([facts, ...copiedSiblings(facts)], board);
   if (hasMoment(holder) && !chosen.some(hasMoment)) return false;
-  // A board that has been told to remove its copy may have done so: no new verification would save it.
+  // A board that was ordered to remove its copy may have done so already; a new verification would not help.
   const isProven = (board: string) =>
     plan.dropped.includes(holder) || isVerified(reportOf(facts, board).copy, forReplacement);
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
@@ -121,13 +121,13 @@ function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: re
   return chosen.length >= wanted && chosen.every(isEnough) && chosen.every(isProven);
 }
 
-/** A source notices the loss of its directory only at the next pass, so it is asked before the last copy goes. */
-function hasShownData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
+/** A source notices a lost directory only at the next pass, so it must confirm its data before the last copy goes. */
+function hasConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
   const report = boards.get(source)?.report;
   return report !== undefined && (report.hasData === true || report.format === undefined);
 }
 
-/** While the source is away all copies become stale, which says nothing about what they lack. */
+/** While the source is offline, all copies become stale without missing any data, so the earlier answer is kept. */
 function isBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
   // A group is not copied while one of its volumes is missing.

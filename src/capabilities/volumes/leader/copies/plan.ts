@@ -12,7 +12,7 @@ import { claimNames, groupIntervalMs, hasPlan, isOneMoment, type Member, planGro
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
 import { answerMsMax, msUntilPromotion, newestCopy, promotionCandidates } from "./promotion.ts";
 
-/** After so long the volume goes back to the board that it came from, if that is there. */
+/** After this time the volume returns to its previous board, if that board is online. */
 const takeoverMsMax = 60_000;
 
 export interface CopyNews {
@@ -30,7 +30,7 @@ export interface CopyStep {
 }
 
 export interface CopyDecision extends CopyStep {
-  /** Data that was put aside. It needs a volume and a claim before `plan` is written, which forgets it. */
+  /** Data that was put aside. It needs a volume and a claim before `plan` is written, which no longer lists it. */
   readonly asides: readonly FormerBoard[];
   /** When time alone may change the decision. */
   readonly recheckMs: number | undefined;
@@ -41,7 +41,7 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const { settings, moveTo, promoteTo, isDeleted } = facts;
   const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
   if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
-  // A person can still promote a copy whose report is readable.
+  // A user can still promote a copy whose report is readable.
   const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
   if (unreadableBoard(facts) !== undefined && !isPromoted) return undefined;
   const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
@@ -69,11 +69,11 @@ function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
     planTakeover(facts, plan) ??
     planPromotion(facts, plan) ??
     planMove(facts, plan) ??
-    planRest(facts, plan)
+    planIdle(facts, plan)
   );
 }
 
-/** A command has put the data on another board itself, and removes the old directory if it can reach that. */
+/** A command has moved the data to another board itself, and removes the old directory if that is reachable. */
 function followLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
   const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
@@ -81,7 +81,7 @@ function followLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   return { ...next, former: [...next.former.filter(({ board }) => board !== facts.board), ...left] };
 }
 
-/** Another volume of the group has changed its board, and has decided for this one, too. */
+/** Follows another volume of the group that has changed its board. */
 function followSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
     takeover?.along?.includes(facts.claim) === true && holdersOf(facts, plan).includes(source);
@@ -93,7 +93,7 @@ function followSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   return plan.stage === "lastPass" && plan.moveTo === source ? moved(facts, plan, source, along) : undefined;
 }
 
-/** The takeovers of a group all end, or all go back: until then, the old board keeps its directories. */
+/** The takeovers of a group all complete or are all undone. Until then, the old board keeps its directories. */
 function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.takeover === undefined) return undefined;
   const { source } = plan;
@@ -106,12 +106,12 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const hasWayBack = from !== undefined && facts.boards.has(from) && !siblings.some(hasEnded);
   const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
   if (hanging === undefined) {
-    // The pods of other boards are being deleted. None starts here before they are gone.
+    // The pods on other boards are being deleted. No pod starts here before they are gone.
     const isAlone = facts.usedOn.every((board) => board === source);
     return isAlone ? { plan: { ...plan, takeover: undefined } } : undefined;
   }
   if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
-  // No pod has run since, so that board still has the newest data.
+  // No pod has run since the takeover began, so the previous board still has the newest data.
   const { problem = "it has not answered" } = reportOf(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
   const message = `${source} has not made the volume of ${copy} (${problem}), so the volume stays on ${from}`;
@@ -122,7 +122,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 }
 
 function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
-  // The request for another claim of the group has done it.
+  // The request for another claim of the group has already promoted this copy.
   if (facts.promoteTo === plan.source) return { plan, endsRequests: true };
   const { boards, obstacle = "it is offline, or has no complete copy" } = promotionCandidates(facts, plan);
   if (boards.length === 0) {
@@ -154,7 +154,7 @@ function promoted(facts: CopyFacts, plan: CopyPlan, board: string, along: readon
     siblings.length === 0 ? "" : `. It is promoted together with ${claimNames(siblings)}, ${moment}`,
   ].join("");
   return {
-    plan: handedTo(facts, plan, board, "aside", along),
+    plan: planHandover(facts, plan, board, "aside", along),
     endsRequests: true,
     news: { type: "Warning", reason: "Promoted", message },
   };
@@ -163,15 +163,15 @@ function promoted(facts: CopyFacts, plan: CopyPlan, board: string, along: readon
 function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const { moveTo, moveWith = [] } = facts;
   if (moveTo === undefined) return undefined;
-  if (moveTo === plan.source || !facts.boards.has(moveTo)) return { ...planRest(facts, plan), endsRequests: true };
+  if (moveTo === plan.source || !facts.boards.has(moveTo)) return { ...planIdle(facts, plan), endsRequests: true };
   const own = { ...facts, plan };
-  if (!isStill(own, moveTo)) return { plan: { ...planRest(facts, plan).plan, moveTo } };
+  if (!isStoppedForMove(own, moveTo)) return { plan: { ...planIdle(facts, plan).plan, moveTo } };
   if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
   const refusal = moveRefusal(facts, plan, moveTo);
   if (refusal !== undefined)
     return {
-      ...planRest(facts, plan),
+      ...planIdle(facts, plan),
       endsRequests: true,
       news: { type: "Warning", reason: "MoveRefused", message: refusal },
     };
@@ -186,30 +186,32 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 }
 
 /** The pods have stopped for the move. */
-function isStill(member: Member, to: string): boolean {
+function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, copying, usedOn, plan } = member;
   return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isServing(member, plan);
 }
 
-/** The last pass is on that board, and verified. */
+/** Whether that board has received and verified the last pass. */
 function hasArrived(member: Member, to: string): boolean {
   const { plan } = member;
   const { copy } = reportOf(member, to);
   const isSent = plan.stage === "lastPass" && plan.moveTo === to && copy?.round === plan.round;
-  return isSent && isStill(member, to) && isVerified(copy, forMove) && moveRefusal(member, plan, to) === undefined;
+  return (
+    isSent && isStoppedForMove(member, to) && isVerified(copy, forMove) && moveRefusal(member, plan, to) === undefined
+  );
 }
 
 function moved(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
-  // Files in which the two boards differ stay within reach.
+  // If files differ between the two boards, the old directory is put aside, so that both versions remain.
   const fate = reportOf(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
   return {
-    plan: handedTo(facts, plan, to, fate, along),
+    plan: planHandover(facts, plan, to, fate, along),
     endsRequests: true,
     news: { type: "Normal", reason: "Moved", message: `the volume has moved from ${plan.source} to ${to}` },
   };
 }
 
-function planRest({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
+function planIdle({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
   return { plan: inStage({ ...plan, moveTo: undefined }, copying === undefined ? undefined : "held") };
 }
 
@@ -217,8 +219,8 @@ function inStage(plan: CopyPlan, stage: CopyPlan["stage"]): CopyPlan {
   return plan.stage === stage ? plan : { ...plan, stage, round: plan.round + 1 };
 }
 
-/** The board makes the volume of its copy. A directory that it may still have from earlier times is put aside first. */
-function handedTo(
+/** The board turns its copy into the volume. An older directory of the volume on that board is put aside first. */
+function planHandover(
   facts: CopyFacts,
   plan: CopyPlan,
   board: string,
@@ -236,11 +238,11 @@ function handedTo(
   };
 }
 
-/** After the fleet was restored from a snapshot, boards may know later epochs than the plan. */
+/** After the fleet was restored from a snapshot, boards may report later epochs than the plan has. */
 function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan {
   const known = [...facts.boards.values()].flatMap(({ report }) => [report?.copy?.epoch ?? 0, report?.cleared ?? 0]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined };
-  // A move that has not arrived has not taken the data along.
+  // An unfinished move has not transferred the data.
   const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }

@@ -1,24 +1,24 @@
-/** Decides whether copies become the volumes of a group, and which ones. Each volume comes to the same answer. Pure. */
+/** Decides whether to promote the copies of a group, and which ones. The result is the same for each volume. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { ranked } from "../../contract/suited-boards.ts";
 import { damageOf } from "./damage.ts";
 import { awayMsOf, type CopyFacts, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
-import { boardBeforeGroups, hasPlan, isOneMoment, type Member, siblingsKeptOn } from "./group.ts";
+import { boardWithoutGroupSupport, hasPlan, isOneMoment, type Member, siblingsKeptOn } from "./group.ts";
 
-/** A keeper that is Ready and does not answer delays the others no longer. */
+/** Maximum wait for a keeper that is Ready but does not answer. */
 export const answerMsMax = 15_000;
 
-/** The boards whose copies may be promoted now; or why none is, if the claim allows it. */
+/** The boards whose copies may be promoted now; or the obstacle to a promotion that the claim allows. */
 export type Candidates = { readonly boards: readonly string[]; readonly obstacle?: string };
 
 export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
   const own = { ...facts, plan };
   if (facts.copying !== undefined) return { boards: [], obstacle: `the claim is held (${facts.copying})` };
   const requested = requestedBoard(own);
-  return requested === undefined ? unaskedCandidates(own) : requestedCandidate(own, requested);
+  return requested === undefined ? automaticCandidates(own) : requestedCandidate(own, requested);
 }
 
-/** A request for one volume counts for all of its group that have copies there. */
+/** A request for one volume applies to all volumes of its group that have copies on that board. */
 function requestedBoard(own: Member): string | undefined {
   const isAskedFor = (keeper: string) => siblingsKeptOn(own, keeper).some(({ promoteTo }) => promoteTo === keeper);
   return own.promoteTo ?? holdersOf(own, own.plan).find(isAskedFor);
@@ -37,11 +37,11 @@ function requestedCandidate(own: Member, board: string): Candidates {
   return { boards: [board] };
 }
 
-function unaskedCandidates(own: Member): Candidates {
+function automaticCandidates(own: Member): Candidates {
   const { plan, siblings } = own;
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
-  // A takeover that hangs goes back to its board, which loses nothing.
+  // A stuck takeover is undone instead: the previous board gets the volume back, and no data is lost.
   if (members.some(({ plan: { takeover } }) => takeover?.from !== undefined && isReady(own, takeover.from)))
     return { boards: [] };
   if (own.boards.get(plan.source)?.isCordoned) return { boards: [], obstacle: `${plan.source} is cordoned` };
@@ -49,7 +49,10 @@ function unaskedCandidates(own: Member): Candidates {
     members.every((member) => test(member, board));
   const tests: readonly (readonly [string, (board: string) => boolean])[] = [
     ["no board with a copy is online", (board) => isReady(own, board)],
-    ["another claim of its pods would not follow", (board) => siblings.every((one) => follows(one, own, board))],
+    [
+      "another claim of its pods would not follow",
+      (board) => siblings.every((one) => canPromoteAlong(one, own, board)),
+    ],
     ["the copy is damaged", all((member, board) => damageOf(member, board) === undefined)],
     ["the copy was stale already", all((member, board) => !member.plan.behind.includes(board))],
     ["the copy's age is unknown", all((member, board) => reportOf(member, board).copy?.epoch !== 0)],
@@ -59,7 +62,7 @@ function unaskedCandidates(own: Member): Candidates {
     ],
     [
       "the copies of its pods' claims are from different moments",
-      (board) => isOneMoment([own, ...siblings], board) || boardBeforeGroups(own, board) !== undefined,
+      (board) => isOneMoment([own, ...siblings], board) || boardWithoutGroupSupport(own, board) !== undefined,
     ],
   ];
   let left = holdersOf(own, plan);
@@ -70,7 +73,7 @@ function unaskedCandidates(own: Member): Candidates {
   return { boards: left };
 }
 
-function follows(sibling: CopyFacts, own: Member, board: string): boolean {
+function canPromoteAlong(sibling: CopyFacts, own: Member, board: string): boolean {
   if (sibling.board === board) return true;
   const isFree = sibling.copying === undefined && unreadableBoard(sibling) === undefined;
   const isKept = siblingsKeptOn(own, board).some(({ volume }) => volume === sibling.volume);
@@ -78,8 +81,8 @@ function follows(sibling: CopyFacts, own: Member, board: string): boolean {
 }
 
 /**
- * Until the longest `promote-after` of the group has passed since one of its volumes was lost. Undefined while none is, or
- * if the claim has no such time.
+ * The time until the group's longest `promote-after` has passed since one of its volumes was lost. Undefined while no
+ * volume is lost, or if the claim has no such setting.
  */
 export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | undefined {
   const members = [{ ...facts, plan }, ...facts.siblings.filter(hasPlan).filter(({ board }) => board === plan.source)];
@@ -88,14 +91,14 @@ export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | und
   return Math.max(...members.map(({ settings }) => settings.promoteAfterMs ?? 0)) - Math.max(...lostMs);
 }
 
-/** For how long the volume has been out of reach; undefined while it is not. */
+/** For how long the volume has been unreachable; undefined while it is reachable. */
 function lostMsOf(member: Member): number | undefined {
   const { source, stage } = member.plan;
   if (reportOf(member, source).isMissing !== true) return awayMsOf(member, source);
   return stage === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
 }
 
-/** The board with the newest copy, once the candidates have stopped taking data and have told how old theirs are. */
+/** The board with the newest copy, once the candidates refuse passes and have reported the ages of their copies. */
 export function newestCopy(facts: CopyFacts, plan: CopyPlan, candidates: readonly string[]): string | undefined {
   const hasAnswer = (member: Member, board: string) =>
     member.plan.stage === "choosing" && reportOf(member, board).copy?.round === member.plan.round;
@@ -105,7 +108,7 @@ export function newestCopy(facts: CopyFacts, plan: CopyPlan, candidates: readonl
     return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
   });
   if (answers.length < candidates.length && facts.roundMs < answerMsMax) return undefined;
-  // Ages do not depend on any board's clock being right.
+  // Unlike times, ages are right even if a board's clock is wrong.
   const hasAges = answers.every(({ ageMs }) => ageMs !== undefined);
   return ranked(answers, ({ epoch, isEmpty = false, ageMs = 0, time = 0 }) => [
     isEmpty && !plan.mayBeEmpty,

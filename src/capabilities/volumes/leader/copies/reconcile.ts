@@ -1,4 +1,4 @@
-/** Keeps the plan of each volume's copies, ends pods that have lost their volume, and tells the claim how its copies are. */
+/** Updates each volume's copy plan, deletes pods that have lost their volume, and sets the claim's condition. */
 
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
@@ -55,7 +55,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   const pods = informers.for(podResource);
   const podsByClaim = pods.cache.indexBy(byClaimKey);
   const claimUsers = pods.cache.indexBy((pod) => (byClaimKey(pod).length > 0 ? [pod.metadata.namespace ?? ""] : []));
-  /** By the keys of the other claims of their groups. */
+  /** Indexes the volumes by the keys of the other claims of their groups. */
   const bySibling = volumes.cache.indexBy((volume) =>
     (copyPlanOf(volume)?.group?.claims ?? []).map((name) => `${volume.spec.claimRef?.namespace}/${name}`),
   );
@@ -107,7 +107,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     }
     await endStrayPods(users, facts, decision.plan, signal);
     const condition = copyCondition(facts, decision.plan, { namespace, name: claimName });
-    // A claim that asks for no copies any more keeps them while they may be all that is left.
+    // A claim that no longer asks for copies keeps them while they may be the only data left.
     const isTold = wantsCopies || (decision.plan.wasCopied && !isServing(facts, decision.plan));
     return tell(claim, isTold ? condition : undefined, decision.recheckMs, signal);
   }
@@ -151,7 +151,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return 0;
   }
 
-  /** Returns false if the volume has all of it already. */
+  /** Returns false if the volume needs no change. */
   async function write(
     { metadata }: PersistentVolume,
     facts: CopyFacts,
@@ -182,7 +182,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return true;
   }
 
-  /** A board that is away cannot confirm the end of its pod. */
+  /** An offline board cannot confirm that its pod has ended. */
   async function endStrayPods(users: readonly Pod[], facts: CopyFacts, { source }: CopyPlan, signal: AbortSignal) {
     const message = `its volume is on the board ${source} now`;
     const why = { type: "DisruptionTarget", status: "True", reason: "VolumeMoved", message } as const;

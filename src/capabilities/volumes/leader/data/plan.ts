@@ -1,4 +1,4 @@
-/** Decides what the fleet records of a volume's directory, and what it tells the claim when that is missing. Pure. */
+/** Decides the annotations that record a volume's directory, and the claim's message when that is missing. Pure. */
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
@@ -18,9 +18,9 @@ export interface VolumeFacts {
   readonly board: string;
   readonly claim: PersistentVolumeClaim | undefined;
   readonly storageClass: StorageClass | undefined;
-  /** Those that name the claim. */
+  /** The pods that name the claim. */
   readonly pods: readonly Pod[];
-  /** Of all boards that have a Node; undefined where it cannot be read. */
+  /** The reports of all boards that have a Node; undefined for an unreadable one. */
   readonly reports: ReadonlyMap<string, VolumeReport | undefined>;
 }
 
@@ -37,19 +37,19 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   };
 }
 
-/** A board of an earlier release reports nothing, and one that was removed may have had no time to. */
+/** A board of an earlier release reports nothing, and a removed board may have had no time to report. */
 function mayHaveExisted({ volume, board, pods, reports }: VolumeFacts): boolean {
   const hasStarted = ({ spec, status }: Pod) =>
     spec.nodeName === board &&
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
       ({ containerID }) => containerID !== undefined,
     );
-  // A finished pod does not keep its claim from being deleted, so it may have used an earlier one of that name.
+  // A finished pod does not block the deletion of its claim, so the pod may have used an earlier claim of that name.
   const isUsed = pods.some((pod) => !isPodFinished(pod) && hasStarted(pod));
   return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
 
-/** The volume keeps its time while its class or its claim is missing. An ephemeral volume ends with its pod. */
+/** The volume keeps its trash time while its class or its claim is missing. An ephemeral volume ends with its pod. */
 function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
   const present = volume.metadata.annotations?.[trashTimeAnnotation];
   if (claim === undefined) return present;
@@ -64,7 +64,7 @@ export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeCl
   const { volume, board, reports } = facts;
   // A restore is under way.
   if (claim.metadata.annotations?.[copyingAnnotation] !== undefined) return undefined;
-  if (!reports.has(board)) return `${board}, which had the volume, was removed. ${remedy(facts, claim)}`;
+  if (!reports.has(board)) return `${board}, which had the volume, was removed. ${remedyText(facts, claim)}`;
   const isOwn = (entry: { readonly volume: string }) => entry.volume === volume.metadata.name;
   const problem = reports.get(board)?.begun.find(isOwn)?.problem;
   if (problem !== undefined)
@@ -73,11 +73,11 @@ export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeCl
   if (missing === undefined) return undefined;
   if (missing.cause !== undefined) return `${board} cannot reach the volume's directory: ${missing.cause}`;
   const disk = volume.spec.local?.path.startsWith("/") ? " If its disk is not mounted, mount it." : "";
-  return `${board} no longer has the volume's directory, and no pod starts without it.${disk} ${remedy(facts, claim)}`;
+  return `${board} no longer has the volume's directory, and no pod starts without it.${disk} ${remedyText(facts, claim)}`;
 }
 
 /** The newest data first: a stray directory, a copy, the trash, a backup. */
-function remedy({ volume, board, reports }: VolumeFacts, { metadata }: PersistentVolumeClaim): string {
+function remedyText({ volume, board, reports }: VolumeFacts, { metadata }: PersistentVolumeClaim): string {
   const claim = `${metadata.name} -n ${metadata.namespace}`;
   const place = reports.has(board) ? "" : " --to BOARD";
   const find = (listOf: (report: VolumeReport) => readonly LooseDirectory[]) =>

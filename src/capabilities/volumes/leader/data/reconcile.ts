@@ -1,4 +1,4 @@
-/** Records on each of Bramble's volumes that its directory has existed, and tells the claim when that is missing. */
+/** Records on each provisioned volume that its directory has existed, and reports a missing one on the claim. */
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -82,7 +82,7 @@ export function volumeDataController(context: ControllerContext): Controller {
     watches: [
       watch(claims, ({ object: { spec } }) => (spec.volumeName === undefined ? [] : [spec.volumeName])),
       watch(classes, all),
-      // The remedy for a missing directory may lie on any board.
+      // The data for a missing directory may be on any board.
       watch(nodes, (change) => {
         const reportOf = ({ metadata }: typeof change.object) => metadata.annotations?.[volumeReportAnnotation];
         return change.type === "updated" && reportOf(change.old) === reportOf(change.object) ? [] : all();

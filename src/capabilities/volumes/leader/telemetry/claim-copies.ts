@@ -8,7 +8,7 @@ import { copyReportsOf } from "../../contract/copy-report.ts";
 
 export interface CopiesView {
   readonly node: (name: string) => Node | undefined;
-  /** As they are now. */
+  /** The current ages of a board's copies. */
   readonly ages: (node: string) => readonly CopyAge[];
   readonly nowMs: number;
 }

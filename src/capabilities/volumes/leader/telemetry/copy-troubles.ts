@@ -6,13 +6,13 @@ import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { asideOfAnnotation } from "../../contract/volume-names.ts";
 
-/** A first copy, or a promotion, is no problem until it has taken so long. */
+/** A first copy or a promotion counts as a problem only after this time. */
 const underWayMsMax = 3_600_000;
 
 /** By the reason of the claim's condition. */
 const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
 
-/** `fromMs`: the time from which it is a problem. `claims`: all of the fleet. */
+/** `fromMs`: the time from which the state counts as a problem. `claims`: all claims of the fleet. */
 export function copyTrouble(
   claim: PersistentVolumeClaim,
   claims: readonly PersistentVolumeClaim[],

@@ -13,13 +13,13 @@ export function missingData({ metadata, status }: PersistentVolumeClaim): Troubl
   const { namespace = "", name } = metadata;
   const advice = findCondition(status.conditions, dataMissingCondition)?.message;
   const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
-  // The problem of its copies says the same.
+  // `copyTrouble` already reports these reasons.
   if (advice === undefined || reason === "DataMissing" || reason === "BoardAway") return undefined;
   const title = `The data of the claim ${namespace}/${name} is missing`;
   return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name };
 }
 
-/** One for a board. A stray copy is a fault of the board already. */
+/** At most one problem per board. A stray copy is already reported as a fault of the board. */
 export function strayData(node: Node, volumes: readonly PersistentVolume[]): Trouble | undefined {
   const [first, ...others] = straysOf(volumeReportOf(node), volumes).filter(({ isCopy }) => isCopy !== true);
   if (first === undefined) return undefined;

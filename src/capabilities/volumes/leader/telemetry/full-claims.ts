@@ -4,7 +4,7 @@ import type { MeasuredClaim } from "../../../../telemetry/attention/plan.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 
 const fullShare = 0.9;
-/** Lower, so that a claim at the threshold does not alarm again and again. */
+/** Lower than `fullShare`, so that the alarm does not flap for a claim at the threshold. */
 const relievedShare = 0.85;
 const freeBytesMin = 16 * 1024 * 1024;
 

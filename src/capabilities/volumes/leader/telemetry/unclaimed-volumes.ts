@@ -1,4 +1,4 @@
-/** Volumes whose claim was deleted and whose data stays: they take space until a person decides. Pure. */
+/** Retained volumes whose claims were deleted: they use space until an administrator removes them. Pure. */
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
@@ -6,7 +6,7 @@ import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 
 export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
   if (status.phase !== "Released" || metadata.deletionTimestamp !== undefined) return undefined;
-  // Of any other policy the fleet takes care itself.
+  // Volumes with other policies are reclaimed automatically.
   if (spec.persistentVolumeReclaimPolicy !== "Retain") return undefined;
   const { name, labels } = metadata;
   const node = ownValue(labels, boardLabel);

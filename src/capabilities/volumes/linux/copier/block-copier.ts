@@ -30,7 +30,7 @@ import { receiveChecked } from "./target/receive-checked.ts";
 
 const provenSurveysMax = 256;
 
-/** A board has one, because it keeps two calls from changing the same place at once. */
+/** Use one instance per board: it serializes the calls that change the same copy. */
 export class BlockCopier implements VolumeCopier {
   readonly #clock: Clock;
   readonly #scratchDirectory: string;
@@ -107,7 +107,7 @@ export class BlockCopier implements VolumeCopier {
   }
 
   async open(directory: string, agreedTime?: number): Promise<CopyState | undefined> {
-    // A copy that arrives may take hours, and has settled the place.
+    // An incoming pass may take hours, and has already settled the place.
     const reading = this.#receiving.has(directory)
       ? new Place(directory).read()
       : this.#withSettled(directory, (place) => place.read(), agreedTime);
@@ -137,7 +137,7 @@ export class BlockCopier implements VolumeCopier {
     });
   }
 
-  /** Removes what a power cut has left. A small copy needs no scratch files, so it works from a read-only disk, too. */
+  /** Removes a power cut's leftovers. A small copy needs no scratch files, so it works from a read-only disk. */
   async #prepareScratch(): Promise<string> {
     const directory = this.#scratchDirectory;
     await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});

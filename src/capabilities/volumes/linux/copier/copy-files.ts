@@ -9,7 +9,7 @@ import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/c
 import type { VolumeDirectories } from "../../board/volume-directories.ts";
 
 const suffix = ".json";
-/** Without the suffix, so that it is no record of a volume. */
+/** Has no suffix, so that it is not mistaken for a volume's record. */
 const momentsName = "moments";
 
 export interface CopyFilesOptions {

@@ -98,8 +98,8 @@ export class FileCalls implements Disposable {
   }
 
   /**
-   * From now on, each write changes the file's times. Seeking waits for a write in progress, which has set them already.
-   * Writing dirty pages back makes the next write to a mapped page fault, and only a fault sets them.
+   * After this call, each write changes the file's times. Seeking waits for a write in progress, which has set them
+   * already. Flushing dirty pages makes the next write to a mapped page fault, and only a fault sets the times.
    */
   async settle(file: FileHandle): Promise<void> {
     await this.#call("settle", file);

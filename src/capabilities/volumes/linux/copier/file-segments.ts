@@ -40,7 +40,7 @@ export async function readAt(file: FileHandle, buffer: Buffer, at: number): Prom
   return buffer.subarray(0, filled);
 }
 
-/** A disk that runs full takes a part of the bytes without an error. */
+/** Handles short writes: a nearly full disk takes some of the bytes without an error. */
 export async function writeAt(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
   for (let written = 0; written < bytes.length; )
     written += (await file.write(bytes, written, bytes.length - written, at + written)).bytesWritten;

@@ -6,7 +6,7 @@ import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
 
 export interface Location {
   readonly parent: FileHandle;
-  /** A path to the entry for calls that do not follow its last name. It is valid until the tree goes to another directory. */
+  /** For calls that do not follow the path's last component. Valid until the tree enters another directory. */
   readonly at: Buffer;
 }
 
@@ -15,12 +15,12 @@ export class HeldTree implements AsyncDisposable {
   readonly #root: FileHandle;
   readonly #levels: { readonly name: string; readonly directory: FileHandle }[] = [];
 
-  /** `root` stays the caller's. */
+  /** The caller still owns `root`. */
   constructor(root: FileHandle) {
     this.#root = root;
   }
 
-  /** Undefined if something on the way is missing or no directory, unless `makeDirectory` puts one there. */
+  /** Undefined if a parent is missing or not a directory, unless `makeDirectory` creates it. */
   async locate(path: string, makeDirectory?: (at: Buffer) => Promise<void>): Promise<Location | undefined> {
     const names = path.split("/");
     names.pop();
@@ -72,7 +72,7 @@ export function openDirectory(at: Buffer | string): Promise<FileHandle | undefin
   return open(at, pathOnly | constants.O_NOFOLLOW | constants.O_DIRECTORY).catch(ignoreMissingPath);
 }
 
-/** Reading must not write the time of access to the disk. Only root and a file's owner may ask for that. */
+/** Opens without updating the access time. Only root and the file's owner may do that. */
 export function openToRead(path: string): Promise<FileHandle> {
   return open(path, constants.O_RDONLY | constants.O_NOATIME).catch((thrown: unknown) => {
     if (!hasErrorCode(thrown, "EPERM")) throw thrown;

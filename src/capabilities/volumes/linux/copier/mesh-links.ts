@@ -19,7 +19,7 @@ export interface MeshBoard {
   readonly address: string;
 }
 
-/** `localAddress` is this board's on the mesh. */
+/** `localAddress` is this board's mesh address. */
 export async function dialBoard(
   { name, address }: MeshBoard,
   { localAddress, credentials }: { readonly localAddress: string; readonly credentials: TlsCredentials },
@@ -45,7 +45,7 @@ export async function dialBoard(
 
 export interface CopyListener extends Disposable {
   readonly port: number;
-  /** For new connections. */
+  /** Applies to new connections only. */
   renew(credentials: TlsCredentials): void;
 }
 
@@ -77,7 +77,7 @@ export async function listenForCopies(
 }
 
 function linkOf(socket: TLSSocket): CopyLink {
-  // Reads and writes report it.
+  // Reads and writes report the error.
   socket.on("error", () => {});
   return {
     [Symbol.asyncIterator]: () => socket[Symbol.asyncIterator](),

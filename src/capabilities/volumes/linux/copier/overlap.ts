@@ -1,7 +1,7 @@
 /** A small file takes a dozen calls, each of which waits for another thread. More at once would delay the board's other I/O. */
 export const entriesAtOnce = 16;
 
-/** Lets the work on several entries overlap. Disposing of it waits for the work that has begun. */
+/** Runs the work on several entries concurrently. Disposal waits for the work that has begun. */
 export class Overlap implements AsyncDisposable {
   readonly #running: Promise<void>[] = [];
 

@@ -8,7 +8,7 @@ export interface Extent {
   readonly length: number;
 }
 
-/** Bytes that are needed until a copy ends: the first in memory, the others in a file without a name. */
+/** Temporary storage during a copy: the first bytes are in memory, the others in an unlinked file. */
 export class Scratch implements AsyncDisposable {
   length = 0;
   readonly #directory: string;

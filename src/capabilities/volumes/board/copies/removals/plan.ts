@@ -1,4 +1,4 @@
-/** Decides what a board gives up of one volume with copies. Pure. Nothing is removed: it goes to the trash. */
+/** Decides which directories of one copied volume a board moves to the trash or puts aside. Pure. */
 import type { CopyPlan, FormerBoard } from "../../../contract/copy-plan.ts";
 import { hasDuty } from "../plan.ts";
 
@@ -12,16 +12,16 @@ export interface RemovalFacts {
   readonly cleared: number;
 }
 
-/** `moved` and `deleted`: to the trash, with this reason. `aside`: it gets another name, and then a claim of its own. */
+/** `moved`, `deleted`: the directory goes to the trash with this reason. `aside`: it is renamed, and gets a claim. */
 export type DirectoryFate = "keep" | "aside" | "moved" | "deleted";
 
 export interface Removals {
   /**
-   * `drop`: the plan drops the board's copy. `unnamed`: no plan names the board. An incomplete copy then goes, and a complete
-   * one stays, because it may be all that is left of the data.
+   * `drop`: the plan drops the board's copy. `unnamed`: no plan names the board. An incomplete copy is then removed; a
+   * complete one stays, because it may be the only data left.
    */
   readonly copy: "keep" | "drop" | "unnamed";
-  /** What becomes of the directory at the volume's place, for each due entry of the board as a former board. */
+  /** The fate of the volume's directory, for each due entry of this board in the plan's `former` list. */
   readonly directory: readonly { readonly entry: FormerBoard; readonly fate: DirectoryFate }[];
 }
 

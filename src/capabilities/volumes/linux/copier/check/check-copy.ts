@@ -1,15 +1,15 @@
 /** The checks that a target makes of its copy without the source (`docs/design/verified-copies.md`). */
 import { crc32 } from "node:zlib";
 import { type Clock, delay } from "../../../../../lib/clock.ts";
-import type { CopyHealth, WeekShare } from "../../../board/transfer/ports.ts";
-import { judge } from "../../../board/transfer/seal.ts";
+import type { CopyHealth, EntryRange } from "../../../board/transfer/ports.ts";
+import { judgeEntry } from "../../../board/transfer/seal.ts";
 import type { Place } from "../target/place.ts";
-import { glanceAt, inspectCopy } from "./inspect-copy.ts";
+import { inspectCopy, quickCheck } from "./inspect-copy.ts";
 import { type Reader, readOfCopy } from "./read-entries.ts";
 import { readThrough } from "./read-through.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
-/** A fifth of what a slow card delivers, and enough for 2 TB a week. */
+/** A fifth of a slow SD card's read rate, and enough for 2 TB a week. */
 const slowBytesPerMs = 4_000;
 
 export interface Checker extends Reader {
@@ -17,9 +17,9 @@ export interface Checker extends Reader {
   scratchDirectory(): Promise<string>;
 }
 
-/** The cheap check. It also names the damage that a reading has marked. */
+/** The cheap check. It also reports the damage that an earlier read has marked. */
 export async function healthOf(listing: SealedListing, checker: Checker): Promise<CopyHealth> {
-  const { isAsSealed, lacksSums } = await glanceAt(listing, checker.signal);
+  const { isAsSealed, lacksSums } = await quickCheck(listing, checker.signal);
   if (isAsSealed) return { damage: undefined, lacksSums };
   const scratchDirectory = await checker.scratchDirectory();
   return { damage: await inspectCopy(listing, { scratchDirectory }, checker), lacksSums };
@@ -40,7 +40,7 @@ export async function readFor(listing: SealedListing, limitMs: number, clock: Cl
 }
 
 /** An entry's path decides when in the week it is read. Reading a symbolic link would write its access time. */
-export async function entriesInShare(listing: SealedListing, { from, length }: WeekShare): Promise<SealedEntry[]> {
+export async function entriesInShare(listing: SealedListing, { from, length }: EntryRange): Promise<SealedEntry[]> {
   const isDue = ({ entry, seal }: SealedEntry) =>
     seal.sum !== undefined && entry.kind !== "l" && (crc32(entry.path) / 2 ** 32 - from + 1) % 1 < length;
   const due: SealedEntry[] = [];
@@ -52,7 +52,7 @@ export async function entriesInShare(listing: SealedListing, { from, length }: W
   return due;
 }
 
-/** Passes go on meanwhile. So this returns the paths that look damaged, to be read again while the copy stands still. */
+/** Passes continue meanwhile, so this only returns suspect paths. The caller reads them again between passes. */
 export async function readSlowly(
   place: Place,
   due: readonly SealedEntry[],
@@ -71,6 +71,6 @@ export async function readSlowly(
   const entries = due.map(({ entry }) => entry);
   const readings = await readOfCopy(place, entries, { ...reader, pace }, "disk");
   const looksDamaged = ({ entry, seal }: SealedEntry, index: number) =>
-    typeof judge(entry, seal, readings[index], undefined).seal.mark === "string";
+    typeof judgeEntry(entry, seal, readings[index], undefined).seal.mark === "string";
   return new Set(due.filter(looksDamaged).map(({ entry }) => entry.path));
 }

@@ -2,7 +2,7 @@ import { pathText } from "../../../board/transfer/volume-path.ts";
 
 const examplesMax = 3;
 
-/** Counts what a check finds, and names the first few. */
+/** Counts the findings of a check, and names the first few. */
 export class Findings {
   readonly #examples: string[] = [];
   #count = 0;
@@ -18,7 +18,7 @@ export class Findings {
     if (this.#examples.length < examplesMax) this.#examples.push(text);
   }
 
-  /** Undefined if there are none. */
+  /** Undefined if there are no findings. */
   get text(): string | undefined {
     const more = this.#count - this.#examples.length;
     return [...this.#examples, ...(more > 0 ? [`and ${more} more`] : [])].join(", ") || undefined;

@@ -1,20 +1,27 @@
 /** The cheap check: compares the names and the status of a copy's real files with its listing and its seals. */
 import { type Entry, isBefore, lineOf } from "../../../board/transfer/listing.ts";
-import { isAsListed, judge, markOf, plainDifference, type Status, statusOf } from "../../../board/transfer/seal.ts";
+import {
+  isAsListed,
+  judgeEntry,
+  markOf,
+  type Status,
+  statusOf,
+  typeOrSizeDifference,
+} from "../../../board/transfer/seal.ts";
 import { Findings } from "./findings.ts";
 import { type Reader, readOfCopy } from "./read-entries.ts";
 import type { RepairListing } from "./repair-listing.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 import { walkCopy, walkCopySorted } from "./walk-copy.ts";
 
-export interface Glance {
+export interface QuickCheck {
   /** Every entry has the status that was sealed, and there is no other entry. */
   readonly isAsSealed: boolean;
   readonly lacksSums: boolean;
 }
 
 /** Adds up the marks on both sides, so it needs no sorting and writes nothing, however large the copy is. */
-export async function glanceAt(listing: SealedListing, signal: AbortSignal): Promise<Glance> {
+export async function quickCheck(listing: SealedListing, signal: AbortSignal): Promise<QuickCheck> {
   let balance = 0;
   let isAsSealed = true;
   let lacksSums = false;
@@ -35,13 +42,13 @@ export async function glanceAt(listing: SealedListing, signal: AbortSignal): Pro
 
 export interface Inspection {
   readonly scratchDirectory: string;
-  /** Gets the listing that makes the source repair the copy. */
+  /** Receives the listing that makes the source repair the copy. */
   readonly repair?: RepairListing;
-  /** The source is also to compare the entries that have no sum, block by block. */
+  /** The source must also compare the entries that have no sum, block by block. */
   readonly distrustsUnsummed?: boolean;
 }
 
-/** Names the damage, if there is any. An entry whose status has changed is read, and sealed again if it is sound. */
+/** Describes any damage. An entry whose status has changed is read, and sealed again if it is intact. */
 export async function inspectCopy(
   listing: SealedListing,
   { scratchDirectory, repair, distrustsUnsummed = false }: Inspection,
@@ -74,7 +81,7 @@ export async function inspectCopy(
         const { seal, fault } = await inspectEntry(listing, listed, status, reader);
         sealed.push({ entry, seal });
         if (fault !== undefined) damage.add(entry.path, fault);
-        // A directory's time is put right, but is no damage of its own.
+        // A wrong directory time is corrected, but does not count as damage.
         const hasOtherTime = status?.kind === "d" && !isAsListed(entry, status);
         const isWanted = fault !== undefined || hasOtherTime || (distrustsUnsummed && seal.sum === undefined);
         const doubt = seal.mark === "unreadable" ? "unknown" : doubtOf(status);
@@ -90,7 +97,7 @@ export async function inspectCopy(
   }
   return damage.text;
 
-  /** The source removes the entry, or sends it if it has one of that name. */
+  /** The source removes the extra entry, or sends its own entry of that name. */
   async function addExtra(status: Status, mayBeListed: boolean): Promise<void> {
     if (!mayBeListed) damage.add(status.path, "does not belong there");
     await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${doubtOf(status)}`, true);
@@ -109,14 +116,14 @@ async function inspectEntry(
   reader: Reader,
 ): Promise<{ readonly seal: SealedEntry["seal"]; readonly fault?: string }> {
   if (status === undefined) return { seal, fault: "is missing" };
-  const difference = plainDifference(entry, status);
+  const difference = typeOrSizeDifference(entry, status);
   if (difference !== undefined) return { seal, fault: difference };
   if (seal.mark === status.mark) return { seal };
   if (seal.mark === undefined && (entry.kind === "d" || isAsListed(entry, status)))
     return { seal: { ...seal, mark: status.mark } };
   const mayBeSound = typeof seal.mark === "number" && seal.sum !== undefined;
   const [reading] = mayBeSound ? await readOfCopy(place, [entry], reader, "disk") : [];
-  const judged = judge(entry, seal, reading, undefined).seal;
+  const judged = judgeEntry(entry, seal, reading, undefined).seal;
   if (reading !== undefined && typeof judged.mark === "number") return { seal: judged };
   return { seal: judged, fault: judged.mark === "unreadable" ? "cannot be read" : "differs" };
 }

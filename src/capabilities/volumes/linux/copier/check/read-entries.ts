@@ -1,4 +1,4 @@
-/** Reads entries in full, on either board, and sums up their content and attributes. */
+/** Reads entries in full, on either board, and computes checksums of their content and attributes. */
 import { createHash } from "node:crypto";
 import { type BigIntStats, constants } from "node:fs";
 import { type FileHandle, lstat, open, readlink } from "node:fs/promises";
@@ -23,11 +23,11 @@ const zeros = Buffer.alloc(blockBytes);
 export interface Reader {
   readonly calls: FileCalls;
   readonly signal: AbortSignal;
-  /** Learns of all bytes that were read, and may slow the reading down. */
+  /** Called with the number of bytes read. May delay the reader, to limit its rate. */
   pace(bytes: number): Promise<void> | void;
 }
 
-/** `disk` passes the page cache by, which may hide a bad block. `status` reads no content, and has no sum. */
+/** `disk` bypasses the page cache, which could hide a bad block. `status` reads no content, and gives no sum. */
 export type Depth = "disk" | "cache" | "status";
 
 /** Undefined for an entry that is missing. */
@@ -51,7 +51,7 @@ export async function readOfCopy(
   });
 }
 
-/** Undefined for an entry that has changed since it was listed, also while it was being read. */
+/** Undefined for an entry that has changed since it was listed, even during the read. */
 export function sumsOfSource(
   root: FileHandle,
   entries: readonly Entry[],
@@ -60,13 +60,13 @@ export function sumsOfSource(
   return readEach(root, entries, reader, unreadable, async (entry, held, at) => {
     const stats = await held.stat({ bigint: true });
     if (!hasStamp(stats, entry)) return undefined;
-    // The pods' page cache stays: its content is what they work with.
+    // Reads through the page cache, because the pods work with the cached content.
     const sum = await sumOf(held, at, stats, reader, "cache");
     return hasStamp(await held.stat({ bigint: true }), entry) ? sum : undefined;
   });
 }
 
-/** Small entries of one directory overlap. `failed` stands for an entry that the disk cannot deliver. */
+/** Reads the small entries of one directory concurrently. `failed` is the result for an unreadable entry. */
 async function readEach<T>(
   root: FileHandle,
   entries: readonly Entry[],

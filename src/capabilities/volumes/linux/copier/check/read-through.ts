@@ -1,9 +1,9 @@
-/** Reads the content of a copy, and compares it with its seals and with the source. Damage is marked in the seals. */
+/** Reads the content of a copy, and compares it with its seals and with the source. Marks damage in the seals. */
 
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeer } from "../../../board/transfer/copy-error.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
-import { judge, type Reading, unreadable } from "../../../board/transfer/seal.ts";
+import { judgeEntry, type Reading, unreadable } from "../../../board/transfer/seal.ts";
 import type { Findings } from "./findings.ts";
 import { type Reader, readOfCopy } from "./read-entries.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
@@ -29,7 +29,7 @@ export async function readThrough(listing: SealedListing, plan: ReadingPlan, rea
     const [own, atSource] = await Promise.all([reading, source && askSums(listing, source.channel, question, reading)]);
     const judged = new Map<SealedEntry, SealedEntry>();
     for (const [index, sealed] of wanted.entries()) {
-      const { seal, isSourceDamaged } = judge(sealed.entry, sealed.seal, own[index], atSource?.[index]);
+      const { seal, isSourceDamaged } = judgeEntry(sealed.entry, sealed.seal, own[index], atSource?.[index]);
       judged.set(sealed, { entry: sealed.entry, seal });
       const what = atSource?.[index] === unreadable ? "cannot be read" : "differs";
       if (isSourceDamaged) source?.damage.add(sealed.entry.path, what);
@@ -41,7 +41,7 @@ export async function readThrough(listing: SealedListing, plan: ReadingPlan, rea
   }
 }
 
-/** One digest stands for the sums of a page. Only if it differs do the sums cross the link. */
+/** Compares one digest of a page's sums first. The single sums cross the link only if that digest differs. */
 async function askSums(
   listing: SealedListing,
   channel: Channel,

@@ -1,19 +1,19 @@
 /**
- * The listing that a target shows in place of its own, to have its copy repaired: damaged entries are doubted, and extra
- * ones are listed. An ordinary pass then sends and removes them, also from a source of release 0.6.0.
+ * The listing that a target sends instead of its own to get its copy repaired: damaged entries get a doubt, and extra
+ * ones are listed. An ordinary pass then resends or removes them, even from a source of release 0.6.0.
  */
 import { digestOf, pageOf } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 ** 20;
-/** Of a page that extra entries have made longer. */
+/** Splits a page that extra entries have made too long. */
 const pageBytesMax = 512 * 1024;
 
 export class RepairListing implements AsyncDisposable {
   readonly pages: string[] = [];
   /** The copy's own pages that are not among `pages`. */
   readonly replaced = new Set<string>();
-  /** Those of them that are missing or damaged. */
+  /** The replaced pages that are missing or damaged. */
   readonly lost = new Set<string>();
   /** Whether the listing differs from the copy's own. */
   isNeeded = false;
@@ -34,7 +34,7 @@ export class RepairListing implements AsyncDisposable {
     if (this.#hasChanges && this.#bytes > pageBytesMax) await this.#cut();
   }
 
-  /** `digest`: of the copy's page that the lines stand for. */
+  /** `digest` names the copy's page that the lines replace. */
   async endPage(digest: string | undefined): Promise<void> {
     if (this.#hasChanges) await this.#cut();
     if (digest !== undefined && this.#hasChanges) this.replaced.add(digest);
@@ -50,7 +50,7 @@ export class RepairListing implements AsyncDisposable {
     this.lost.add(digest);
   }
 
-  /** Undefined for a page of the copy's own. */
+  /** Undefined for a page of the copy's own listing. */
   async read(digest: string): Promise<Buffer | undefined> {
     const extent = this.#extents.get(digest);
     return extent && this.#scratch.read(extent);

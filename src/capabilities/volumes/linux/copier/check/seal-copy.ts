@@ -11,7 +11,7 @@ import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 const writtenBits = 2 ** 23;
 
-/** The entries that a copy has written, in bounded memory: it may name some more. */
+/** The entries that a copy has written. Uses bounded memory, so false positives are possible. */
 export class WrittenEntries {
   #bits: Buffer | undefined;
 
@@ -32,12 +32,12 @@ export interface Sealing {
   readonly written: WrittenEntries;
   /** The pages with entries that the source was asked to send again. */
   readonly repairedPages: ReadonlySet<string>;
-  /** Gets the entries that have come back with other content than before, although no program has changed them. */
+  /** Collects the entries that were resent with different content, although no program has changed them. */
   readonly sourceDamage: Findings;
   readonly depth: Depth;
 }
 
-/** For a copy whose journal is applied, while the pages from before are still there. */
+/** Call this after the journal is applied, while the previous pages still exist. */
 export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Reader): Promise<void> {
   const { before, written, repairedPages, depth } = sealing;
   const names = new Set(await readdir(now.place.listing));

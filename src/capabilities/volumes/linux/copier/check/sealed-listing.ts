@@ -1,6 +1,6 @@
 /**
- * The pages of a copy's listing, with the seals of their entries. The seals lie among the pages, where release 0.6.0
- * removes them when it changes the copy: so they never describe other files than those of their page.
+ * The pages of a copy's listing, with the seals of their entries. The seals are stored among the pages, so release
+ * 0.6.0 removes them when it changes the copy, and no outdated seal remains.
  */
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ export class SealedListing {
     return text && sealsOf(text.toString());
   }
 
-  /** Writes nothing if the seals are the same. A mark of damage must outlast a power cut; other seals need not. */
+  /** Writes nothing if the seals are unchanged. A damage mark must survive a power cut; other seals need not. */
   async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
     const seals = page.map(({ seal }) => seal);
     const text = sealsText(seals);
@@ -53,7 +53,7 @@ export class SealedListing {
     const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
     const hasDamage = seals.some(({ mark }) => typeof mark === "string");
     await writeFile(join(this.place.listing, name), text, { flush: hasDamage }).catch((thrown: unknown) => {
-      // A sound copy on a full or read-only disk is still sound.
+      // An intact copy on a full or read-only disk is still intact.
       if (hasDamage) throw thrown;
     });
   }

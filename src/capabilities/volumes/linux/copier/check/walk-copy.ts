@@ -33,7 +33,7 @@ sub visit {
 visit($cwd, $ARGV[0], "", 0);
 `;
 
-/** In the order of the directories, in batches. Writes nothing. */
+/** Yields batches in directory order. Writes nothing. */
 export async function* walkCopy(
   files: string,
   signal: AbortSignal,
@@ -55,7 +55,7 @@ export async function* walkCopySorted(
 ): AsyncGenerator<string, undefined, undefined> {
   const walk = startProgram("perl", ["-e", program, files, "times"], "/", signal);
   const sort = startSort(scratchDirectory, signal);
-  // If a program ends early, its own message says why.
+  // If a program ends early, its own message has the cause.
   const feeding = pipeline(walk.child.stdout, sort.child.stdin).catch(() => {});
   try {
     for await (const lines of linesOf(sort.child.stdout)) yield* lines;

@@ -9,7 +9,7 @@ import { FileCalls } from "../file-calls.ts";
 import { listVolume } from "./list-volume.ts";
 import { ListingPages } from "./listing-pages.ts";
 
-/** Answers the target's questions until it names its copy. */
+/** Answers the target's checksum requests until the target sends its `copy` message. */
 export async function awaitCopy(
   root: FileHandle,
   channel: Channel,

@@ -1,4 +1,4 @@
-/** Sends the entries of one pass that may have changed, and of files only the blocks that have. */
+/** Sends the entries of one pass that may have changed. For files, sends only the changed blocks. */
 import type { BigIntStats } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { withDiskRemedy } from "../../../../../lib/disk-faults.ts";
@@ -15,13 +15,13 @@ import type { PassOptions, Source } from "./source.ts";
 
 /** Two writes within this time may leave the same time on a file: some file systems count whole seconds. */
 const sameTimeMsMax = 2_000;
-/** The doubt of an entry that was left out, so that the copy's entry is unknown. Most doubts are digests of attributes. */
+/** The doubt of a skipped entry, whose state in the copy is unknown. Most other doubts are digests of attributes. */
 const unknown = "unknown";
-/** Likewise, but the copy has a regular file there whose blocks may be of use. */
+/** Like `unknown`, but the copy has a regular file at that path, whose blocks may be reused. */
 const outdated = "outdated";
 const none = Buffer.alloc(0);
 
-/** An entry that is new, or has another stamp or a doubt in the listing before. */
+/** An entry that is new, or that has another stamp or a doubt in the previous listing. */
 export interface Suspect {
   readonly entry: Entry;
   readonly previous: Entry | undefined;
@@ -67,11 +67,11 @@ export class EntrySender {
     return doubts;
   }
 
-  /** Opens them all at once, and sends them in turn. */
+  /** Opens all entries at once, and sends them in order. */
   async #sendSiblings(siblings: readonly Suspect[], doubts: Map<Entry, string | undefined>): Promise<void> {
     const path = siblings[0]?.entry.path ?? "";
-    if (!isVolumePath(path)) namingPath(path)(`it lies more than ${levelsMax} directories deep`);
-    const parent = (await this.#tree.locate(path).catch(namingPath(path)))?.parent;
+    if (!isVolumePath(path)) rethrowWithPath(path)(`it lies more than ${levelsMax} directories deep`);
+    const parent = (await this.#tree.locate(path).catch(rethrowWithPath(path)))?.parent;
     const turns = siblings.map((suspect) => {
       const stack = new AsyncDisposableStack();
       return { suspect, stack, opening: this.#open(suspect, parent, stack) };
@@ -80,7 +80,7 @@ export class EntrySender {
     try {
       for (const { suspect, opening } of turns) {
         const sending = opening.then((opened) => this.#sendEntry(suspect, opened));
-        doubts.set(suspect.entry, await sending.catch(namingPath(suspect.entry.path)));
+        doubts.set(suspect.entry, await sending.catch(rethrowWithPath(suspect.entry.path)));
       }
     } finally {
       await Promise.all(turns.map(({ stack }) => stack.disposeAsync()));
@@ -91,7 +91,7 @@ export class EntrySender {
     if (parent === undefined) return undefined;
     const { clock, calls, hasReliableTimes } = this.#source;
     const { entry } = suspect;
-    // A time in the future is as good as one in the past: the next write will leave another.
+    // A time in the future is as safe as one in the past: the next write will set a different time.
     const isOld = Math.abs(clock.nowMs() - entry.changedMs) > sameTimeMsMax;
     const isCertain = hasReliableTimes && isOld && !(entry.kind === "f" && this.#options.held !== undefined);
     const opened = await openListed(parent, entry, { calls, stack, settles: isCertain });
@@ -140,7 +140,7 @@ export class EntrySender {
     return doubt;
   }
 
-  /** The hashes of what the target has. Undefined if the file is to be sent whole. */
+  /** The hashes of the target's version of the file. Undefined if the whole file is to be sent. */
   async #baseOf(content: Content, size: number, previous: Entry | undefined): Promise<Extent | "later" | undefined> {
     const { hashes, channel } = this.#source;
     if (content.inode === undefined && !hasOwnContent(previous)) return undefined;
@@ -182,7 +182,7 @@ export class EntrySender {
     await clearUpTo(Number(stats.size) / segmentBytes);
   }
 
-  /** Puts the first message of an entry. */
+  /** Queues the first message of an entry. */
   async #begin({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
     const path = parentOf(entry.path);
     if (path !== this.#lastParent) {
@@ -214,7 +214,7 @@ function specialKindOf(stats: BigIntStats): MessageOf<"special">["kind"] {
   return stats.isBlockDevice() ? "block" : "character";
 }
 
-function namingPath(path: string): (cause: unknown) => never {
+function rethrowWithPath(path: string): (cause: unknown) => never {
   return (cause) => {
     if (cause instanceof CopyError) throw cause;
     throw new CopyError("SourceFailed", `cannot copy ${pathText(path)}: ${withDiskRemedy(cause)}`, { cause });

@@ -9,7 +9,7 @@ import { commandEnvironment } from "../../../../../platform/host/run-command.ts"
 import { lineFormat, PageCutter } from "../../../board/transfer/listing.ts";
 
 export interface Survey {
-  /** Of the lines in the order of the directories, which is the same as long as they do not change. */
+  /** The digest of the lines in directory order. That order is stable while the directories do not change. */
   readonly digest: string;
   /** Why lines may be missing. Entries that vanish meanwhile can cause one. */
   readonly problem: string | undefined;
@@ -36,7 +36,7 @@ export async function listVolume(
 ): Promise<Listed> {
   const { lines, survey } = findLines(root, signal);
   const sort = startSort(scratchDirectory, signal);
-  // If sort ends early, its own message says why.
+  // If sort ends early, its own message has the cause.
   const feeding = pipeline(lines, sort.child.stdin).catch(() => {});
   const cutter = new PageCutter();
   try {
@@ -88,7 +88,7 @@ function findLines(root: FileHandle, signal: AbortSignal) {
 
 interface Program {
   readonly child: StartedProcess["child"];
-  /** The program's first complaint, if it fails. */
+  /** The program's first error message, if it fails. */
   readonly problem: Promise<string | undefined>;
 }
 

@@ -18,13 +18,13 @@ export interface OpenEntry {
   readonly target: Buffer;
   /** None unless the entry is a regular file. */
   segments(): AsyncIterable<Segment> | readonly Segment[];
-  /** Whether the entry's size and time of change are still those of the listing. */
+  /** Whether the entry's size and ctime still match the listing. */
   isAsListed(): Promise<boolean>;
 }
 
 export interface OpenOptions {
   readonly calls: FileCalls;
-  /** Gets the descriptors. */
+  /** Owns the opened descriptors. */
   readonly stack: AsyncDisposableStack;
   /** See `FileCalls.settle`. */
   readonly settles: boolean;
@@ -42,7 +42,7 @@ export async function openListed(
   if (held === undefined || stats === undefined || !isSameEntry(stats, entry)) return undefined;
   const target = stats.isSymbolicLink() ? await readTarget(at) : Buffer.alloc(0);
   if (target === undefined) return undefined;
-  // Only now is it known that this opens no device and no FIFO.
+  // Opened for reading only now, when the entry is known not to be a device or a FIFO.
   const file = stats.isFile() ? stack.use(await openToRead(placeOf(held))) : undefined;
   if (file !== undefined && settles) await calls.settle(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
@@ -54,7 +54,7 @@ export async function openListed(
   return { ...opened, segments: () => [{ index: 0, bytes }] };
 }
 
-/** Whether this is the listed entry, with the same size and time of change. */
+/** Whether this is the listed entry, with the same size and ctime. */
 export function hasStamp(stats: BigIntStats, entry: Entry): boolean {
   const hasSameTime = Math.abs(Number(stats.ctimeNs) / 1e6 - entry.changedMs) < 0.01;
   return isSameEntry(stats, entry) && Number(stats.size) === entry.size && hasSameTime;

@@ -1,4 +1,4 @@
-/** One pass over a volume: lists it, and sends what differs from the listing of the pass before. */
+/** One pass over a volume: lists the volume, and sends the differences from the previous pass's listing. */
 import { type Entry, entriesOf, isBefore, lineOf, pageOf } from "../../../board/transfer/listing.ts";
 import { HeldTree } from "../held-tree.ts";
 import { EntrySender, type Suspect } from "./entry-sender.ts";

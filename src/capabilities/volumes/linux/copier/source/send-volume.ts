@@ -21,12 +21,12 @@ import type { Source } from "./source.ts";
 
 const usualHoldMsMax = 20_000;
 const holdsMax = 3;
-/** Of files that first change just before a hold. With more, another pass and another hold are cheaper. */
+/** Limits the files that first change just before a hold. Above this, another pass and another hold are cheaper. */
 const wholeBytesMax = 512 * 1024;
 const heldMemoryBytes = 8 * 2 ** 20;
 /** After a pass this short, little can have changed. */
 const shortPassMs = 300;
-/** A volume that takes longer to list is not held still if two passes found it the same. */
+/** A volume that takes longer to list is not held still if two passes found no difference. */
 const longListingMs = 2_000;
 const passesMax = 5;
 /** ext4, XFS, Btrfs and F2FS, by statfs(2). On others, such as tmpfs, every pass reads every file. */
@@ -92,7 +92,7 @@ export async function sendVolume(
   if (isSame && !first.hasDoubts) context.provenSurveys.set(copy.id, first.digest);
   const votedMs = clock.monotonicMs();
   if (await all(isSame)) return await end(first, false, 0);
-  // What has changed while another volume was sent must not wait for the pause.
+  // Changes made while another volume was being sent must be sent before the pause.
   const hasWaited = options.all !== undefined && clock.monotonicMs() - votedMs > shortPassMs;
   const latest = hasWaited ? await runPass(source, first.pages, channel) : first;
   const { last, heldMs } = await finishPasses(source, latest, options, all);
@@ -119,10 +119,10 @@ async function finishPasses(
   let heldMs = 0;
   for (let hold = 1; hold <= holdsMax; hold += 1) {
     pass = await catchUp(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
-    // The volumes of a group may have been still at different times.
+    // The volumes of a group may have been unchanged at different times.
     const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
     if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
-    // A pause that cannot be enough would only harm the pods.
+    // A pause that is too short to list the volume would only harm the pods.
     if (pass.listingMs > holdMsMax) throw holdTooLong(holdMsMax, pass);
     const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
     const held = await runHeldPass(source, pass, holdStill, limits);
@@ -147,7 +147,7 @@ async function catchUp(source: Source, first: PassResult): Promise<PassResult> {
   return pass;
 }
 
-/** The changes wait on this board until the writers run again. */
+/** The changes are buffered on this board until the writers run again. */
 async function runHeldPass(
   source: Source,
   before: PassResult,
@@ -164,7 +164,7 @@ async function runHeldPass(
   const held = await holdStill(async () => {
     const cancel = clock.after(holdMsMax, () => limit.abort(holdTooLong(holdMsMax, before)));
     passing = runPass(source, before.pages, { writer, signal, held: { wholeBytesMax } });
-    // The writers go on even if a read of the disk does not return.
+    // The writers resume even if a disk read hangs.
     const pass = await untilAborted(passing, signal).finally(cancel);
     return { pass, heldMs: Math.ceil(pass.tookMs) };
   }).finally(() => {

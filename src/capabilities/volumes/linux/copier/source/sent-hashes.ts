@@ -9,7 +9,7 @@ import { type Extent, Scratch } from "../scratch.ts";
 
 /** Enough for a gigabyte of changed files. */
 const memoryBytes = 4 * 2 ** 20;
-/** Small files are forgotten first, because it costs little to send one again. */
+/** Small files are evicted first, because sending one again is cheap. */
 const filesMax = { small: 10_000, large: 30_000 };
 const smallBytesMax = 64 * 1024;
 const forgottenBits = 2 ** 22;
@@ -26,7 +26,7 @@ interface SegmentHashes {
 export class SentHashes implements AsyncDisposable {
   readonly #scratch: Scratch;
   readonly #files = new Map<string, Extent>();
-  /** One bit for many keys: set if a file with one of them was sent, and is not remembered. */
+  /** A bitmap by key hash. A bit is set if a file with such a key was sent, and its hashes are not kept. */
   readonly #forgotten = Buffer.alloc(forgottenBits / 8);
   readonly #key = randomBytes(32);
 
@@ -35,8 +35,8 @@ export class SentHashes implements AsyncDisposable {
   }
 
   /**
-   * Poly1305 of a whole segment, which tells that it is unchanged several times faster than its blocks' hashes do on
-   * a processor without SHA instructions. One nonce is enough, because neither key nor tags leave this board.
+   * Poly1305 of a whole segment. Without SHA instructions, this detects an unchanged segment several times faster than
+   * the block hashes do. One nonce is enough, because neither key nor tags leave this board.
    */
   tagOf(segment: Buffer): Buffer | undefined {
     if (segment.length <= smallBytesMax) return undefined;

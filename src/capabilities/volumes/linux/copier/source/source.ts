@@ -7,9 +7,9 @@ import type { Listed } from "./list-volume.ts";
 import type { ListingPages } from "./listing-pages.ts";
 import type { SentHashes } from "./sent-hashes.ts";
 
-/** What the passes of one copy share. */
+/** The state that the passes of one copy share. */
 export interface Source {
-  /** In any pass of this copy. */
+  /** True if any pass of this copy has sent changes. */
   hasSentChanges: boolean;
   readonly root: FileHandle;
   /** Whether the file system changes a settled file's times with every write. */
@@ -28,8 +28,8 @@ export interface PassOptions {
   readonly writer: MessageWriter;
   readonly signal: AbortSignal;
   /**
-   * Present while the volume is held still. Such a pass waits neither for the target nor for writes to the disk. So it
-   * sends a file whole if only the target has its hashes, up to `wholeBytesMax`, and leaves out further ones.
+   * Present while the volume is held still. Such a pass waits neither for the target nor for disk writes. So if only
+   * the target has a file's hashes, the pass sends the whole file, up to `wholeBytesMax` in total, and skips the rest.
    */
   readonly held?: { readonly wholeBytesMax: number };
 }

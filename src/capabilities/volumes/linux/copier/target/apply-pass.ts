@@ -1,6 +1,6 @@
 /**
- * Applies one pass of a complete journal to the copy. Each step states a result, whatever is there before, so that the
- * pass can be applied again after a power cut.
+ * Applies one pass of a complete journal to the copy. Each step is idempotent, so the pass can be applied again after a
+ * power cut.
  */
 import { randomUUID } from "node:crypto";
 import { constants, createReadStream } from "node:fs";
@@ -66,7 +66,7 @@ async function* readPass(path: string): Changes {
   throw new CopyError("TargetFailed", `the journal ${path} is damaged. ${remedy}`, { cause });
 }
 
-/** The steps within one directory overlap: a pass has at most one for each path. */
+/** The steps within one directory run concurrently: a pass has at most one step for each path. */
 class Entries implements AsyncDisposable {
   readonly #tree: HeldTree;
   readonly #place: Directories;
@@ -143,7 +143,7 @@ class Entries implements AsyncDisposable {
     await mkdir(at, 0o700);
   }
 
-  /** A directory goes into the journal, and is deleted with it. */
+  /** A directory is moved into the journal, and deleted with the journal. */
   async #clear(at: Buffer): Promise<void> {
     await unlink(at).catch((thrown: unknown) =>
       hasErrorCode(thrown, "EISDIR")

@@ -1,6 +1,6 @@
 /**
- * Writes the changes of one copy beside the last complete one. New entries are made in full, to be renamed later, so
- * their bytes are written once. Whatever could keep the journal from being applied is tried here, before the commit.
+ * Writes the changes of one copy beside the last complete one. New entries are created in full and renamed later, so
+ * their bytes are written once. Any operation that could fail when the journal is applied is tried before the commit.
  */
 import { constants } from "node:fs";
 import { type FileHandle, mkdir, open, statfs, symlink, writeFile } from "node:fs/promises";
@@ -55,7 +55,7 @@ export class Journal implements AsyncDisposable {
     this.#pages = new Set(pages);
   }
 
-  /** `pages`: those that the place has; undefined if it has no complete copy. */
+  /** `pages`: the pages that the place has; undefined if it has no complete copy. */
   static async begin(
     place: Place,
     pages: readonly string[] | undefined,
@@ -71,11 +71,13 @@ export class Journal implements AsyncDisposable {
   /** Reads the further messages of a file from the channel. */
   async add(change: Change): Promise<void> {
     await this.#count(blockBytes);
-    if (change.type === "symlink" || change.type === "special") return naming(change.path, this.#stageOther(change));
+    if (change.type === "symlink" || change.type === "special")
+      return withPathInError(change.path, this.#stageOther(change));
     if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
     await this.#put(change);
-    if (change.type === "file") await naming(change.path, this.#addPatch());
-    else if (change.type === "directory") await naming(change.path, this.#try("trial-directory", change.attributes));
+    if (change.type === "file") await withPathInError(change.path, this.#addPatch());
+    else if (change.type === "directory")
+      await withPathInError(change.path, this.#try("trial-directory", change.attributes));
     else return;
     this.#needed.bytes += blockBytes;
     this.#needed.inodes += 1;
@@ -120,8 +122,8 @@ export class Journal implements AsyncDisposable {
       await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
       await writeContent(file, async () => ahead.shift() ?? this.#nextOfFile(), this.#calls);
     };
-    if (ahead.at(-1)?.type === "fileEnd") await this.#staging.start(() => naming(path, write()));
-    else await naming(path, write());
+    if (ahead.at(-1)?.type === "fileEnd") await this.#staging.start(() => withPathInError(path, write()));
+    else await withPathInError(path, write());
   }
 
   async #stageOther(change: Received<"symlink" | "special">): Promise<void> {
@@ -138,7 +140,7 @@ export class Journal implements AsyncDisposable {
 
   async #stage(path: string): Promise<number> {
     this.#staged += 1;
-    // For its name in a directory.
+    // The space for the name in its directory.
     this.#needed.bytes += 2 * (path.length - path.lastIndexOf("/") + 8);
     await this.#writer.put({ type: "staged", path, name: this.#staged });
     return this.#staged;
@@ -203,7 +205,7 @@ export class Journal implements AsyncDisposable {
   }
 }
 
-function naming(path: string, work: Promise<void>): Promise<void> {
+function withPathInError(path: string, work: Promise<void>): Promise<void> {
   return work.catch((cause: unknown) => {
     throw cause instanceof CopyError ? cause : new Error(`${pathText(path)}: ${messageOf(cause)}`, { cause });
   });

@@ -1,4 +1,4 @@
-/** The directory in which a target keeps one copy, and the steps by which it goes from one complete copy to the next. */
+/** The directory in which a target keeps one copy, and the steps from one complete copy to the next. */
 import { lstat, open, opendir, rename, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { z } from "zod";
@@ -24,7 +24,7 @@ export class Place {
   readonly directory: string;
   /** The copy itself. */
   readonly files: string;
-  /** One more name for each file with hard links: its inode at the source. */
+  /** An extra link to each file with hard links, named after its inode at the source. */
   readonly inodes: string;
   /** The pages of the listing, by their digests, and their seals. */
   readonly listing: string;
@@ -34,7 +34,7 @@ export class Place {
   readonly #record: string;
   /** Once this exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
-  /** The same, while the journal waits for those of other volumes. */
+  /** The next record, while the journal waits for the journals of other volumes. */
   readonly #preparedRecord: string;
 
   constructor(directory: string, makeSpace?: MakeSpace) {
@@ -59,13 +59,13 @@ export class Place {
     return record !== undefined && (await exists(this.files)) ? record : undefined;
   }
 
-  /** `isFirst`: there is no complete copy, so whatever is here is a remainder. */
+  /** `isFirst`: there is no complete copy, so any files here are leftovers. */
   async beginJournal(isFirst: boolean): Promise<void> {
     if (isFirst) await this.#clear();
     for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
   }
 
-  /** With `agreement`, the journal counts only once that has resolved. */
+  /** With `agreement`, the journal is committed only after that has resolved. */
   async commit(record: CopyRecord, passes: number, calls: FileCalls, agreement?: () => Promise<void>): Promise<void> {
     await this.#sync(calls);
     const text = JSON.stringify({ version: 1, passes, ...record });
@@ -75,14 +75,13 @@ export class Place {
     await this.commitPrepared(record.time);
   }
 
-  /** Marks a journal that waits as complete, if it leads to the copy of that time. `settle` makes that durable. */
+  /** Marks a prepared journal as complete, if it leads to the copy of that time. `settle` makes that durable. */
   async commitPrepared(time: number): Promise<void> {
     if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
   }
 
   /**
-   * Applies a complete journal and drops any other. Writes nothing if there is none. `onApplied` still finds the pages
-   * from before.
+   * Applies a complete journal and drops any other. Writes nothing without one. `onApplied` still sees the old pages.
    */
   async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
     if (!(await exists(this.journal))) return;
@@ -102,7 +101,7 @@ export class Place {
       await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
 
-  /** For a settled place. Returns the copy that is at `directory` now, also if an interrupted call has moved it. */
+  /** The place must be settled. Returns the copy now at `directory`, even if an interrupted call has moved it. */
   async moveTo(directory: string): Promise<CopyRecord | undefined> {
     const record = await readRecord(this.#record);
     if (record !== undefined && (await exists(this.files))) {
@@ -118,7 +117,7 @@ export class Place {
     return record;
   }
 
-  /** A pass can be applied twice, but not after a later one. So each is gone for good before the next begins. */
+  /** A pass can be applied twice, but not after a later one. So each is durably deleted before the next begins. */
   async #apply(pass: number, calls: FileCalls): Promise<void> {
     if (!(await exists(this.passFile(pass)))) return;
     await applyPass(this.passFile(pass), this, calls);
@@ -139,13 +138,13 @@ export class Place {
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
 
-  /** The record goes last: without its files it describes no copy. */
+  /** The record is removed last: without its files it describes no copy. */
   async #clear(): Promise<void> {
     for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
   }
 }
 
-/** The files of a page with doubts may change while its digest stays. So its seals are `dated`, and count for one copy. */
+/** The files of a page with doubts may change while its digest stays. So its seals are valid for one copy only. */
 export function sealNames(digest: string, { time }: CopyRecord): { readonly lasting: string; readonly dated: string } {
   return { lasting: `${digest}.seals`, dated: `${digest}.seals-${time}` };
 }

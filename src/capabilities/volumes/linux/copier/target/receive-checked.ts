@@ -4,7 +4,7 @@ import type { Channel } from "../../../board/transfer/channel.ts";
 import type { Agree, CopyResult, PassChecks } from "../../../board/transfer/ports.ts";
 import { type Checker, healthOf } from "../check/check-copy.ts";
 import { Findings } from "../check/findings.ts";
-import { glanceAt, inspectCopy } from "../check/inspect-copy.ts";
+import { inspectCopy, quickCheck } from "../check/inspect-copy.ts";
 import { readThrough } from "../check/read-through.ts";
 import { RepairListing } from "../check/repair-listing.ts";
 import { sealCopy, WrittenEntries } from "../check/seal-copy.ts";
@@ -12,10 +12,10 @@ import { type SealedEntry, SealedListing } from "../check/sealed-listing.ts";
 import type { Place } from "./place.ts";
 import { receiveVolume } from "./receive-volume.ts";
 
-/** Of the entries without a sum, one copy compares about so many bytes. Each entry counts at least `entryBytes`. */
+/** One copy compares about this many bytes of the entries without a sum. Each entry counts at least `entryBytes`. */
 const unsummed = { bytesMax: 256e6, entryBytes: 64e3 };
 
-/** For a settled place, and leaves it settled. */
+/** The place must be settled, and is settled afterwards. */
 export async function receiveChecked(
   place: Place,
   channel: Channel,
@@ -32,8 +32,8 @@ export async function receiveChecked(
   const prepared = before && checks.before && (await prepare(before, channel, checks, checker, sourceDamage, stack));
   const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
   // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
-  const isGlanceDue = before !== undefined && checks.isLast === true && checks.before === undefined;
-  const glancing = isGlanceDue ? glanceAt(before, signal).catch(() => undefined) : undefined;
+  const isQuickCheckDue = before !== undefined && checks.isLast === true && checks.before === undefined;
+  const glancing = isQuickCheckDue ? quickCheck(before, signal).catch(() => undefined) : undefined;
   const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
     async (thrown: unknown) => {
       // The first failure is the one to report. The next call tries again to drop the journal.
@@ -41,7 +41,7 @@ export async function receiveChecked(
       throw thrown;
     },
   );
-  const isSuspect = isGlanceDue && (await glancing)?.isAsSealed !== true;
+  const isSuspect = isQuickCheckDue && (await glancing)?.isAsSealed !== true;
   const repairedPages = repair?.replaced ?? new Set<string>();
   const depth = checks.isLast ? "status" : "cache";
   await place.settle(calls, (record) =>
@@ -57,7 +57,7 @@ export async function receiveChecked(
   return { ...result, findings: { damage, repaired, sourceDamage: sourceDamage.text } };
 }
 
-/** Finds the damage, and makes the listing that has it repaired. */
+/** Finds the damage, and builds the repair listing. */
 async function prepare(
   listing: SealedListing,
   channel: Channel,
@@ -71,8 +71,8 @@ async function prepare(
   if (isFull) {
     const isWanted = ({ seal }: SealedEntry) => source !== undefined || seal.sum !== undefined;
     await readThrough(listing, { isWanted, source }, checker);
-  } else if (source !== undefined) await readThrough(listing, { isWanted: someUnsummed(), source }, checker);
-  if (!isFull && (await glanceAt(listing, checker.signal)).isAsSealed) return undefined;
+  } else if (source !== undefined) await readThrough(listing, { isWanted: selectUnsummed(), source }, checker);
+  if (!isFull && (await quickCheck(listing, checker.signal)).isAsSealed) return undefined;
   const scratchDirectory = await checker.scratchDirectory();
   const repair = stack.use(new RepairListing(scratchDirectory));
   return {
@@ -81,7 +81,7 @@ async function prepare(
   };
 }
 
-function someUnsummed(): (sealed: SealedEntry) => boolean {
+function selectUnsummed(): (sealed: SealedEntry) => boolean {
   let bytes = 0;
   return ({ entry, seal }) => {
     if (seal.sum !== undefined || bytes >= unsummed.bytesMax) return false;

@@ -35,7 +35,7 @@ export interface Receiving {
   readonly agree?: Agree | undefined;
 }
 
-/** For a settled place. Leaves a journal, complete or not, which the caller settles. */
+/** The place must be settled. Leaves a journal, complete or not, which the caller settles. */
 export async function receiveVolume(
   place: Place,
   channel: Channel,
@@ -86,13 +86,13 @@ function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
   return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
 }
 
-/** The source notices a missing page as it does a damaged one. */
+/** The source detects a missing page in the same way as a damaged one. */
 async function readPage(place: Place, digest: string): Promise<Buffer | undefined> {
   await using file = await openToRead(join(place.listing, digest)).catch(ignoreMissingPath);
   return await file?.readFile();
 }
 
-/** From the file itself, so a block that has gone bad on this disk is sent again. */
+/** Hashes the file itself, so that a block that is corrupted on this disk is sent again. */
 async function putHashes(place: Place, { path, inode }: Content, channel: Channel, calls: FileCalls): Promise<void> {
   await using root = await openDirectory(inode === undefined ? place.files : place.inodes);
   if (root === undefined) return;

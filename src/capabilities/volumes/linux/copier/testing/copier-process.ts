@@ -30,7 +30,7 @@ export class CopierProcess {
     });
     this.#lines = createInterface(this.child.stdout)[Symbol.asyncIterator]();
     this.port = this.#answer<{ port: number }>().then(({ port }) => port);
-    // The process may be killed before anybody asks.
+    // The process may be killed before anything awaits the port.
     this.port.catch(() => {});
   }
 

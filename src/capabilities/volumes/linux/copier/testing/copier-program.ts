@@ -13,7 +13,7 @@ import type { CopierRequest } from "./copier-process.ts";
 import { linkOver } from "./loopback-copy.ts";
 import { freezing } from "./process-group.ts";
 
-/** For a machine that does much else. */
+/** Long enough for a busy test machine. */
 const holdMsMax = 120_000;
 const [scratchDirectory = ""] = process.argv.slice(2);
 const copier = new BlockCopier(systemClock, scratchDirectory);

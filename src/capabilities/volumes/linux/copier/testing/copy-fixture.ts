@@ -18,7 +18,7 @@ export const noise = (bytes: number, file: string) => `head -c ${bytes} /dev/ura
 export const overwrite = (file: string, block: number, from = "urandom") =>
   `dd if=/dev/${from} of=${file} bs=4096 seek=${block} count=1 conv=notrunc status=none`;
 
-/** Everything that a copy keeps but extended attributes. Names with one inode are printed on one line. */
+/** Prints everything that a copy preserves, except extended attributes. Names with one inode share a line. */
 const description = String.raw`cd "$1"
   find . -printf '%p %y %m %U:%G %T@ %l\n' | sort | cat -v
   find . -type f -printf '%p %s\n' | sort | cat -v
@@ -31,7 +31,7 @@ export function describeTree(directory: string): Promise<string> {
 
 interface FixtureOptions {
   readonly clock?: Clock;
-  /** The directories to have volume and place in, if they are to lie on other disks. */
+  /** The parent directories of the volume and the place, if they are to be on other disks. */
   readonly from?: string;
   readonly to?: string;
 }

@@ -27,7 +27,7 @@ export async function linkPair(): Promise<readonly [CopyLink, CopyLink]> {
 
 export interface CopyOptions extends Partial<SendOptions> {
   readonly checks?: PassChecks;
-  /** Stands between the source and its link. */
+  /** Wraps the source's link. */
   readonly through?: (link: CopyLink) => CopyLink;
 }
 
