@@ -70,8 +70,7 @@ describe("the room map", { timeout: 120_000 }, () => {
     const { code, text } = await outputOf(bin("depcruise"), [
       "--config",
       "dependency-cruiser.config.mjs",
-      "--ignore-known",
-      "--",
+      
       "src",
     ]);
     expect(code, text).toBe(0);
