@@ -67,12 +67,7 @@ describe("the room map", { timeout: 120_000 }, () => {
   });
 
   it("is kept by the tree, whose files it sees", async () => {
-    const { code, text } = await outputOf(bin("depcruise"), [
-      "--config",
-      "dependency-cruiser.config.mjs",
-      
-      "src",
-    ]);
+    const { code, text } = await outputOf(bin("depcruise"), ["--config", "dependency-cruiser.config.mjs", "src"]);
     expect(code, text).toBe(0);
     const cruised = Number(/(\d+) modules/.exec(text)?.[1] ?? 0);
     expect(cruised).toBeGreaterThan(100);

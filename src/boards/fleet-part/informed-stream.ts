@@ -6,7 +6,7 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { Informer } from "../../client/informer.ts";
 import { versionNumber } from "../../client/resource-version.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
-import type { ShareKind, SliceHooks } from "../slice-extension.ts";
+import type { ShareKind, SliceHooks } from "../slice-hooks.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 import { informPolicyPeers } from "./policy-peers.ts";
 import { endpointSliceForBoards, serviceForBoards } from "./reductions.ts";

@@ -9,7 +9,7 @@ import type { ObjectMeta } from "../../api/meta/object-meta.ts";
 import { lanAddressOf } from "../../api/services/lan-address.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 
 export type IsKept = (key: string, value: string) => boolean;
 

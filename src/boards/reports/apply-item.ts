@@ -11,7 +11,7 @@ import { isAlreadyExists, isConflict, isNotFound } from "../../client/refusal.ts
 import { unreachable } from "../../lib/assert.ts";
 import { contentVersion } from "../../lib/content-version.ts";
 import type { ReportItem } from "../../protocol/board-link.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 import {
   planEventReport,
   planMirrorPod,

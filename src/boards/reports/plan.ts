@@ -12,7 +12,7 @@ import { referencesOf } from "../../api/pod-references.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 
 export type Refusal = { readonly kind: "refused"; readonly why: string };
 export type Unchanged = { readonly kind: "unchanged" };

@@ -14,7 +14,7 @@ import { delay } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { Ack, BoardLinks, Report, ReportItem } from "../../protocol/board-link.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 import type { Turns } from "../turns.ts";
 import { applyItem } from "./apply-item.ts";
 

@@ -17,7 +17,7 @@ import { versionsOf } from "../../client/define-controller.ts";
 import type { Informer } from "../../client/informer.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 import { Peers } from "./peers.ts";
 import type { SliceSource } from "./plan.ts";
 import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";

@@ -15,7 +15,7 @@ import { selectsPod } from "../../api/rules/network-policy/pod-isolation.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { fleetNamesMap } from "../../api/services/cluster-dns.ts";
 import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import type { SliceHooks } from "../slice-extension.ts";
+import type { SliceHooks } from "../slice-hooks.ts";
 import type { Peers, SliceChange } from "./peers.ts";
 import {
   type FleetVoter,

@@ -42,8 +42,7 @@ export function replicationControllerController(
   context: ControllerContext,
   { gates: _, ...hooks }: ControllerHooks = {},
 ): Controller {
-  const name = "replication-controller";
-  return replicaController(context, replicationControllerResource, name, name, hooks);
+  return replicaController(context, replicationControllerResource, "replication-controller", name, hooks);
 }
 
 function replicaController<T extends Replicated>(

@@ -1,18 +1,21 @@
 /** Reads and changes the objects of a state that is being restored, before any voter runs. */
+
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
+import { kubernetesKindsWith } from "../../../api/resources.ts";
 import { decodeObject, encodeObject } from "../../../apiserver/storage/object-codec.ts";
 import { collectionPrefix, objectKey } from "../../../apiserver/storage/object-key.ts";
-import { builtInKinds } from "../../../daemon/lists/kinds.ts";
 import { assert } from "../../../lib/assert.ts";
 import type { Mutation, StoreReader } from "../../../store/types.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { keptObjects, keptSchedule } from "../leader/kept-volumes.ts";
 import type { RestoredObjects } from "../leader/lost-boards.ts";
+
+const amendedKinds = kubernetesKindsWith([backupScheduleResource]);
 
 export async function readObjects(reader: StoreReader): Promise<RestoredObjects> {
   return {
@@ -46,7 +49,7 @@ async function readAll<T extends ApiObject>(reader: StoreReader, resource: Resou
 }
 
 function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
-  const resource = builtInKinds.findKind(apiVersion, kind);
+  const resource = amendedKinds.findKind(apiVersion, kind);
   assert(resource !== undefined, "only built-in kinds are amended");
   return objectKey(resource, metadata);
 }

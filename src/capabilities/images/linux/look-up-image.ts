@@ -18,7 +18,7 @@ import { readBoardSecret } from "./read-board-secret.ts";
 /** A pod waits meanwhile. */
 const lookUpMsMax = 8_000;
 
-export const lookUpImage: LookUpImage = (pod, image, client, ended) => {
+const lookUpImage: LookUpImage = (pod, image, client, ended) => {
   const signal = AbortSignal.any([ended, AbortSignal.timeout(lookUpMsMax)]);
   const { namespace } = pod.metadata;
   const lookUp = async () => {

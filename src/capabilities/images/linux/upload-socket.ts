@@ -1,4 +1,4 @@
-/** The client's end of an image's way to a board (`protocol/image-upload.ts`). */
+/** The client's end of an image's way to a board (`contract/image-upload.ts`). */
 import { on } from "node:events";
 import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
 import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";

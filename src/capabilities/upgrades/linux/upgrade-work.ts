@@ -1,7 +1,6 @@
 /** Connects upgrades and reboots to this board's slice, slots, blobs and health table. */
 
 import { existsSync } from "node:fs";
-// biome-ignore lint/style/noRestrictedImports: removes only an unpacked release
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { MakeSpace } from "../../../agent/agent-services.ts";

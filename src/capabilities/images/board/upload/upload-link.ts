@@ -1,4 +1,4 @@
-/** The connection between `bramble image load` and a board (`protocol/image-upload.ts`). */
+/** The connection between `bramble image load` and a board (`contract/image-upload.ts`). */
 
 export interface UploadLink {
   readonly input: AsyncIterable<Uint8Array>;

@@ -4,7 +4,8 @@ import type { ImagePin } from "../../contract/image-pin.ts";
 import type { LoadedImage } from "../../contract/loaded-image.ts";
 import { planKeeping } from "./plan.ts";
 
-const [earlier, last] = ["1", "2"].map((digit) => `sha256:${digit.repeat(64)}`) as [string, string];
+const earlier = `sha256:${"1".repeat(64)}`;
+const last = `sha256:${"2".repeat(64)}`;
 const spec = { image: "docker.io/library/shop:1", digest: last, size: 1, platforms: [], copies: 2, receivedBy: "c" };
 
 /** A board is its name and words: `a has`, `b away`, `c lost has`. */

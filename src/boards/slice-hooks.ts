@@ -1,0 +1,34 @@
+/** The points at which a capability changes what boards get and may report. */
+import type { Node } from "../api/kinds/node.ts";
+import type { Pod } from "../api/kinds/pod.ts";
+import type { Service } from "../api/kinds/service.ts";
+import type { ApiObject } from "../api/meta/object-meta.ts";
+import type { Resource } from "../api/resource.ts";
+import type { SliceObject, UpKind } from "../protocol/board-link.ts";
+
+/** Sends all objects of a kind to all boards, as `reduce` returns them. */
+export type ShareKind = <T extends ApiObject>(
+  resource: Resource<T>,
+  reduce: (object: T) => SliceObject | undefined,
+) => void;
+
+export interface SliceHooks {
+  /** Additional objects for the slice of a board with these pods. They replace those of earlier extensions. */
+  objectsFor?(board: string, pods: readonly Pod[]): readonly SliceObject[];
+  /** The object as this board gets it; undefined if the board must not get it. */
+  adapt?(board: string, object: SliceObject): SliceObject | undefined;
+  /** Adds kinds to the fleet part. */
+  shareKinds?(share: ShareKind): void;
+  /** The keys of the Service's annotations that boards need. */
+  serviceAnnotations?(service: Service): readonly string[];
+  /** Whether the board runs a proxy, which NetworkPolicies can name as a peer. */
+  hasProxy?(node: Node): boolean;
+  /** Whether a Node's label decides which Secrets the board gets. A board may not give itself such a label. */
+  selectsSecretsBy?(label: string): boolean;
+  /** Whether boards report this extended resource themselves. Users advertise the others, and reports keep them. */
+  isReportedResource?(name: string): boolean;
+  /** Conditions of pods that a board removes by not reporting them. */
+  readonly passingConditions?: readonly string[];
+  /** Answers the messages of these kinds from a board. Throws if one is invalid. */
+  readonly answers?: Partial<Record<UpKind, (board: string, body: unknown, signal: AbortSignal) => void>>;
+}
