@@ -42,7 +42,13 @@ export function replicationControllerController(
   context: ControllerContext,
   { gates: _, ...hooks }: ControllerHooks = {},
 ): Controller {
-  return replicaController(context, replicationControllerResource, "replication-controller", name, hooks);
+  return replicaController(
+    context,
+    replicationControllerResource,
+    "replication-controller",
+    "replication-controller",
+    hooks,
+  );
 }
 
 function replicaController<T extends Replicated>(
