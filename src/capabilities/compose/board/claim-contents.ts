@@ -1,4 +1,4 @@
-/** Gives claims the files that a pod's annotations ask for. Loaded with the first such pod. */
+/** Fills claims with the files that a pod's annotations request. Loaded with the first such pod. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { podImages } from "../../../agent/pod/pod-image.ts";
@@ -43,7 +43,7 @@ async function fillClaims(
   }
 }
 
-/** Copies files into the container's claims, as the pod's annotation says. */
+/** Copies files into the container's claims, as the pod's annotation specifies. */
 async function copyIntoClaims(pod: Pod, container: Container, context: AgentContext): Promise<void> {
   for (const item of annotationItems(pod.metadata, copyAnnotation)) {
     const [source, target] = item.split("=").map((name) => pod.spec.volumes?.find((one) => one.name === name));

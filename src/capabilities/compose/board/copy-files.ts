@@ -12,12 +12,12 @@ import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 
-/** Has a link for each file, whose target is the digest of its last copy. Unlike a file, a link is read without opening it. */
+/** A directory with one symlink per file, whose target is the digest last copied. Reading a link needs no `open`. */
 const recordsName = ".bramble-copied";
 /** Several pods may share the claim. */
 const copyings = new KeyedMutex();
 
-/** Containers may change the claim meanwhile, so nothing in it is reached through a link. Throws `StepError`. */
+/** Never follows a link inside the claim, because containers may change it meanwhile. Throws `StepError`. */
 export function copyFiles(source: string, claim: string): Promise<void> {
   return copyings.run(claim, async () => {
     const root = join(source, "..data/");
@@ -43,7 +43,7 @@ async function copyFile(root: string, path: string, claim: string, records: File
   {
     await using file = await open(incoming, "wx");
     await file.writeFile(bytes);
-    // The program's user is unknown, as for the claim's own directory.
+    // Open to all users, like the claim's directory, because the program's user is unknown.
     await file.chmod(((await stat(join(root, path))).mode & 0o111) | 0o666);
     await file.sync();
   }

@@ -1,4 +1,4 @@
-/** Gives an empty volume the files that an image has at its mount's path, with their owners, as Docker does. */
+/** Fills an empty volume with the image's files at the mount path, keeping their owners, as Docker does. */
 // biome-ignore lint/style/noRestrictedImports: removes only an image's files, beside the volume
 import { chmod, chown, link, lstat, open, readdir, rename, rm, rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -55,7 +55,7 @@ export function fillVolume(
   });
 }
 
-/** Another container may write to the volume meanwhile. A rename would replace its file; a link fails. */
+/** Moves files by hard link, which fails if another container has created the target. A rename would overwrite it. */
 async function moveUnlessTaken(source: string, target: string, isDirectory: boolean): Promise<void> {
   const isTaken = (thrown: unknown) => ["EEXIST", "ENOTEMPTY", "ENOTDIR"].some((code) => hasErrorCode(thrown, code));
   if (await lstat(target).catch(() => undefined)) return;
@@ -63,7 +63,7 @@ async function moveUnlessTaken(source: string, target: string, isDirectory: bool
     if (isDirectory) await rename(source, target);
     else await link(source, target);
   } catch (thrown) {
-    // A file system without links.
+    // The file system does not support hard links.
     if (!isDirectory && hasErrorCode(thrown, "EPERM")) await rename(source, target);
     else if (!isTaken(thrown)) throw thrown;
   }

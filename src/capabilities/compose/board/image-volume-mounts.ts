@@ -1,4 +1,4 @@
-/** Keeps what a Compose service writes to the `VOLUME`s of its image. Loaded with the first such pod. */
+/** Preserves the data that a Compose service writes to its image's `VOLUME`s. Loaded with the first such pod. */
 
 import { join } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";
@@ -23,7 +23,7 @@ import {
 } from "../contract/image-volumes.ts";
 import { fillVolume } from "./fill-volume.ts";
 
-/** Without the claims of paths that are no VOLUMEs in this image, as with Docker Compose. They would hide its files. */
+/** Drops claim mounts at paths that are no longer VOLUMEs, as Docker Compose does. They would hide image files. */
 export function withoutFormerVolumes(container: Container, { volumes = [] }: EngineImage): Container {
   const paths = new Set(volumes.map(cleanPath));
   const volumeMounts = (container.volumeMounts ?? []).filter(
@@ -33,8 +33,8 @@ export function withoutFormerVolumes(container: Container, { volumes = [] }: Eng
 }
 
 /**
- * Mounts for the VOLUMEs that the pod has none for: directories that last as long as the pod. Throws `StepError` instead
- * if the container has not run yet and can get claims; the leader then replaces the pod.
+ * Returns mounts for the VOLUMEs that the pod does not mount: directories that last as long as the pod. Throws
+ * `StepError` instead if the container has not run yet and can get claims; the leader then replaces the pod.
  */
 export async function imageVolumeMounts(
   pod: Pod,
@@ -58,7 +58,7 @@ export async function imageVolumeMounts(
   const mounts: RuntimeMount[] = [];
   for (const path of paths) {
     const source = sourceOf(path);
-    // A container that an earlier release has started has its data in a volume of the engine, which goes with it.
+    // A container started by an earlier release has its data in an engine volume, which is removed with it.
     const files = () =>
       previous === undefined
         ? podImages(pod, context, signal).files(image.id, nameOf(path), path)

@@ -1,4 +1,4 @@
-/** The `VOLUME`s of a pod's images whose data no claim has, for the pod's condition. */
+/** Finds the `VOLUME`s of a pod's images that no claim backs, for the pod's condition. */
 
 import { latest, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
 import type { Runtime } from "../../../agent/ports/runtime.ts";
@@ -6,7 +6,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { type ImageVolume, imageVolumesAnnotation, uncoveredPaths } from "../contract/image-volumes.ts";
 
 export class UnkeptVolumes {
-  /** By the container's name. The engine is asked once for each image. */
+  /** Cache by container name, so that the engine is asked only once per image. */
   readonly #known = new Map<string, { readonly imageId: string; readonly paths: readonly string[] }>();
 
   get all(): readonly ImageVolume[] {

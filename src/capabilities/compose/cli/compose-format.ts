@@ -9,7 +9,7 @@ export function composeFormat(actions: CliActions & ComposeActions): InputFormat
   return {
     files: "manifests or Compose files",
     addOptions: composeOptions,
-    /** The manifests, and then each project, which prunes its own objects. */
+    /** One batch for the manifests, then one per project, because each project prunes its own objects. */
     async batches(session, flags: BatchFlags & { readonly build?: boolean }) {
       const { manifests, projects } = readInput(flags.filename, flags);
       if (flags.prune && manifests.length > 0 && projects.length > 0)

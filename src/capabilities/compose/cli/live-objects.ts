@@ -19,7 +19,7 @@ export async function liveObjects(session: ObjectSession, project: Converted): P
   return lists.flatMap((items) => items ?? []);
 }
 
-/** For an account that may get claims, but not list them. Without either right, nobody knows whose they are. */
+/** For an account that may get claims but not list them. Without either right, their owners are unknown. */
 async function claimsByName(session: ObjectSession, { namespace, key, objects }: Converted): Promise<PlainObject[]> {
   const kind = session.kinds.ofObject("v1", "PersistentVolumeClaim");
   const names = objects

@@ -26,8 +26,8 @@ interface Input {
 }
 
 /**
- * Compose files that are named form one project. A folder's own Compose file is another one, and of the files beside and
- * below it only manifests count. Throws `UsageError` that names the file.
+ * Explicitly named Compose files form one project. A folder's Compose file is a separate project; of the other files in
+ * and below that folder, only manifests are read. Throws a `UsageError` that names the file.
  */
 export function readInput(paths: readonly string[], { recursive = false, onlyCompose = false }): Input {
   requirePaths(paths);

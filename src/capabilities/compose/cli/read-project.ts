@@ -1,4 +1,4 @@
-/** Converts Compose files of this machine. */
+/** Reads and converts Compose files on this machine. */
 
 import { readdirSync, readFileSync, statSync } from "node:fs";
 import { resolve } from "node:path";
@@ -34,7 +34,7 @@ export async function readProject(
       files: filesOnDisk(absolute("-"), input),
       paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
       workingFolder: projectPath(cwd()),
-      // The shell's own folder need not be the project's.
+      // Ignore the shell's PWD, which may differ from the project's folder.
       environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
       envFiles: flags.envFile?.map(absolute),
       profiles: flags.profile,
@@ -54,7 +54,7 @@ export async function readProject(
   };
 }
 
-/** Those of the Dockerfile and of the context. */
+/** Converts the paths of the Dockerfile and the build context to this system's form. */
 function withSystemPaths(build: Build): Build {
   const args = build.args.map((word) => word.replace(/(?<=^|^--file=)\/.*/s, (path) => systemPath(path)));
   return { ...build, args };

@@ -1,4 +1,4 @@
-/** What `apply`, `diff` and `delete` do with a Compose project before they treat its objects like any others. */
+/** Prepares a Compose project for `apply`, `diff` and `delete`, which then treat its objects like any others. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
@@ -23,13 +23,13 @@ interface ProjectFlags extends ComposeFlags {
   readonly forceConflicts: boolean;
   readonly fieldManager: string;
   readonly selector?: string;
-  /** Whether to build images. Otherwise the loaded ones count. */
+  /** Whether to build images. Otherwise the images already loaded are used. */
   readonly builds: boolean;
 }
 
 /**
- * Builds and loads the project's images. Returns its objects, and the flags that remove the services that have left it.
- * `earlier` is what the same command applies before.
+ * Builds and loads the project's images. Returns its objects, and the flags that prune its removed services. `earlier`
+ * lists the objects that the same command applies first.
  */
 export async function prepareProject(
   session: ObjectSession,
@@ -42,7 +42,7 @@ export async function prepareProject(
     throw new UsageError("-l does not select within a Compose file: give its services profiles");
   const client = new ApiClient(session.api);
   const project = await readProject(paths, flags, actions);
-  // Before minutes are spent on builds.
+  // Convert first, to fail before minutes are spent on builds.
   let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
@@ -66,7 +66,7 @@ export async function prepareProject(
   };
 }
 
-/** As `docker compose down`, it leaves the data. */
+/** Keeps the data, like `docker compose down`. */
 export async function objectsToDelete(
   paths: ProjectPaths,
   flags: ComposeFlags,
@@ -97,7 +97,7 @@ async function buildAndLoad(
     await actions.buildImage(args, build.input, signal).catch((error: unknown) => {
       throw new ComposeError(build.at, `${build.image} cannot be built: ${messageOf(error)}`);
     });
-    // With its tag, so that a folder of the same name is not taken for it.
+    // Include the tag, so that a folder of the same name is not mistaken for the image.
     const tagged = /:[^/]*$/.test(build.image) ? build.image : `${build.image}:latest`;
     const { board: _, ...files } = flags;
     await actions.loadBuiltImage(session, files, tagged, signal);

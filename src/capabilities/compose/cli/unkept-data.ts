@@ -1,4 +1,4 @@
-/** What an apply says about the `VOLUME`s of images whose data the fleet does not keep. */
+/** Warns during an apply about image `VOLUME`s whose data the fleet does not preserve. */
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";

@@ -1,4 +1,4 @@
-/** Annotations for what Compose files can say and Kubernetes cannot. Any manifest may use them. */
+/** Annotations for Compose features that Kubernetes lacks. Any manifest may use them. */
 import { ownValue } from "../../../lib/own-value.ts";
 
 export interface Annotated {
@@ -11,17 +11,17 @@ export const appNameLabel = "app.kubernetes.io/name";
 /** On every object of a project; an apply prunes by it. */
 export const projectLabel = "bramble.io/compose-project";
 
-/** Claims have no limit here, and the size only has to fit on the smallest card. */
+/** Claim sizes are not enforced here, so the size only has to fit on the smallest card. */
 export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
 
-/** Where each board has the volume `name` of a global service. */
+/** The folder on each board that holds the volume `name` of a global service. */
 export function eachBoardFolder(namespace: string, name: string): string {
   return `/var/lib/bramble-compose/${namespace}/${name}`;
 }
 
-/** On a pod: `db=healthy,migrate=completed`. It gets no board before these pods of its namespace are that far. */
+/** On a pod: `db=healthy,migrate=completed`. It is scheduled once these pods of its namespace reach those states. */
 export const startsAfterAnnotation = "bramble.io/starts-after";
-/** On a Service: further names in its namespace, which may have `_` and `.`. */
+/** On a Service: additional DNS names in its namespace, which may contain `_` and `.`. */
 export const aliasesAnnotation = "bramble.io/aliases";
 /** On a pod: volumes whose claims, while empty, get the files that a container's image has at the mount's path. */
 export const fillAnnotation = "bramble.io/fill-from-image";
@@ -34,7 +34,7 @@ export function userAnnotation(container: string): string {
   return `user.bramble.io/${container}`;
 }
 
-/** The items of an annotation that is a list with commas. */
+/** The items of a comma-separated annotation. */
 export function annotationItems({ annotations }: Annotated, key: string): readonly string[] {
   return (ownValue(annotations, key) ?? "").split(",").flatMap((item) => item.trim() || []);
 }

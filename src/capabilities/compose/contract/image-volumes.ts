@@ -1,6 +1,6 @@
 /**
- * What the leader and a board tell each other about the `VOLUME`s of a Compose service's image (docs/design/compose.md).
- * All of it is on pods and claims, and nothing in a template, so it starts no rollout.
+ * How the leader and a board exchange state about the `VOLUME`s of a Compose service's image (docs/design/compose.md).
+ * The state is on pods and claims, never in a template, so it starts no rollout.
  */
 
 import { z } from "zod";
@@ -15,19 +15,19 @@ import { oneLine } from "../../../lib/one-line.ts";
  * VOLUMEs last as long as the pod.
  */
 export const imageVolumesAnnotation = "bramble.io/image-volumes";
-/** Begins the names of the pod's volumes that the leader has added. */
+/** The name prefix of the pod volumes that the leader adds. */
 export const imageVolumePrefix = "bramble-image-volume-";
 /** The reason of a container that waits for claims. */
 export const needsClaimsReason = "ImageVolumesNeedClaims";
-/** `False` on a pod with data in a VOLUME that no claim holds. Other pods do not have it. */
+/** This condition is `False` on a pod with data in a VOLUME that no claim backs, and absent on other pods. */
 export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
-/** The reason of that condition if the next pod gets claims. */
+/** The reason of `imageVolumesKeptCondition` if the next pod will get claims. */
 export const startedWithoutClaims = "StartedWithoutClaims";
 
 const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
 export type Kept = z.infer<typeof keptSchema>;
 
-/** On a claim: the container, path and replica whose data it has. */
+/** On a claim: the container, path and replica whose data the claim holds. */
 export const keptRecord = defineJsonAnnotation("bramble.io/image-volume", keptSchema);
 
 /** Undefined for other claims. */
@@ -35,10 +35,10 @@ export function keptIn(claim: AnnotatedObject): Kept | undefined {
   return keptRecord.read(claim).value;
 }
 
-/** An image with more gets claims for the first ones. */
+/** An image with more VOLUMEs gets claims only for the first ones. */
 export const imageVolumesMax = 16;
 
-/** As an engine reads it: `data/` is `/data`. */
+/** Normalizes a path as an engine does: `data/` becomes `/data`. */
 export function cleanPath(path: string): string {
   const names: string[] = [];
   for (const name of path.split("/")) {

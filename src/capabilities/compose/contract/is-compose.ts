@@ -1,4 +1,4 @@
-/** Tells Compose files from manifests without loading the converter. */
+/** Distinguishes Compose files from manifests without loading the converter. */
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 
 /** In the order in which Docker Compose looks for them in a folder. */
@@ -13,14 +13,14 @@ export const projectKinds: ReadonlyMap<string, string> = new Map([
   ["Device", "bramble.io/v1"],
 ]);
 
-/** Whether it has `apiVersion` and `kind` among its outermost keys. */
+/** Whether the file has `apiVersion` and `kind` among its top-level keys. */
 export function hasManifestKeys(bytes: Uint8Array): boolean {
   const text = textOf(bytes);
   const start = /^(---)?\s*\{/.test(text) ? "(?:^|[{,]) *" : "^";
   return ["apiVersion", "kind"].every((key) => new RegExp(`${start}["']?${key}["']? *:`, "m").test(text));
 }
 
-/** By its name or its outermost keys. Files of version 1 count, so that they get their own message. */
+/** Decides by file name or top-level keys. Version 1 files count, so that they get a specific error. */
 export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   if (hasManifestKeys(bytes)) return false;
   const text = textOf(bytes);
@@ -30,7 +30,7 @@ export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   return /^[ {]*["']?services["']? *:|^[\w.-]+: *\r?\n {1,4}(image|build):/m.test(text);
 }
 
-/** Whoever reads the file reports a wrong encoding. */
+/** Ignores a wrong encoding, which the file's parser reports later. */
 function textOf(bytes: Uint8Array): string {
   try {
     return textOfBytes(bytes);

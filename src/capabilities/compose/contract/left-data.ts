@@ -1,4 +1,4 @@
-/** Finds the data that the services of a Compose project no longer see after an apply. It stays, but they start without it. */
+/** Finds data that a Compose project's services no longer mount after an apply. The data stays, but is unused. */
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel } from "./annotations.ts";
 import { cleanPath, keptIn } from "./image-volumes.ts";
@@ -6,7 +6,7 @@ import { type DataWorkload, isClaimObject, projectOf, workloadsAmong } from "./w
 
 interface Change {
   readonly key: string;
-  /** As they are applied. */
+  /** The objects being applied. */
   readonly objects: readonly PlainObject[];
   /** Services that stay although they are not among the objects. */
   readonly inactive: readonly string[];
@@ -14,8 +14,13 @@ interface Change {
   readonly live: readonly PlainObject[];
 }
 
-/** Each with the service that it is about, and the remedy. */
-export function leftData({ key, objects, inactive, live }: Change): readonly { service: string; text: string }[] {
+/** Returns one message per finding, with the affected service and the remedy. */
+export function findAbandonedData({
+  key,
+  objects,
+  inactive,
+  live,
+}: Change): readonly { service: string; text: string }[] {
   const next = workloadsAmong(objects);
   return workloadsAmong(live).flatMap((before) => {
     const { service } = before;

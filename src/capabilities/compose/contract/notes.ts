@@ -3,12 +3,12 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 
 export interface Place {
-  /** As it is shown to the user. */
+  /** The file's path as shown to the user. */
   readonly file: string;
   readonly line: number;
 }
 
-/** Something that has no effect, or another one than with Docker Compose. */
+/** A setting that has no effect, or a different effect than with Docker Compose. */
 export interface Note extends Place {
   readonly text: string;
 }
@@ -35,7 +35,7 @@ export class Notes {
     this.#notes.set(noteText(note), note);
   }
 
-  /** Each once, by file and line. */
+  /** The notes without duplicates, sorted by file and line. */
   sorted(): readonly Note[] {
     return [...this.#notes.values()].sort((one, other) => one.file.localeCompare(other.file) || one.line - other.line);
   }

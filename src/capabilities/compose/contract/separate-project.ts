@@ -1,6 +1,6 @@
 /**
- * Keeps the data of Compose projects in one namespace apart. The converter names a claim after its volume or folder alone. A
- * project keeps that name unless another one has it, and never leaves a claim that its services use.
+ * Separates the data of Compose projects in one namespace. The converter names a claim only after its volume or folder.
+ * A project keeps that name unless another project has it, and never abandons a claim that its services use.
  */
 
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
@@ -8,7 +8,7 @@ import { hashName } from "../../../lib/hash-name.ts";
 import { annotationItems, eachBoardFolder } from "./annotations.ts";
 import { type DataWorkload, isClaimObject, projectOf, withVolumes, workloadsAmong } from "./workload-data.ts";
 
-/** On a claim with another name than the converter's: that name. */
+/** On a renamed claim: the name that the converter gave it. */
 const convertedNameAnnotation = "bramble.io/compose-claim";
 /** On a claim: the `name:` of its volume, by which other projects share it. */
 const sharedNameAnnotation = "bramble.io/compose-volume";
@@ -22,7 +22,7 @@ export interface SharedVolume {
 
 export interface ProjectObjects {
   readonly namespace: string;
-  /** The value of its objects' `projectLabel`. */
+  /** The value of `projectLabel` on the project's objects. */
   readonly key: string;
   readonly objects: readonly PlainObject[];
   /** The volumes that other projects may use, by the names of their claims. */
@@ -32,7 +32,7 @@ export interface ProjectObjects {
 export interface Neighbours {
   /** The claims and workloads of the namespace. */
   readonly live: readonly PlainObject[];
-  /** What the same command or source applies before this project. */
+  /** The objects that the same command or source applies before this project. */
   readonly earlier: readonly PlainObject[];
   /** Whether a live workload of another project may become this project's, as after a renaming. */
   mayTakeOver(workload: DataWorkload): boolean;
@@ -41,7 +41,7 @@ export interface Neighbours {
 export interface Finding {
   /** One of the project's objects, as it was given. */
   readonly object: PlainObject;
-  /** `borrows`: the project has come to use another's data by accident. `lends`: another one uses this project's. */
+  /** `borrows`: this project uses another project's data by accident. `lends`: the reverse. */
   readonly type: "note" | "borrows" | "lends";
   readonly text: string;
 }
@@ -54,7 +54,7 @@ export interface Separated {
   readonly findings: readonly Finding[];
 }
 
-/** Why nothing of the project may be applied: its services would replace those of another project, or talk to them. */
+/** Why the project must not be applied: its services would replace, or connect to, those of another project. */
 export function clashOf(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
   const named = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
   const taken = new Map(earlier.map((object) => [named(object), projectOf(object)]));
@@ -76,17 +76,17 @@ export function clashOf(project: ProjectObjects, { live, earlier, mayTakeOver }:
   return undefined;
 }
 
-interface Scene {
+interface SeparationContext {
   readonly project: ProjectObjects;
   readonly claims: readonly PlainObject[];
-  /** The project's live workloads, with those that it takes over. */
+  /** The project's live workloads, including those that it takes over. */
   readonly own: readonly DataWorkload[];
   readonly others: readonly DataWorkload[];
 }
 
-/** For a project without a clash. */
+/** Call this only for a project for which `clashOf` found nothing. */
 export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
-  const scene = sceneOf(project, neighbours);
+  const scene = separationContext(project, neighbours);
   const objects = new Map(project.objects.map((object) => [object, object]));
   const renamed = new Map<string, string>();
   const findings: Finding[] = [];
@@ -100,7 +100,7 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
     if (chosen !== name) renamed.set(name, chosen);
     const isForeign = found !== undefined && (projectOf(found) ?? project.key) !== project.key;
     if (isForeign && (shared !== undefined || usersOf(chosen, scene.others).length > 0)) objects.delete(object);
-    else objects.set(object, claimCalled(object, chosen, shared));
+    else objects.set(object, claimWithName(object, chosen, shared));
   }
   for (const workload of workloadsAmong(project.objects)) {
     const folders = boardFoldersOf(workload, scene);
@@ -111,7 +111,7 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
   return { objects, renamed, findings };
 }
 
-function sceneOf(project: ProjectObjects, { live, earlier }: Neighbours): Scene {
+function separationContext(project: ProjectObjects, { live, earlier }: Neighbours): SeparationContext {
   const services = new Set(workloadsAmong(project.objects).map(({ service }) => service));
   const coming = workloadsAmong(earlier);
   const running = workloadsAmong(live).filter(({ service }) => !coming.some((each) => each.service === service));
@@ -133,9 +133,9 @@ function placesOf({ volumes }: DataWorkload): readonly string[] {
 }
 
 /** The claim that has the data of the converter's claim `name`, or that was made for it. */
-function existingClaim(name: string, { project, claims, own, others }: Scene): PlainObject | undefined {
+function existingClaim(name: string, { project, claims, own, others }: SeparationContext): PlainObject | undefined {
   const shared = project.shared.get(name);
-  // An external volume means the claim of that name, and not the one that the project has got in its place.
+  // An external volume refers to the claim with exactly that name, not to the project's renamed claim.
   const isNamed = ({ metadata }: PlainObject) =>
     shared?.isExternal === true
       ? metadata.name === name
@@ -143,12 +143,12 @@ function existingClaim(name: string, { project, claims, own, others }: Scene): P
   const isShared = ({ metadata }: PlainObject) =>
     shared !== undefined &&
     (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));
-  // A person has created or restored it.
+  // A claim that a user has created or restored.
   const isUnclaimed = (claim: PlainObject, called: string) =>
     claim.metadata.name === called && projectOf(claim) === undefined && usersOf(called, others).length === 0;
   const isOwn = (claim: PlainObject) => isNamed(claim) && projectOf(claim) === project.key;
   return (
-    // Also if a leader of an earlier release has put the project back on the shared name meanwhile.
+    // Prefer the renamed claim, even if a leader of an earlier release has reverted to the shared name.
     claims.find((claim) => isOwn(claim) && claim.metadata.name !== name) ??
     claims.find((claim) => (isNamed(claim) || isShared(claim)) && usersOf(claim.metadata.name, own).length > 0) ??
     claims.find(isOwn) ??
@@ -158,7 +158,7 @@ function existingClaim(name: string, { project, claims, own, others }: Scene): P
   );
 }
 
-function freeName(name: string, { project, claims, others }: Scene): string {
+function freeName(name: string, { project, claims, others }: SeparationContext): string {
   const isFree = (each: string) =>
     !claims.some(({ metadata }) => metadata.name === each) && usersOf(each, others).length === 0;
   if (isFree(name) || project.shared.get(name)?.isExternal === true) return name;
@@ -179,7 +179,7 @@ function renamingNote(name: string, chosen: string): Omit<Finding, "object"> | u
   return { type: "note", text };
 }
 
-function sharingOf(claim: PlainObject, shared: SharedVolume | undefined, scene: Scene) {
+function sharingOf(claim: PlainObject, shared: SharedVolume | undefined, scene: SeparationContext) {
   const { name = "", annotations } = claim.metadata;
   const isOwn = (projectOf(claim) ?? scene.project.key) === scene.project.key;
   if (shared !== undefined && (isOwn || shared.isExternal || annotations?.[sharedNameAnnotation] === shared.name))
@@ -190,7 +190,7 @@ function sharingOf(claim: PlainObject, shared: SharedVolume | undefined, scene: 
   return { type: isOwn ? "lends" : "borrows", text } as const;
 }
 
-function accidentalUsers(place: string, { others }: Scene): readonly DataWorkload[] {
+function accidentalUsers(place: string, { others }: SeparationContext): readonly DataWorkload[] {
   return usersOf(place, others).filter(
     ({ project, object }) =>
       project !== undefined && !annotationItems(object.metadata, externalAnnotation).includes(place),
@@ -198,7 +198,7 @@ function accidentalUsers(place: string, { others }: Scene): readonly DataWorkloa
 }
 
 /** A global service has folders on each board instead of claims. */
-function boardFoldersOf(workload: DataWorkload, scene: Scene) {
+function boardFoldersOf(workload: DataWorkload, scene: SeparationContext) {
   const { project, own, others } = scene;
   const parent = eachBoardFolder(project.namespace, "");
   const paths = placesOf(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
@@ -216,7 +216,7 @@ function isExternal(place: string, { namespace, shared }: ProjectObjects): boole
   return shared.get(place.replace(eachBoardFolder(namespace, ""), ""))?.isExternal === true;
 }
 
-function claimCalled(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
+function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {
   const annotations = {
     ...(name !== claim.metadata.name && { [convertedNameAnnotation]: claim.metadata.name ?? "" }),
     ...(shared?.isExternal === false && { [sharedNameAnnotation]: shared.name }),
@@ -242,7 +242,7 @@ function withPlaces(workload: DataWorkload, places: ReadonlyMap<string, string>,
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** A key begins with the namespace, unless that has the project's name. */
+/** The project name in a key. A key begins with the namespace, unless that equals the project name. */
 function nameOf(key: string): string {
   return key.slice(key.indexOf(".") + 1);
 }
@@ -251,7 +251,7 @@ function userName({ project, service }: DataWorkload): string {
   return project === undefined ? `the ${service}` : `the project ${nameOf(project)}`;
 }
 
-/** A note of the converter, whose command names the claim that the project really has. */
+/** Rewrites a converter's note so that its command names the project's actual claim. */
 export function withClaimNames(note: string, renamed: ReadonlyMap<string, string>): string {
   return note.replace(/(?<=volume restore -n \S+ )\S+/, (name) => renamed.get(name) ?? name);
 }

@@ -20,7 +20,7 @@ const secondsOfUnit: Readonly<Record<string, number>> = {
   w: 604_800,
 };
 
-/** Of `1m30s`, rounded up. */
+/** Parses a duration such as `1m30s` into seconds, rounded up. */
 export function secondsOf(value: Value): number {
   let seconds = 0;
   const rest = value.text().replaceAll(/(\d+(?:\.\d+)?)([nuµm]s|[smhdw])/gy, (_, digits: string, unit: string) => {

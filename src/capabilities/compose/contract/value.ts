@@ -11,12 +11,12 @@ type Loose = Scalar | Value | undefined | readonly Loose[] | { readonly [key: st
 
 export class Value {
   readonly at: Place;
-  /** The key under which it stands, for messages. */
+  /** The value's key in its parent, for messages. */
   readonly key: string;
   data: Data;
   /** How an override file replaces the earlier value. */
   tag: "!reset" | "!override" | undefined;
-  /** Of a path that is absolute now: it was written from the project's folder or the home folder. */
+  /** Whether this path, now absolute, was written relative to the project folder or the home folder. */
   isRelativePath = false;
   #isRead = false;
 
@@ -27,7 +27,7 @@ export class Value {
     this.tag = tag;
   }
 
-  /** Another value at this place. Undefined entries are left out. */
+  /** Creates another value with the same file and line. Undefined entries are left out. */
   with(data: Loose, key = this.key): Value {
     if (data instanceof Value) return data;
     if (typeof data !== "object" || data === null) return new Value(this.at, key, data ?? null);
@@ -41,7 +41,7 @@ export class Value {
     return new Value(this.at, key, new Map(entries.map(([name, item]) => [name, this.with(item, name)])));
   }
 
-  /** A deep copy, of which nothing was read. */
+  /** A deep copy with all keys marked as unread. */
   copy(): Value {
     const { at, key, data, tag, isRelativePath } = this;
     const copy = Object.assign(new Value(at, key, data, tag), { isRelativePath });
@@ -50,7 +50,7 @@ export class Value {
     return copy;
   }
 
-  /** The number of values in it, where long texts count as several. */
+  /** The number of nested values; a long text counts as several. */
   get weight(): number {
     const inner = this.data instanceof Map ? [...this.data.values()] : Array.isArray(this.data) ? this.data : [];
     return inner.reduce(
@@ -67,7 +67,7 @@ export class Value {
     return Array.isArray(this.data);
   }
 
-  /** The entries, to be changed; does not count as reading them. */
+  /** The mutable entries. This does not mark them as read. */
   map(): Map<string, Value> {
     this.data ??= new Map();
     if (this.data instanceof Map) return this.data;
@@ -137,7 +137,7 @@ export class Value {
     return JSON.stringify(this.text().slice(0, 100));
   }
 
-  /** As JSON. Everything in it counts as read. */
+  /** Converts the value to plain JSON data, and marks all of it as read. */
   plain(): unknown {
     if (this.isMap) return Object.fromEntries(this.entries().map(([key, item]) => [key, item.plain()]));
     return this.isList ? this.items().map((item) => item.plain()) : this.data;

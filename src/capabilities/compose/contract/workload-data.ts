@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel, projectLabel } from "./annotations.ts";
 
-/** With the claims, these kinds show whose data is where. */
+/** These kinds, together with the claims, show which project uses which data. */
 export const workloadKinds: ReadonlyMap<string, string> = new Map([
   ["Deployment", "apps/v1"],
   ["DaemonSet", "apps/v1"],
@@ -32,7 +32,7 @@ export interface DataWorkload {
   readonly object: PlainObject;
   /** Undefined for a workload that no Compose file has made. */
   readonly project: string | undefined;
-  /** The name of its service, which a Job's own name is not. */
+  /** The name of the workload's service. A Job's own name differs from it. */
   readonly service: string;
   readonly containers: readonly z.infer<typeof containerSchema>[];
   readonly volumes: readonly DataVolume[];
@@ -46,7 +46,7 @@ export function isClaimObject({ kind }: PlainObject): boolean {
   return kind === "PersistentVolumeClaim";
 }
 
-/** Leaves other objects out. */
+/** The workloads among the objects. */
 export function workloadsAmong(objects: readonly PlainObject[]): readonly DataWorkload[] {
   return objects.flatMap((object) => {
     const pod = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template.spec : undefined;

@@ -1,4 +1,4 @@
-/** Converts a pasted Compose file, and removes the services that have left it. Loaded only when the text is one. */
+/** Converts a pasted Compose file, and prunes its removed services. Loaded only for Compose text. */
 import "../../../dashboard/interpreted-schemas.ts";
 import { z } from "zod";
 import { type PlainObject, plainObjectSchema } from "../../../api/rules/manifests/manifest-object.ts";
@@ -32,7 +32,7 @@ export async function convertPasted(api: KubeApi, text: string, beside: Files, d
   const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
   const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
   try {
-    // Projects without a name would all be the same one, and each would remove the services of the last.
+    // Unnamed projects would all share one name, and each would prune the services of the previous one.
     const project = loadProject({ files, paths: [`${folder}/${file}`], workingFolder: folder, defaultName });
     if (project.name === "default")
       throw new ManifestError(
@@ -51,7 +51,7 @@ export async function convertPasted(api: KubeApi, text: string, beside: Files, d
     });
     const planRemoval = async () => {
       const own = await listObjects(api, projectKinds, namespace, { labelSelector: selector });
-      return (isDryRun: boolean) => removeLeft(api, manifests, own, isDryRun);
+      return (isDryRun: boolean) => pruneRemovedServices(api, manifests, own, isDryRun);
     };
     return { manifests, notes: notes.map(faultOf), planRemoval };
   } catch (error) {
@@ -66,7 +66,7 @@ export async function convertPasted(api: KubeApi, text: string, beside: Files, d
 
 const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });
 
-/** Kinds that the user may not list are passed over. */
+/** Skips the kinds that the user may not list. */
 async function listObjects(
   api: KubeApi,
   versions: ReadonlyMap<string, string>,
@@ -93,8 +93,8 @@ async function listObjects(
 const manifestOf = (manifests: readonly Manifest[], { kind, metadata }: PlainObject) =>
   manifests.find((each) => each.kind === kind && each.name === metadata.name);
 
-/** Deletes the objects of services that have left the file, but no claim. Returns them. */
-async function removeLeft(
+/** Deletes and returns the objects of services that were removed from the file. Never deletes a claim. */
+async function pruneRemovedServices(
   api: KubeApi,
   manifests: readonly Manifest[],
   objects: readonly LiveObject[],

@@ -1,5 +1,5 @@
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { aliasesAnnotation } from "../contract/annotations.ts";
 
-/** Boards need the further names of a project's Services. */
+/** Boards need the aliases of a project's Services. */
 export const composeSlices: SliceExtension = () => ({ serviceAnnotations: () => [aliasesAnnotation] });

@@ -16,7 +16,7 @@ export const composeTelemetry: TelemetryExtension = () => ({
   },
 });
 
-/** The problem names no workload, because it does not explain why one fails. */
+/** The problem names no workload, because it does not explain a workload's failure. */
 function unkeptDataTrouble(pod: Pod): Trouble | undefined {
   const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
   if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;

@@ -1,4 +1,4 @@
-/** Pods that get no board before other pods are far enough, as with `depends_on` of a Compose file. */
+/** Delays scheduling a pod until other pods reach a given state, like `depends_on` in a Compose file. */
 
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { isTerminating } from "../../../api/kinds/pod-state.ts";
@@ -38,7 +38,7 @@ function awaitedApps(pod: Pod): readonly string[] {
   return dependenciesOf(pod).map(({ key }) => key);
 }
 
-/** Likewise of the pod's own application. */
+/** `<namespace>/<name>` of the pod's own application. */
 function ownApp({ metadata }: Pod): readonly string[] {
   const name = metadata.labels?.[appNameLabel];
   return name === undefined ? [] : [`${metadata.namespace}/${name}`];

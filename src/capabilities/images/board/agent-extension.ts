@@ -10,7 +10,7 @@ import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
 import { takesAnyArchitecture } from "../contract/architectures.ts";
-import { asksVoter, buildInSlice, loadedImage } from "./choose-build.ts";
+import { buildInSlice, loadedImage, shouldAskVoter } from "./choose-build.ts";
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
 
@@ -18,7 +18,7 @@ import type { FetchImage, ImageRequest } from "./ports.ts";
 const answerMsMax = 10_000;
 
 export interface ImagesExtensionOptions extends Pick<DownloadsOptions, "telemetry"> {
-  /** Without it, the engine pulls. */
+  /** If undefined, the container engine pulls images itself. */
   readonly fetch: FetchImage | undefined;
   /** Removes the blobs that the board keeps only for other boards. */
   readonly dropCache: () => Promise<void>;
@@ -55,7 +55,7 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
 
 type BuildQuestions = VoterQuestions<ImageQuestion, ImageAnswer>;
 
-/** `named`: the image that the engine has under this name. */
+/** `named` is the engine's image with this name. */
 async function chooseBuild(
   { pod, use, isRestart, ahead }: PodPull,
   named: EngineImage | undefined,
@@ -64,14 +64,14 @@ async function chooseBuild(
 ): Promise<ImageBuild | undefined> {
   const known = buildInSlice(pod, use, slice());
   const isPulled = named !== undefined && (named.isFromRegistry === true || imageHistory.isPulled(named.id));
-  // A person has put this image into the engine, to be used.
+  // The user loaded this image into the engine by hand, so it takes precedence.
   if (named !== undefined && !isPulled && use.policy !== "Always" && known?.origin !== "loaded") return undefined;
   const hasBuild = known !== undefined && (await findBuild(use.image, known, runtime)) !== undefined;
-  if (!asksVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
+  if (!shouldAskVoter(pod, use, slice(), { named: named && (isPulled ? "pulled" : "other"), hasBuild, isRestart }))
     return known;
   const { namespace = "", name, uid = "" } = pod.metadata;
   const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
-  // Without an answer, the board goes by its slice or asks the registry itself.
+  // If no voter answers, the board uses its slice or asks the registry itself.
   const answer = await questions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
   return answer?.build ?? buildInSlice(pod, use, slice());
 }

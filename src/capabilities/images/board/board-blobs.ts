@@ -1,10 +1,10 @@
-/** What all of a board's work with images shares. */
+/** The state and ports that a board's image code shares. */
 
 import type { Credentials } from "../../../agent/ports/images.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { Logger } from "../../../lib/logger.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
-import type { Pace } from "./pace.ts";
+import type { RateLimiter } from "./pace.ts";
 import type { ImageStore, Neighbours, Peer, Repository } from "./ports.ts";
 import type { Site } from "./site/site.ts";
 import type { BlobStore } from "./store/blob-store.ts";
@@ -18,8 +18,8 @@ export interface BoardView {
   readonly settings: ImageSettings;
 }
 
-/** A registry, a board of another site or of this one, `bramble image load`, or the board's own disk. */
-export type Counterpart = "registry" | "otherSite" | "site" | "upload" | "disk";
+/** The other end of a transfer: a registry, another board, `bramble image load`, or the board's own disk. */
+export type TransferEndpoint = "registry" | "otherSite" | "site" | "upload" | "disk";
 
 export interface BoardImagesOptions {
   readonly node: string;
@@ -32,11 +32,11 @@ export interface BoardImagesOptions {
   readonly neighbours: Neighbours;
   readonly openRepository: (reference: string, credentials: Credentials) => Promise<Repository>;
   readonly view: () => BoardView;
-  /** Removes as much of the board's trash as these bytes need. */
+  /** Empties the board's trash until this many bytes are free. */
   readonly emptyTrash?: (bytes: number) => Promise<void>;
-  /** Called for each chunk that comes or goes. */
-  readonly onMoved: (bytes: number, counterpart: Counterpart) => void;
-  /** Blobs have come or gone, or are no longer in use. */
+  /** Called for each chunk that is received or sent. */
+  readonly onMoved: (bytes: number, counterpart: TransferEndpoint) => void;
+  /** Called when blobs are added, removed, or no longer in use. */
   readonly onChange: () => void;
 }
 
@@ -45,5 +45,5 @@ export interface BoardBlobs extends BoardImagesOptions {
   readonly catalogue: Catalogue;
   readonly uses: BlobUses;
   readonly site: Site;
-  readonly downloadPace: Pace;
+  readonly downloadPace: RateLimiter;
 }

@@ -1,4 +1,4 @@
-/** A board's work with images: it pulls them for its pods, keeps loaded ones for the fleet, and serves other boards. */
+/** Pulls images for a board's pods, stores loaded images for the fleet, and serves blobs to other boards. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { readBuildTag } from "../../../api/rules/images/image-name.ts";
@@ -6,9 +6,9 @@ import { delay } from "../../../lib/clock.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import type { HeldBuild } from "../contract/slice-images.ts";
 import type { BoardBlobs, BoardImagesOptions } from "./board-blobs.ts";
-import { copyBuild, examineCopy } from "./fetch/copy-build.ts";
+import { checkStoredBuild, fetchWholeBuild } from "./fetch/copy-build.ts";
 import { ImagePuller } from "./fetch/pull-image.ts";
-import { Pace } from "./pace.ts";
+import { RateLimiter } from "./pace.ts";
 import type { BlobService, FetchImage } from "./ports.ts";
 import { BlobServer } from "./site/serve-blobs.ts";
 import { Site } from "./site/site.ts";
@@ -19,20 +19,20 @@ import { type BoardFacts, remainingMs } from "./store/plan.ts";
 import type { UploadLink } from "./upload/upload-link.ts";
 
 export interface Kept {
-  /** The builds of which the board has a whole copy. */
+  /** The builds that the board stores completely. */
   readonly whole: readonly string[];
-  /** Why it has none of others, by their digests. */
+  /** Why the other builds are incomplete, by digest. */
   readonly failures: ReadonlyMap<string, string>;
 }
 
-const copyRetryMs = 15_000;
+const fetchRetryMs = 15_000;
 
 export class BoardImages {
   readonly service: BlobService;
   readonly #board: BoardBlobs;
   readonly #puller: ImagePuller;
-  /** Copies that are under way, or that wait for their next attempt. */
-  readonly #copying = new Map<string, AbortController>();
+  /** Builds that are being downloaded, or waiting for a retry. */
+  readonly #fetching = new Map<string, AbortController>();
   readonly #failures = new Map<string, string>();
   #builds: readonly HeldBuild[] = [];
   #keptBlobs: ReadonlySet<string> = new Set();
@@ -45,7 +45,7 @@ export class BoardImages {
       catalogue: new Catalogue(join(directory, "catalogue.json")),
       uses: new BlobUses(clock),
       site: new Site({ ...options, self: node, peers: () => view().peers, shares: () => view().shares }),
-      downloadPace: new Pace(clock, () => view().settings.downloadRate),
+      downloadPace: new RateLimiter(clock, () => view().settings.downloadRate),
     };
     this.#puller = new ImagePuller(this.#board);
     this.service = new BlobServer(this.#board);
@@ -65,23 +65,23 @@ export class BoardImages {
     await (await import("./upload/receive-upload.ts")).receiveUpload(this.#board, link, signal);
   }
 
-  /** The path of a blob that the board has whole. It stays only while its build is kept. */
+  /** The path of a complete blob. The file exists only while the board stores its build. */
   async findBlob(digest: string): Promise<string | undefined> {
     const { store } = this.#board;
     return (await store.held(digest)).isWhole ? store.pathOf(digest) : undefined;
   }
 
-  /** From now on the board keeps these builds. Those that it lacks are copied meanwhile, and `onChange` is called. */
+  /** Sets the builds that the board stores. Missing ones are fetched in the background; then `onChange` is called. */
   async keep(builds: readonly HeldBuild[]): Promise<Kept> {
     const { catalogue, uses } = this.#board;
     this.#builds = builds;
     const isWanted = (digest: string) => builds.some((build) => build.digest === digest);
-    for (const [digest, copying] of this.#copying) if (!isWanted(digest)) copying.abort(new Error("no longer kept"));
+    for (const [digest, fetching] of this.#fetching) if (!isWanted(digest)) fetching.abort(new Error("no longer kept"));
     for (const digest of this.#failures.keys()) if (!isWanted(digest)) this.#failures.delete(digest);
     const whole = [] as string[];
     const blobs = new Set<string>();
     for (const build of builds) {
-      const { digests, isWhole } = await examineCopy(this.#board, build);
+      const { digests, isWhole } = await checkStoredBuild(this.#board, build);
       for (const digest of digests) {
         blobs.add(digest);
         uses.uploaded.delete(digest);
@@ -90,13 +90,13 @@ export class BoardImages {
       if (isWhole) {
         whole.push(build.digest);
         this.#failures.delete(build.digest);
-      } else if (!this.#copying.has(build.digest)) void this.#copy(build);
+      } else if (!this.#fetching.has(build.digest)) void this.#fetchBuild(build);
     }
     this.#keptBlobs = blobs;
     return { whole, failures: this.#failures };
   }
 
-  /** Removes the blobs whose time is over. Call `keep` first. Returns when the next one is due, and whether any are left. */
+  /** Removes expired blobs. Call `keep` first. Returns the time to the next expiry, and whether no blobs are left. */
   async sweep(facts: BoardFacts): Promise<{ readonly nextMs: number; readonly isEmpty: boolean }> {
     const { store, catalogue, uses, engine, clock } = this.#board;
     const startMs = clock.monotonicMs();
@@ -135,25 +135,25 @@ export class BoardImages {
   }
 
   stop(): void {
-    for (const copying of this.#copying.values()) copying.abort(new Error("the board is stopping"));
+    for (const fetching of this.#fetching.values()) fetching.abort(new Error("the board is stopping"));
   }
 
-  async #copy(build: HeldBuild): Promise<void> {
+  async #fetchBuild(build: HeldBuild): Promise<void> {
     const { clock, onChange } = this.#board;
     const { digest } = build;
-    const copying = new AbortController();
-    this.#copying.set(digest, copying);
+    const fetching = new AbortController();
+    this.#fetching.set(digest, fetching);
     const holders = () => this.#builds.find((each) => each.digest === digest)?.holders ?? [];
     try {
-      await copyBuild(this.#board, build, holders, copying.signal);
+      await fetchWholeBuild(this.#board, build, holders, fetching.signal);
     } catch (thrown) {
-      if (!copying.signal.aborted) {
+      if (!fetching.signal.aborted) {
         this.#failures.set(digest, withDiskRemedy(thrown));
         onChange();
-        await delay(clock, copyRetryMs, copying.signal).catch(() => {});
+        await delay(clock, fetchRetryMs, fetching.signal).catch(() => {});
       }
     }
-    this.#copying.delete(digest);
+    this.#fetching.delete(digest);
     onChange();
   }
 }

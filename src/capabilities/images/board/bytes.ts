@@ -22,7 +22,7 @@ export interface FileRange {
   readonly size: number;
 }
 
-/** Each chunk is a buffer of its own. Ends early if the file does. */
+/** Reads the range, each chunk into a new buffer. Stops early at the end of the file. */
 export async function* readRange({ path, start, size }: FileRange): AsyncGenerator<Buffer, void, undefined> {
   const file = await open(path);
   try {
@@ -61,7 +61,7 @@ export async function writeHashed(path: string, chunks: Chunks): Promise<Blob> {
   return { digest: digestOf(hash), size };
 }
 
-/** Takes lines and counted bytes from one stream. Each function throws if the stream ends in between. */
+/** Reads lines and fixed numbers of bytes from a stream. Each method throws if the stream ends midway. */
 export class ByteReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #rest: Uint8Array = new Uint8Array();

@@ -1,4 +1,4 @@
-/** Decides which build of an image a pod runs on this board, and when the voter is asked about that. Pure. */
+/** Decides which build of an image a pod runs on this board, and when to ask the voter. Pure. */
 
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -27,7 +27,7 @@ export function buildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBu
 }
 
 export interface LocalFacts {
-  /** What the engine has under the image's name: one from a registry, or one that a person has put there. */
+  /** The origin of the engine's image with this name: pulled from a registry, or added by the user. */
   readonly named: "pulled" | "other" | undefined;
   /** The engine has the build that the slice names. */
   readonly hasBuild: boolean;
@@ -35,8 +35,8 @@ export interface LocalFacts {
   readonly isRestart: boolean;
 }
 
-/** A pin in the slice may have ceased to hold a moment ago, as when all pods of a rollout are replaced. */
-export function asksVoter(
+/** Whether to ask the voter. A pin in the slice may have just expired, as when all pods of a rollout are replaced. */
+export function shouldAskVoter(
   pod: Pod,
   use: ImageUse,
   slice: SliceView,
@@ -44,7 +44,7 @@ export function asksVoter(
 ): boolean {
   const kind = controllerOf(pod)?.kind ?? "Node";
   const isLoaded = loadedImage(slice, use.image) !== undefined;
-  // A pod without a controller has no others to agree with.
+  // A pod without a controller has no sibling pods that must run the same build.
   if (kind === "Node" || (use.policy === "Never" && !isLoaded)) return false;
   if (isRestart) return !hasBuild && named === undefined;
   if (isLoaded || use.policy === "Always") return true;

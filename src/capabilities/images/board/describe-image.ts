@@ -1,9 +1,9 @@
-/** Finds out which build a tag stands for, and for which architectures it is. Stores nothing on the disk. */
+/** Resolves a tag to a build and its architectures. Writes nothing to disk. */
 import { blobOf, collect } from "./bytes.ts";
 import { architecturesOf, documentBytesMax, parseConfig, parseManifest } from "./manifests.ts";
 import type { Blob, Chunks, Repository } from "./ports.ts";
 
-/** By digest. Reading a manifest counts against a registry's rate limit, and a CronJob asks with each run. */
+/** Architectures by digest. Cached because manifest reads are rate-limited, and a CronJob asks on every run. */
 const known = new Map<string, string[]>();
 const knownMax = 200;
 
@@ -20,7 +20,7 @@ export async function describeImage(repository: Repository, version: string, sig
 
 async function architecturesAt(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
   const read = async (blob: Blob) => {
-    const bytes = await collect(atMost(repository.read(blob, 0, signal), documentBytesMax));
+    const bytes = await collect(requireMaxBytes(repository.read(blob, 0, signal), documentBytesMax));
     if (blobOf(bytes).digest !== blob.digest) throw new Error("a wrong digest");
     return bytes;
   };
@@ -29,7 +29,7 @@ async function architecturesAt(repository: Repository, root: Blob, signal: Abort
   return architecturesOf([{ ...root, platform: parseConfig(await read(document.config)) }]);
 }
 
-async function* atMost(chunks: Chunks, bytesMax: number): Chunks {
+async function* requireMaxBytes(chunks: Chunks, bytesMax: number): Chunks {
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;

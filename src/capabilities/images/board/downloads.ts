@@ -1,4 +1,4 @@
-/** Reports the progress of downloads: in a few events, and often in the pods' topics, which are never stored. */
+/** Reports download progress: rarely as events, and often on the pods' telemetry topics, which are never stored. */
 
 import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -10,7 +10,7 @@ import type { FetchProgress } from "./ports.ts";
 export interface DownloadsOptions {
   readonly clock: Clock;
   readonly events: EventRecorder;
-  /** Gets all current downloads, at most once in `everyMs`. */
+  /** Receives all current downloads, at most once per `everyMs`. */
   readonly telemetry?: { readonly everyMs: number; send(downloads: PodDownload[]): void } | undefined;
 }
 
@@ -18,7 +18,7 @@ export interface Download extends Disposable {
   progress(progress: FetchProgress): void;
 }
 
-/** An event comes with each quarter, unless the last one is younger than this. */
+/** Minimum time between events. An event is due at each quarter of a download. */
 const eventMsMin = 10_000;
 
 export class Downloads {
@@ -31,12 +31,12 @@ export class Downloads {
     this.#options = options;
   }
 
-  /** Whether an image of the pod is on its way. */
+  /** Whether an image of the pod is being downloaded. */
   isUnderWay({ metadata: { namespace, name } }: Pod): boolean {
     return this.#current.values().some((download) => download.namespace === namespace && download.pod === name);
   }
 
-  /** Reports nothing before the first progress. */
+  /** Starts tracking a download. Nothing is reported until it makes progress. */
   begin(pod: Pod, container: string, image: string): Download {
     const { clock, events } = this.#options;
     const { namespace = "", name } = pod.metadata;

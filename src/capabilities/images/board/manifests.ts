@@ -15,9 +15,9 @@ export const mediaTypes = {
   dockerManifest: "application/vnd.docker.distribution.manifest.v2+json",
 } as const;
 
-/** The limit of registries. */
+/** The manifest size limit that registries apply. */
 export const documentBytesMax = 4 * 2 ** 20;
-/** Engines mount fewer than 128. */
+/** Engines mount fewer than 128 layers, so no usable image reaches this limit. */
 const layersMax = 256;
 
 const platformSchema = z.object({ os: z.string(), architecture: z.string(), variant: z.string().optional() });
@@ -43,7 +43,7 @@ const indexSchema = z.object({ manifests: z.array(descriptorSchema).max(1_000) }
 const configSchema = platformSchema.extend({ rootfs: z.object({ diff_ids: z.array(digestSchema).max(layersMax) }) });
 export type ImageConfig = z.infer<typeof configSchema>;
 
-/** Throws `FetchError`, as the next one does. */
+/** This function and `parseConfig` throw `FetchError`. */
 export function parseManifest(bytes: Uint8Array): Manifest | z.infer<typeof indexSchema> {
   return parse(z.union([manifestSchema, indexSchema]), bytes, "manifest");
 }
@@ -73,8 +73,8 @@ export function architecturesOf(manifests: readonly Descriptor[]): string[] {
 /** The variants that every board of an architecture runs, the best first. */
 const variants = ["v8", "v7", "v1", "", "v6", "v5"];
 
-/** The one to run on a board; undefined if there is none. */
-export function chooseFor<T extends { readonly platform?: Platform | undefined }>(
+/** Chooses the entry for a board's architecture; undefined if there is none. */
+export function chooseForArchitecture<T extends { readonly platform?: Platform | undefined }>(
   architecture: string,
   choices: readonly T[],
 ): T | undefined {

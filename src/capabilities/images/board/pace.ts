@@ -1,11 +1,11 @@
-/** Holds all streams that pass it to one rate together. */
+/** Limits the combined byte rate of several streams. */
 import { type Clock, delay } from "../../../lib/clock.ts";
 import type { Chunks } from "./ports.ts";
 
-/** Chunks are cut to this much time, so that a reader at a low rate does not take the pauses for a stall. */
+/** Chunks are split into steps of this duration, so that a reader does not mistake a low rate for a stall. */
 const stepMs = 250;
 
-export class Pace {
+export class RateLimiter {
   readonly #clock: Clock;
   readonly #rate: () => number | undefined;
   #freeAtMs = 0;

@@ -12,7 +12,7 @@ export interface Blob {
   readonly isManifest?: boolean | undefined;
 }
 
-/** Chunks of bytes. A chunk may be overwritten as soon as the next one is asked for. */
+/** A stream of bytes. A chunk's buffer may be reused as soon as the next chunk is requested. */
 export type Chunks = AsyncIterable<Uint8Array>;
 
 export function isFailure(thrown: unknown, failure: FetchFailure): thrown is FetchError {
@@ -23,47 +23,47 @@ export function isFailure(thrown: unknown, failure: FetchFailure): thrown is Fet
 export interface Repository {
   /** The manifest or index that a tag or digest stands for. Does not count as a pull. */
   resolve(version: string, signal: AbortSignal): Promise<Blob>;
-  /** The blob from the byte `from` on, unchecked. May end early. */
+  /** Reads the blob from offset `from`, without verifying it. The stream may end early. */
   read(blob: Blob, from: number, signal: AbortSignal): Chunks;
 }
 
 /** Another board. */
 export interface Peer {
   readonly name: string;
-  /** On the mesh, where WireGuard proves who sends from it. */
+  /** The board's mesh address. WireGuard authenticates packets from it. */
   readonly address: string;
-  /** It shares this board's uplink. */
+  /** Whether the board shares this board's uplink. */
   readonly isOnSite: boolean;
 }
 
-/** What a board has of a blob. */
+/** A board's answer about how much of a blob it has. */
 export interface Offer {
   readonly bytes: number;
-  /** `fetching` it for the site, or `claiming` to do so. */
+  /** `fetching`: the board downloads the blob for the site. `claiming`: it is reserving that download. */
   readonly state: "fetching" | "claiming" | "idle";
-  /** It serves as many boards as it should. */
+  /** Whether the board already serves its maximum number of readers. */
   readonly isBusy: boolean;
 }
 
 export interface BlobQuestion {
   readonly digest: string;
-  /** That the asking board has credentials for a private blob; see `store/access.ts`. */
+  /** Proofs that the asking board has credentials for a private blob; see `store/access.ts`. */
   readonly proofs: readonly string[];
 }
 
-/** Asks other boards. */
+/** Client for the blob service of other boards. */
 export interface Neighbours {
-  /** Undefined if the board has nothing of it, or gives nothing away. Rejects if it does not answer. */
-  ask(peer: Peer, question: BlobQuestion, isClaim: boolean, signal: AbortSignal): Promise<Offer | undefined>;
-  /** Goes on while the blob arrives there, and may end early. Throws `FetchError`. */
+  /** Undefined if the board has no part of the blob, or does not share. Rejects if the board does not answer. */
+  ask(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal): Promise<Offer | undefined>;
+  /** Streams the blob, even while the peer is still downloading it. May end early. Throws `FetchError`. */
   read(peer: Peer, question: BlobQuestion, from: number, signal: AbortSignal): Chunks;
-  /** Tells the board that its bytes were wrong, so that it checks them. Never rejects. */
+  /** Reports wrong bytes to the peer, which then verifies its blob. Never rejects. */
   doubt(peer: Peer, question: BlobQuestion): Promise<void>;
 }
 
-/** Answers other boards, by their addresses. Undefined where there is nothing for this asker. */
+/** Serves other boards, identified by address. Methods return undefined if the caller can get nothing. */
 export interface BlobService {
-  offer(address: string, question: BlobQuestion, isClaim: boolean): Promise<Offer | undefined>;
+  offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined>;
   read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined>;
   doubt(address: string, question: BlobQuestion): Promise<void>;
 }
@@ -79,15 +79,15 @@ export interface ImageStore {
   load(archive: Chunks, signal: AbortSignal): Promise<void>;
   /** Throws `ImageRefusedError` unless containers can be made from the image. Remove that name afterwards. */
   check(name: string): Promise<void>;
-  /** Resolves when all that was loaded survives a power cut. */
+  /** Resolves when all loaded images are flushed to disk. */
   flush(): Promise<void>;
   tag(image: string, name: string): Promise<void>;
-  /** Removes the name, and the image with its last one. */
+  /** Removes the name. Removing an image's last name deletes the image. */
   untag(name: string): Promise<void>;
   space(): Promise<{ readonly device?: number; readonly freeBytes: number }>;
 }
 
-/** Unpacks what Node cannot, with the program of that name. Throws `UsageError` where that is missing. */
+/** Decompresses a format that Node lacks, with an external program. Throws `UsageError` if that is not installed. */
 export type UnpackWith = (
   program: "zstd" | "xz" | "bzip2",
   packed: AsyncIterable<Uint8Array>,
@@ -95,7 +95,7 @@ export type UnpackWith = (
 
 export interface FetchProgress {
   readonly bytes: number;
-  /** Of the layers that the engine lacks. */
+  /** Total size of the layers that the engine lacks. */
   readonly totalBytes: number;
   /** A registry, or the name of a board. */
   readonly source: string;
@@ -106,13 +106,13 @@ export interface FetchProgress {
 /** An image that a pod needs in the engine. */
 export interface ImageRequest {
   readonly reference: string;
-  /** Without it, the registry says what the tag means. */
+  /** If undefined, the registry resolves the tag. */
   readonly build: ImageBuild | undefined;
-  /** Of a loaded build: the boards that have it. */
+  /** For a loaded build, returns the boards that have it. */
   readonly holders: () => readonly string[];
   readonly credentials: Credentials;
   readonly takesAnyArchitecture: boolean;
-  /** Removes unused images, so that these many further bytes fit. */
+  /** Removes unused images until this many more bytes fit. */
   readonly makeSpace: (bytes: number) => Promise<void>;
   /** Called when a download begins, and with each chunk. */
   readonly onProgress: (progress: FetchProgress) => void;

@@ -16,9 +16,9 @@ export interface ImageUpload {
   /** Images whose layers need not be sent, and the boards that have them. */
   readonly known: readonly ImagePlatform[];
   readonly holders: readonly string[];
-  /** The build that this one replaces: changed layers are sent as their differences from its. */
+  /** The build that this one replaces. Changed layers are sent as differences from its layers. */
   readonly former: readonly ImagePlatform[];
-  /** `what`: `layer 2 of 5: sending`. */
+  /** `what` is a label such as `layer 2 of 5: sending`. */
   readonly onProgress: (what: string, bytes: number, totalBytes: number) => void;
   readonly onWarning: (text: string) => void;
 }
@@ -27,11 +27,11 @@ export interface SentImage {
   readonly digest: string;
   readonly size: number;
   readonly platforms: ImagePlatform[];
-  /** In both directions. */
+  /** Bytes sent and received. */
   readonly sentBytes: number;
 }
 
 export interface ImageActions {
-  /** Each source is an archive, `-` for standard input, or an image of this machine's engine. `name` replaces theirs. */
+  /** A source is an archive, `-` for standard input, or a local engine's image. `name` overrides the images' names. */
   openImages(sources: readonly string[], name: string | undefined, signal: AbortSignal): Promise<OpenedImages>;
 }

@@ -1,4 +1,4 @@
-/** `bramble image`: gives images to the fleet, lists them, and forgets them. */
+/** `bramble image`: loads images into the fleet, lists them, and removes them. */
 
 import type { Command } from "commander";
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
@@ -50,7 +50,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     )
     .action(async (sources: string[], flags: LoadFlags & { readonly name?: string }) => {
       const client = await clientOf(flags);
-      // Before minutes are spent on reading.
+      // Fail early, before minutes are spent on reading archives.
       await client.list(loadedImageResource, { limit: 1 });
       await io.interruptible(async (signal) => {
         await using images = await actions.openImages(sources, flags.name, signal);
@@ -88,7 +88,7 @@ function copiesValue(text: string): number {
 interface ImageRow {
   readonly image: string;
   readonly digest?: string | undefined;
-  /** Compressed if it is loaded; otherwise as an engine counts it. */
+  /** The compressed size for a loaded image; otherwise the size that the engine reports. */
   readonly sizeBytes: number;
   readonly inEngines: string[];
   readonly loaded?: {

@@ -1,4 +1,4 @@
-/** `bramble image load`: sends each image to one board, names it in the fleet, and waits for its copies. */
+/** `bramble image load`: sends each image to one board, records it, and waits until the storing boards have it. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
@@ -14,8 +14,8 @@ import { runnableOn } from "../contract/architectures.ts";
 import {
   copiedCondition,
   holdersOf,
-  isBeforeLoadedImages,
   type LoadedImage,
+  lacksLoadedImageSupport,
   loadedImageResource,
   storedBytes,
 } from "../contract/loaded-image.ts";
@@ -30,7 +30,7 @@ export interface LoadFlags extends AdministratorFiles {
 }
 
 const askEveryMs = 200;
-/** For the copies: this, and as long as a slow LAN takes for the image. */
+/** Minimum wait for the storing boards. The image's transfer time on a slow LAN is added. */
 const waitMsMin = 20_000;
 const slowBytesAMs = 2_000;
 
@@ -80,16 +80,16 @@ export async function loadImage(
       unfit.length === nodes.length ? "no board can run it" : `${unfit.length} of ${nodes.length} boards cannot run it`;
     onWarning(`${boards}: build it with docker build --platform linux/${needed}`);
   }
-  const tooOld = nodes.filter(isBeforeLoadedImages).map(({ metadata }) => metadata.name);
+  const tooOld = nodes.filter(lacksLoadedImageSupport).map(({ metadata }) => metadata.name);
   if (tooOld.length > 0)
     onWarning(`boards of a release before 0.5.0 ask a registry for it: upgrade ${tooOld.join(", ")}`);
-  await reportCopies(client, written, io);
+  await reportStoringBoards(client, written, io);
   if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
 }
 
-/** The boards go on copying if this stops waiting. */
-async function reportCopies(client: ApiClient, written: LoadedImage, io: CliContext): Promise<void> {
+/** Waits for the storing boards and prints the result. They continue fetching if this wait times out. */
+async function reportStoringBoards(client: ApiClient, written: LoadedImage, io: CliContext): Promise<void> {
   const timeoutMs = waitMsMin + storedBytes(written) / slowBytesAMs;
   await poll(io, { everyMs: askEveryMs, timeoutMs }, async (isLate) => {
     const image = await client.get(loadedImageResource, written.metadata);

@@ -2,7 +2,7 @@
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 
-/** With "true" on a pod, its images are taken for any board: for emulators, and images that name a wrong architecture. */
+/** "true" on a pod skips the architecture check: for emulators, and images that declare a wrong architecture. */
 export const anyArchitectureAnnotation = "bramble.io/any-architecture";
 
 export function takesAnyArchitecture({ metadata }: Pick<ApiObject, "metadata">): boolean {

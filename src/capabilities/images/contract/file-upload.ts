@@ -8,7 +8,7 @@ interface Content {
 export interface FileUpload {
   readonly file: Content & { readonly path: string };
   readonly board: string;
-  /** Where a compressed copy is written, which is sent instead of the file. */
+  /** Path for a compressed version of the file, which is sent instead of the original. */
   readonly packedPath: string | undefined;
   readonly onProgress: (doing: "compressing" | "sending", bytes: number, totalBytes: number) => void;
 }

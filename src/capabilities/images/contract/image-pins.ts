@@ -1,4 +1,4 @@
-/** Decides for how long an ImagePin holds. */
+/** Decides how long an ImagePin stays valid. */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { imagesOfNode } from "../../../api/kinds/node-images.ts";
@@ -20,7 +20,7 @@ const pinNamesOf = memoize((pod: Pod): readonly string[] =>
   imageOrigins.flatMap((origin) => imageUsesOf(pod).map((use) => imagePinName(pod, use, origin))),
 );
 
-/** A pin that was made for an announced version names no pod, until one has started with it. */
+/** Whether the pin was made for an announced version. Such a pin names no pod until one has started with it. */
 export function isAhead({ spec }: ImagePin): boolean {
   return spec.podUID === undefined;
 }
@@ -31,11 +31,11 @@ export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod |
 }
 
 /**
- * A pin holds while one of its `pods` runs the build, or is the one for which it was made. So deleting all pods of a rollout
- * takes the newest build, and replacing some does not. The pin of a whole namespace also holds while a board has the build.
- * A build that boards fetch ahead holds from the announcement until the next pod has started.
+ * A pin is valid while one of its `pods` runs the build, or is the pod for which the pin was made. So deleting all pods
+ * of a rollout picks up the newest build, and replacing only some does not. A namespace-wide pin is also valid while a
+ * board has the build. The pin of a prefetched build is valid from the announcement until the next pod has started.
  */
-export function pinHolds(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
+export function isPinValid(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
   const { metadata, spec } = pin;
   if (pods.filter(isPodActive).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;

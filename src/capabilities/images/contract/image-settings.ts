@@ -3,16 +3,16 @@ import { ownValue } from "../../../lib/own-value.ts";
 
 export const imageSettingsMap = { namespace: "kube-system", name: "fleet-images" } as const;
 
-/** Set by people: "true" or "false". By default a board shares unless it is metered. */
+/** Set by the user: "true" or "false". By default a board shares images unless its link is metered. */
 export const sharesAnnotation = "bramble.io/share-images";
-/** Set by people, in place of the fleet's `downloadRate` and `sharingRate`. */
+/** Set by the user, to override the fleet's `downloadRate` and `sharingRate`. */
 const rateAnnotations = {
   downloadRate: "bramble.io/image-download-rate",
   sharingRate: "bramble.io/image-sharing-rate",
 } as const;
 /** Set by the board. */
 export const meteredAnnotation = "bramble.io/metered";
-/** Set by the board: the `shortDigest` of each loaded build of which it has a whole copy. */
+/** Set by the board: the `shortDigest` of each loaded build that it stores completely. */
 export const keptAnnotation = "bramble.io/kept-images";
 
 type Annotations = Readonly<Record<string, string>> | undefined;
@@ -25,14 +25,14 @@ export function sharesImages(annotations: Annotations, isMetered: boolean): bool
 export interface ImageSettings {
   /** By registry: addresses to try before it, such as `https://mirror.home:5000`, perhaps with a path. */
   readonly mirrors: ReadonlyMap<string, readonly string[]>;
-  /** Bytes a second that a board takes from registries and other sites; without a limit if absent. */
+  /** Download limit for registries and other sites, in bytes per second; unlimited if absent. */
   readonly downloadRate?: number | undefined;
-  /** Bytes a second that a board gives to all others together. */
+  /** Upload limit to all other boards together, in bytes per second. */
   readonly sharingRate?: number | undefined;
 }
 
 export interface ReadImageSettings {
-  /** Without what is wrong. */
+  /** The valid settings; invalid ones are left out. */
   readonly settings: ImageSettings;
   readonly faults: readonly { readonly key: string; readonly why: string }[];
 }
@@ -47,7 +47,7 @@ export function readImageSettings(data: Annotations, annotations?: Annotations):
   const rate = (name: keyof typeof rateAnnotations) => {
     for (const [key, texts] of [[rateAnnotations[name], annotations] as const, [name, data] as const]) {
       const text = ownValue(texts, key)?.trim() ?? "";
-      const value = bytesASecond(text);
+      const value = parseByteRate(text);
       if (value !== undefined) return value === 0 ? undefined : value;
       if (text !== "")
         faults.push({ key, why: "write a rate of 8kbit or more, such as 2Mbit or 250kB, or 0 for none" });
@@ -78,8 +78,8 @@ function isMirror(address: string): boolean {
   return Number(port) > 0 && Number(port) < 65_536;
 }
 
-/** Undefined for anything but a rate. A `b` is a byte only as `B`: people write "Mb" for both. */
-function bytesASecond(text: string): number | undefined {
+/** Parses a rate; undefined if invalid. Only `B` means bytes, because people write "Mb" for bits and for bytes. */
+function parseByteRate(text: string): number | undefined {
   if (text === "0") return 0;
   const [, number, prefix = "", unit] = /^(\d+(?:\.\d+)?) ?([kKmMgG])([bB]it|B)(?:\/s)?$/.exec(text) ?? [];
   const value = (Number(number) * 1_000 ** ("kmg".indexOf(prefix.toLowerCase()) + 1)) / (unit === "B" ? 1 : 8);

@@ -10,7 +10,7 @@ import { digestSchema } from "../../../api/rules/images/image-build.ts";
 
 export const uploadsPath = "/bramble/v1/images/";
 
-/** Of a whole archive when it is unpacked, and of each of its layers. */
+/** Size limit for an unpacked archive, and for each of its layers. */
 export const imageBytesMax = 32 * 2 ** 30;
 export const uploadLineBytesMax = 16 * 2 ** 20;
 
@@ -20,7 +20,7 @@ export const blobSchema = z.object({ digest: digestSchema, size: byteCount });
 export const uploadRequestSchema = z.discriminatedUnion("type", [
   /** Answer: `heldAnswerSchema`. */
   z.object({ type: z.literal("held"), blob: blobSchema }),
-  /** The blob's last `bytes`. */
+  /** Sends the last `bytes` bytes of the blob. */
   z.object({ type: z.literal("blob"), blob: blobSchema, bytes: byteCount }),
   /** Unpacks a layer that the board has, as the base of a difference. Answer: `hashesAnswerSchema`, of its files. */
   z.object({ type: z.literal("base"), blob: blobSchema }),

@@ -3,7 +3,7 @@ import type { SliceObject } from "../../../protocol/board-link.ts";
 import type { LoadedImage } from "./loaded-image.ts";
 import type { SliceImage } from "./slice-images.ts";
 
-/** A LoadedImage as boards get it. The boards named as `keepers` fetch and keep it. */
+/** Converts a LoadedImage to its form in a slice. The boards in `keepers` fetch and store the image. */
 export function sliceObjectOf(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
   const { apiVersion, kind, metadata, status } = loaded;
   const { image, digest, size, receivedBy } = loaded.spec;

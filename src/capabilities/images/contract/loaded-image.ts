@@ -27,7 +27,7 @@ const prefix = definitionPrefix.bramble;
 
 export const defaultCopies = 2;
 export const copiesMax = 1_000;
-/** False while fewer boards have the image than should; its message says why. */
+/** This condition is false while too few boards store the image; its message gives the reason. */
 export const copiedCondition = "Copied";
 
 export const imageLayerSchema = define(
@@ -94,12 +94,12 @@ const loadedImageSchema = define(
 );
 export type LoadedImage = z.infer<typeof loadedImageSchema>;
 
-/** The boards that have a whole copy of the last build. */
+/** The boards that store the latest build completely. */
 export function holdersOf({ spec, status }: LoadedImage): readonly string[] {
   return status.builds?.find(({ digest }) => digest === spec.digest)?.holders ?? [];
 }
 
-/** Of the layers for all architectures, compressed. */
+/** Compressed size of the layers of all architectures. */
 export function storedBytes({ spec }: LoadedImage): number {
   const sizes = new Map(spec.platforms.flatMap(({ layers }) => layers.map(({ digest, size }) => [digest, size])));
   return sizes.values().reduce((sum, size) => sum + size, 0);
@@ -146,6 +146,6 @@ function validateLoadedImage({ metadata, spec: { image, copies, size } }: Loaded
 }
 
 /** Whether the board is too old to take loaded images. */
-export function isBeforeLoadedImages(node: Node): boolean {
+export function lacksLoadedImageSupport(node: Node): boolean {
   return runsReleaseBefore(node, "0.5.0");
 }

@@ -5,21 +5,23 @@ import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { repositoryOf, shortDigest } from "../../../api/rules/images/image-name.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { keptAnnotation, meteredAnnotation, sharesImages } from "./image-settings.ts";
-import { isBeforeLoadedImages, type LoadedImage } from "./loaded-image.ts";
+import { type LoadedImage, lacksLoadedImageSupport } from "./loaded-image.ts";
 
 /** The board that is best suited to receive a new file, and to pass it on. */
 export function chooseReceiver(nodes: readonly Node[]): string {
   return planUpload("", [], nodes, undefined).board;
 }
 
-/** The board that has the former build needs only the differences from it. */
+/** Prefers the board that has the previous build, because it needs only the differences. */
 export function planUpload(
   image: string,
   loaded: readonly LoadedImage[],
   nodes: readonly Node[],
   wanted: string | undefined,
 ) {
-  const ready = nodes.filter((node) => isConditionTrue(node.status.conditions, "Ready") && !isBeforeLoadedImages(node));
+  const ready = nodes.filter(
+    (node) => isConditionTrue(node.status.conditions, "Ready") && !lacksLoadedImageSupport(node),
+  );
   const shares = ({ metadata: { annotations } }: Node) =>
     sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
   const holds = ({ metadata }: Node, each: LoadedImage | undefined) =>
@@ -27,7 +29,8 @@ export function planUpload(
   const former = loaded
     .filter((each) => repositoryOf(each.spec.image) === repositoryOf(image) && ready.some((node) => holds(node, each)))
     .toSorted(
-      (one, other) => Number(other.spec.image === image) - Number(one.spec.image === image) || ageOrder(one, other),
+      (one, other) =>
+        Number(other.spec.image === image) - Number(one.spec.image === image) || byNewestFirst(one, other),
     )[0];
   const isVoter = ({ metadata }: Node) => metadata.labels?.["node-role.kubernetes.io/voter"] !== undefined;
   const merit = (node: Node) =>
@@ -52,7 +55,7 @@ export function planUpload(
   };
 }
 
-/** The newest first. */
-function ageOrder({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
+/** Sorts the newest image first. */
+function byNewestFirst({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
   return (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? "");
 }

@@ -1,4 +1,4 @@
-/** Tells a board which build of an image one of its pods runs. A board never decides that for others. */
+/** Answers a board's question about which build of an image a pod runs. Boards never decide that for each other. */
 
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
@@ -16,7 +16,7 @@ export interface ImageAnswerOptions {
   readonly log: Logger;
 }
 
-/** Never rejects: a board that gets no build asks the registry itself, and reports what comes of that. */
+/** Never rejects: a board that gets no build asks the registry itself, and reports the result. */
 export async function answerImageQuestion(
   { pinner, links, pods, log }: ImageAnswerOptions,
   board: string,

@@ -25,7 +25,7 @@ export const imagesApiPlugin: ApiPlugin = {
       [rule(["delete", "deletecollection"], "bramble.io", "imagepins")],
       ["edit"],
     ),
-    // A loaded image takes the place of any other of its name, in all namespaces. So no other role has this right.
+    // A loaded image overrides every image of the same name, in all namespaces. So only this role may load images.
     clusterRole("bramble:image-loader", [
       rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
       rule(["list"], "", "nodes"),
@@ -41,7 +41,7 @@ export const imagesApiPlugin: ApiPlugin = {
   ],
 };
 
-/** Sending an image to a board needs the right to give it a name afterwards, or to start an upgrade with it. */
+/** Uploading an image requires the right to name it afterwards, or to start an upgrade with it. */
 function uploadRights(asked: RequestAttributes, { path, query }: RequestTarget): Rights {
   if (nameAfter(uploadsPath, path) === undefined) return [asked];
   const resource = query["for"] === "upgrade" ? "upgrades" : "loadedimages";

@@ -10,7 +10,7 @@ import type { SharedInformers } from "../../../client/shared-informers.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
-import { pinHolds, pinKeysOf } from "../contract/image-pins.ts";
+import { isPinValid, pinKeysOf } from "../contract/image-pins.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 
 export type FoundImage = Pick<ImagePin["spec"], "digest" | "size" | "architectures">;
@@ -22,13 +22,13 @@ export const noRegistry: LookUpImage = () => Promise.reject(new Error("this vote
 
 export interface ImagePinnerOptions {
   readonly client: ApiClient;
-  /** Not running yet. */
+  /** The informers must not be running yet. */
   readonly informers: SharedInformers;
   readonly clock: Clock;
   readonly lookUpImage: LookUpImage;
 }
 
-/** The boards of a rollout ask within moments of each other, and need not each wait for a registry that is out of reach. */
+/** How long a failed lookup is cached, so that the boards of a rollout do not each wait for an unreachable registry. */
 const failureMs = 5_000;
 
 export class ImagePinner {
@@ -53,7 +53,7 @@ export class ImagePinner {
     return cache.size === 0 ? undefined : cache.get(loadedImageName(image));
   }
 
-  /** The pin that holds for this use, if there is one. */
+  /** The valid pin for this use of the image, if there is one. */
   find(pod: Pod, use: ImageUse): ImagePin | undefined {
     const { pins, pods, nodes } = this.#informers;
     if (pins.cache.size === 0) return undefined;
@@ -63,12 +63,12 @@ export class ImagePinner {
     const neighbours = Array.from(pods.cache.values()).filter(
       (other) => other.metadata.namespace === pod.metadata.namespace && pinKeysOf(other).includes(key),
     );
-    return pinHolds(pin, neighbours, nodes.cache.values()) ? pin : undefined;
+    return isPinValid(pin, neighbours, nodes.cache.values()) ? pin : undefined;
   }
 
   /**
-   * The pin that holds, or a new one. Rejects with the reason if there can be none now. `isAhead`: the pod is only
-   * announced (`nextPodOf`).
+   * Returns the valid pin, or creates one. Rejects with the reason if no pin can be made now. `isAhead`: the pod is
+   * only announced (`nextPodOf`).
    */
   pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
     const key = this.#keyOf(pod, use);
@@ -91,7 +91,7 @@ export class ImagePinner {
     return `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`;
   }
 
-  /** Of voters that decide at the same time, the first to write wins. */
+  /** If several voters decide at the same time, the first write wins. */
   async #write(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
     const { client } = this.#options;
     const { pins } = this.#informers;

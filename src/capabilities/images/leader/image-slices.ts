@@ -25,13 +25,13 @@ const loadedNamesOf = memoize((pod: Pod) =>
     .map(({ image }) => loadedImageName(image)),
 );
 
-/** The board that has received a build keeps it from the first moment, before the leader has chosen any. */
-function keepersOf({ spec, status }: LoadedImage): readonly string[] {
+/** The boards that store the image. The receiving board stores a new build until the leader has chosen boards. */
+function storingBoardsOf({ spec, status }: LoadedImage): readonly string[] {
   const isChosen = status.builds?.[0]?.digest === spec.digest;
   return [...(status.keepers ?? []), ...(isChosen ? [] : [spec.receivedBy])];
 }
 
-const imageForBoards = memoize((loaded: LoadedImage) => sliceObjectOf(loaded, keepersOf(loaded)));
+const imageForBoards = memoize((loaded: LoadedImage) => sliceObjectOf(loaded, storingBoardsOf(loaded)));
 
 const pinForBoards = memoize(
   ({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {
@@ -49,11 +49,14 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   const allPods = informers.for(podResource);
   const images = informers.for(loadedImageResource);
   const pins = informers.for(imagePinResource);
-  const imagesByKeeper = images.cache.indexBy(keepersOf);
+  const imagesByStoringBoard = images.cache.indexBy(storingBoardsOf);
   const boardsOf = (isUser: (pod: Pod) => boolean) =>
     Array.from(allPods.cache.values()).flatMap((pod) => (isUser(pod) ? (pod.spec.nodeName ?? []) : []));
   images.onChange((change) =>
-    touch([...versionsOf(change).flatMap(keepersOf), ...boardsOf((pod) => loadedNamesOf(pod).includes(change.key))]),
+    touch([
+      ...versionsOf(change).flatMap(storingBoardsOf),
+      ...boardsOf((pod) => loadedNamesOf(pod).includes(change.key)),
+    ]),
   );
   pins.onChange(({ key, object: { metadata } }) =>
     touch(boardsOf((pod) => pod.metadata.namespace === metadata.namespace && pinKeysOf(pod).includes(key))),
@@ -66,7 +69,7 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
     const named =
       images.cache.size === 0 ? [] : pods.flatMap(loadedNamesOf).flatMap((name) => images.cache.get(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
-    const loaded = [...imagesByKeeper.get(board), ...named];
+    const loaded = [...imagesByStoringBoard.get(board), ...named];
     return [...(settings ? [whole(settings)] : []), ...loaded.map(imageForBoards), ...pinned.map(pinForBoards)];
   };
   const pinner = new ImagePinner({ ...context, lookUpImage });

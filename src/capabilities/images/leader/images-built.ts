@@ -6,7 +6,7 @@ import type { Candidate, Filter } from "../../../scheduler/candidate.ts";
 import { runnableOn } from "../contract/architectures.ts";
 
 export interface KnownImage {
-  /** As the pod writes it. */
+  /** The image name as written in the pod. */
   readonly image: string;
   readonly origin: ImageOrigin;
   readonly architectures: readonly string[];
@@ -15,9 +15,9 @@ export interface KnownImage {
 export function imagesBuilt(images: readonly KnownImage[]): Filter {
   return {
     name: "images-built",
-    check: (_, candidate) => unbuilt(images, candidate).length === 0,
+    check: (_, candidate) => imagesWithoutBuild(images, candidate).length === 0,
     explain: (_, candidate) =>
-      unbuilt(images, candidate).map(
+      imagesWithoutBuild(images, candidate).map(
         ({ image, architectures }) =>
           `node(s) are ${architectureOf(candidate)}, but image ${image} is built only for ${architectures.join(" and ")}`,
       ),
@@ -28,8 +28,8 @@ export function architectureOf({ node }: Pick<Candidate, "node">): string {
   return node.status.nodeInfo?.architecture ?? "";
 }
 
-/** A board that has a pulled image already may have its own build of it. */
-function unbuilt(images: readonly KnownImage[], candidate: Candidate): readonly KnownImage[] {
+/** Finds images without a build for the board. A board that already has a pulled image may have its own build. */
+function imagesWithoutBuild(images: readonly KnownImage[], candidate: Candidate): readonly KnownImage[] {
   const own = architectureOf(candidate);
   if (own === "") return [];
   return images.filter(

@@ -20,7 +20,7 @@ export function imageFilter(pod: Pod, pinner: Pinner): Filter | undefined {
   return images.length === 0 ? undefined : imagesBuilt(images);
 }
 
-/** The images to ask registries about before the pod is placed. Only where boards differ does the answer decide anything. */
+/** The images to look up before the pod is scheduled. This matters only if the boards' architectures differ. */
 export function imagesToLookUp(pod: Pod, nodes: readonly Node[], pinner: Pinner): readonly ImageUse[] {
   if (!isMixed(nodes) || takesAnyArchitecture(pod)) return [];
   const isEverywhere = ({ image }: ImageUse) => imagesOfAll(nodes).has(fullImageName(image));

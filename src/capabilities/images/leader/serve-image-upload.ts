@@ -21,7 +21,7 @@ export async function openImageUpload(
     const webSocket = await acceptWebSocket(request, socket, head, "");
     if (webSocket !== undefined) {
       const client = webSocketLink(webSocket, clock);
-      // Either direction fails only when the stream or the client is gone, which the other end then sees.
+      // Forwarding fails only when one side has disconnected, and the other side notices that by itself.
       passRequests(client, stream).catch(() => {});
       await passAnswers(stream, client).catch(() => {});
       client.end();

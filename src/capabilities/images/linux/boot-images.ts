@@ -10,7 +10,7 @@ import { readBoardFacts } from "../../../platform/host/measurements/board-facts.
 import { openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { loadArchiveImage } from "../board/engine/load-archive-image.ts";
-import { chooseFor, noBuildFor } from "../board/manifests.ts";
+import { chooseForArchitecture, noBuildFor } from "../board/manifests.ts";
 import type { ImageStore } from "../board/ports.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
 import { unpackWith } from "./unpack-with.ts";
@@ -18,12 +18,12 @@ import { unpackWith } from "./unpack-with.ts";
 export interface BootImagesOptions {
   readonly engine: ImageStore;
   readonly architecture: string;
-  /** For archives that must be unpacked. */
+  /** A directory for archives that must be unpacked. */
   readonly scratch: string;
   readonly progress: (line: string) => void;
 }
 
-/** What Windows and macOS leave on a card, and checksums beside archives. */
+/** Files to ignore: metadata that Windows and macOS leave on a card, text files and checksums. */
 const noArchive = /^(\.|desktop\.ini$|thumbs\.db$)|\.(txt|md|sha256)$/i;
 
 /** `loadBootImages` with this board's engine and architecture. */
@@ -33,7 +33,7 @@ export async function loadOwnBootImages(bootDir: string, progress: (line: string
   return loadBootImages(bootDir, { engine, architecture, scratch: "/var/tmp", progress });
 }
 
-/** Returns what went wrong, one line for each archive. The others are loaded nevertheless. */
+/** Returns one error line for each archive that failed. The other archives are still loaded. */
 export async function loadBootImages(bootDir: string, options: BootImagesOptions): Promise<readonly string[]> {
   const folder = (await readdir(bootDir, { withFileTypes: true })).find(
     (each) => each.isDirectory() && /^images$/i.test(each.name),
@@ -67,7 +67,7 @@ async function loadArchive(path: string, name: string, options: BootImagesOption
     if (tags.size === 0) throw new Error("its image has no name: save it by its name, as in docker save myapp:1");
     for (const tag of tags) {
       const builds = images.filter(({ names }) => names.includes(tag));
-      const image = chooseFor(architecture, builds);
+      const image = chooseForArchitecture(architecture, builds);
       if (image === undefined)
         throw noBuildFor(
           architecture,

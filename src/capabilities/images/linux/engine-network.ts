@@ -1,4 +1,4 @@
-/** How the board's engine reaches registries: whom it trusts, its proxies and its mirrors. The agent's pulls do the same. */
+/** The engine's registry settings: trusted certificates, proxies and mirrors. The agent's pulls use them too. */
 import { lookup } from "node:dns/promises";
 import { readdir, readFile } from "node:fs/promises";
 import { Agent as PlainAgent } from "node:http";
@@ -13,12 +13,12 @@ import { loadDockerode } from "../../../platform/docker/load-dockerode.ts";
 import { findListeners } from "../../../platform/host/frozen-process.ts";
 
 export interface EngineNetwork {
-  /** Of Docker Hub. */
+  /** Mirrors of Docker Hub. */
   readonly mirrors: readonly string[];
   /** Registries that need no TLS: hosts with their ports, and ranges of addresses. */
   readonly insecure: readonly string[];
   readonly proxies: { readonly http: string; readonly https: string; readonly exceptions: string };
-  /** Has a folder for each host, with certificates. */
+  /** A directory with one folder of certificates for each host. */
   readonly certificates: string;
 }
 
@@ -57,7 +57,7 @@ export async function readEngineNetwork(socketPath: string): Promise<EngineNetwo
   };
 }
 
-/** The engine hides a proxy's user and password. They are in its environment, its command line or its configuration. */
+/** The engine masks a proxy's credentials, so they are read from its environment, command line or configuration. */
 async function withPassword(shown: string, socketPath: string): Promise<string> {
   const [, place] = /xxxxx:xxxxx@(.*)$/.exec(shown) ?? [];
   if (place === undefined) return shown;
@@ -77,7 +77,7 @@ export async function isInsecure({ insecure }: EngineNetwork, host: string): Pro
   if (insecure.includes(host)) return true;
   const name = host.replace(/:\d+$/, "");
   const ranges = insecure.flatMap((each) => parseNetwork(each) ?? []);
-  // Every engine lists the loopback range, which is not worth a question to the name server.
+  // Every engine lists the loopback range, so that range alone does not justify a DNS lookup.
   const isWorthAsking = name === "localhost" || ranges.some((range) => !includesAddress(range, "127.0.0.1"));
   const addresses = isWorthAsking ? await lookup(name, { all: true, family: 4 }).catch(() => []) : [{ address: name }];
   return addresses.some(({ address }) => ranges.some((range) => includesAddress(range, address)));
@@ -86,7 +86,7 @@ export async function isInsecure({ insecure }: EngineNetwork, host: string): Pro
 /** Idle connections close by themselves. */
 const pooling = { keepAlive: true, timeout: 5_000 };
 
-/** `registry`: whose certificates apply, also where it has redirected to. Throws `FetchError`. */
+/** The certificates of `registry` apply, also after a redirect. Throws `FetchError`. */
 export async function agentFor(
   network: EngineNetwork,
   url: URL,
@@ -117,7 +117,7 @@ export async function agentFor(
   }
 }
 
-/** By the rules of Go, in which the engine is written. */
+/** Chooses the proxy by Go's rules, because the engine is written in Go. */
 export function proxyFor({ proxies }: Pick<EngineNetwork, "proxies">, url: URL): string | undefined {
   const { hostname, protocol } = url;
   const proxy = protocol === "https:" ? proxies.https : proxies.http;

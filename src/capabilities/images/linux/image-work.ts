@@ -1,4 +1,4 @@
-/** Connects the work with images to this board's slice, engine, mesh and registries. */
+/** Connects the image code to this board's slice, engine, mesh and registries. */
 
 import { networkInterfaces } from "node:os";
 import { dirname } from "node:path";
@@ -32,7 +32,7 @@ import { openImageStore } from "./engines/open-image-store.ts";
 import { blobPort, meshNeighbours, serveBlobs } from "./mesh-blobs.ts";
 import { registryRepository } from "./registry-repository.ts";
 
-/** Notices images that have left the engine. */
+/** Maximum time between sweeps, to notice images that were removed from the engine. */
 const sweepMsMax = 3_600_000;
 const listenRetryMs = 5_000;
 
@@ -125,7 +125,7 @@ export class ImageWork {
     this.#server?.listener[Symbol.dispose]();
   }
 
-  /** The board listens before it asks others, so that they can hear of its claims. */
+  /** Runs `work` with the blob server listening, so that other boards can see this board's reservations. */
   async #using<T>(work: () => Promise<T>): Promise<T> {
     this.#users += 1;
     try {
@@ -142,7 +142,7 @@ export class ImageWork {
     const { kept, shares, peers, faults, reported } = this.#view();
     const { whole, failures } = await this.#images.keep(kept);
     if (kept.length > 0) this.#isEmpty = false;
-    // Before the fleet hears of a copy, and sends boards here.
+    // Listen before reporting a stored image, because other boards then fetch it from here.
     const unheard = await this.#listen();
     const text = [...new Set(whole.map(shortDigest))].sort().join(" ");
     if (text !== "" || reported !== undefined) reporter.node.annotate({ [keptAnnotation]: text });
@@ -165,7 +165,7 @@ export class ImageWork {
     };
   }
 
-  /** Listens only while there is something to give. Returns the fault if it cannot. */
+  /** Runs the blob server only while there are blobs to serve. Returns a fault if listening fails. */
   #listen(): Promise<[Fault] | undefined> {
     return this.#turns.run("", async () => {
       const { shares, peers, address: own } = this.#view();
@@ -223,7 +223,7 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
     kept: loadedImages(view)
       .filter(({ keepers }) => keepers.includes(node))
       .flatMap(({ image, builds }) => builds.map((build) => ({ ...build, image })))
-      // An earlier build that no board has any more cannot be copied.
+      // Skip earlier builds that no board has any more.
       .filter(({ holders }) => holders.length > 0),
   };
 }

@@ -1,4 +1,4 @@
-/** Starts the board's work with images when there is some: a pull, an upload, an image to keep, or blobs on the disk. */
+/** Starts the board's image code on demand: for a pull, an upload, an image to store, or blobs on the disk. */
 
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
@@ -33,8 +33,8 @@ export const imagesPart = definePart({
       const { metered } = board.telemetry;
       if (metered || annotations?.[meteredAnnotation] === "true")
         reporter.node.annotate({ [meteredAnnotation]: `${metered}` });
-      const isKeeper = loadedImages(view).some(({ keepers }) => keepers.includes(node));
-      if (isKeeper || annotations?.[keptAnnotation]) work.start(onError);
+      const isStoringBoard = loadedImages(view).some(({ keepers }) => keepers.includes(node));
+      if (isStoringBoard || annotations?.[keptAnnotation]) work.start(onError);
     });
     if ((await readdir(join(directory, "blobs")).catch(() => [])).length > 0) work.start(onError);
     return {

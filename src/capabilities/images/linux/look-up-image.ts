@@ -1,4 +1,4 @@
-/** A voter asks a registry what a tag means, as its own board would for a pull. */
+/** Resolves a tag at its registry, with the same settings that the voter's board uses for a pull. */
 
 import { pullCredentials } from "../../../agent/pod/pull-credentials.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
@@ -15,7 +15,7 @@ import { imageSlices } from "../leader/image-slices.ts";
 import { imagesLeader } from "../leader/images-leader.ts";
 import { readBoardSecret } from "./read-board-secret.ts";
 
-/** A pod waits meanwhile. */
+/** Kept short, because a pod is waiting. */
 const lookUpMsMax = 8_000;
 
 const lookUpImage: LookUpImage = (pod, image, client, ended) => {

@@ -1,9 +1,8 @@
 /**
- * Blobs between boards, as plain HTTP within the mesh. WireGuard encrypts it, and takes a board's address from that board only.
- *
- *   GET  /v1/blobs/<digest>/offer[?claim]   an `Offer` as JSON
- *   GET  /v1/blobs/<digest>?from=<byte>     the bytes, also while they arrive
- *   POST /v1/blobs/<digest>/doubt           the board checks its copy
+ * Transfers blobs between boards as plain HTTP over the mesh. WireGuard encrypts and authenticates the traffic. `GET
+ * /v1/blobs/<digest>/offer[?claim]` returns an `Offer` as JSON; `?claim` reserves the download. `GET
+ * /v1/blobs/<digest>?from=<byte>` streams the bytes, even during their download. `POST /v1/blobs/<digest>/doubt` makes
+ * the board verify its blob.
  */
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -21,7 +20,7 @@ const proofsMax = 16;
 const answerMs = 3_000;
 /** Longer than a board waits for a registry, so that the one that fetches gives up first. */
 const stallMs = 15_000;
-/** Frees the place of a board that has lost its power. A reader at a limited rate pauses, too. */
+/** Timeout for a reader that has lost power. It is long, because rate-limited readers also pause. */
 const unreadMsMax = 60_000;
 const connectionsMax = 256;
 const headBytesMax = 4_096;
@@ -31,7 +30,7 @@ const offerSchema = z.object({
   isBusy: z.boolean(),
 });
 
-/** `ownAddress` is this board's on the mesh. */
+/** `ownAddress` returns this board's mesh address. */
 export function meshNeighbours(ownAddress: () => string | undefined, port = blobPort): Neighbours {
   const send = async (peer: Peer, { digest, proofs }: BlobQuestion, rest: string, given: Sending) => {
     const headers = { [proofsHeader]: proofs.slice(0, proofsMax).join(" ") };
@@ -42,13 +41,14 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
     };
   };
   return {
-    async ask(peer, question, isClaim, signal) {
-      const sent = await send(peer, question, `/offer${isClaim ? "?claim" : ""}`, { signal, stallMs: answerMs }).catch(
-        (thrown: unknown) => {
-          // A board without blobs does not listen.
-          if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
-        },
-      );
+    async ask(peer, question, isReserving, signal) {
+      const sent = await send(peer, question, `/offer${isReserving ? "?claim" : ""}`, {
+        signal,
+        stallMs: answerMs,
+      }).catch((thrown: unknown) => {
+        // A board without blobs does not listen.
+        if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
+      });
       if (sent === undefined) return undefined;
       const body = await textOf(sent.response, sent.options, 1_000);
       return sent.response.statusCode === 200 ? offerSchema.parse(JSON.parse(body.toString())) : undefined;
@@ -59,9 +59,9 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
       const localAddress = ownAddress();
       const place = { host: peer.address, port, ...(localAddress !== undefined && { localAddress }) };
       try {
-        yield* bodyIn(readSocket(place, request, { who: peer.name, stallMs, signal }), peer.name);
+        yield* readResponseBody(readSocket(place, request, { who: peer.name, stallMs, signal }), peer.name);
       } catch (thrown) {
-        // Whatever one board does wrong, another may do right.
+        // Report every error as `unreachable`, because another board may still succeed.
         throw thrown instanceof FetchError ? new FetchError("unreachable", thrown.message, { cause: thrown }) : thrown;
       }
     },
@@ -72,8 +72,8 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
   };
 }
 
-/** An answer to HTTP/1.0 is not cut into chunks, and ends with its connection. */
-async function* bodyIn(answer: Chunks, board: string): Chunks {
+/** An HTTP/1.0 response has no chunked encoding, and ends when the connection closes. */
+async function* readResponseBody(answer: Chunks, board: string): Chunks {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of answer) {
     if (head === undefined) {

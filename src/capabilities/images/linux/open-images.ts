@@ -59,7 +59,7 @@ async function sourceOf(text: string): Promise<ArchiveSource & { readonly isOfEn
   const engine = localEngine();
   if (engine === undefined)
     throw new UsageError(`there is no file ${text}, and neither docker nor podman to save such an image`);
-  return { name: text, chunks: savedBy(engine, text), isOfEngine: true };
+  return { name: text, chunks: saveFromEngine(engine, text), isOfEngine: true };
 }
 
 async function* fileChunks(path: string): AsyncIterable<Uint8Array> {
@@ -70,7 +70,7 @@ async function* fileChunks(path: string): AsyncIterable<Uint8Array> {
   }
 }
 
-async function* savedBy(engine: string, image: string): AsyncIterable<Uint8Array> {
+async function* saveFromEngine(engine: string, image: string): AsyncIterable<Uint8Array> {
   // Without a tag, the engine saves all of them.
   const tagged = /[:@][^/]*$/.test(image) ? image : `${image}:latest`;
   try {

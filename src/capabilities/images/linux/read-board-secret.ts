@@ -1,4 +1,4 @@
-/** One Secret as a board gets it, for code that has no informers. */
+/** Reads one Secret with a board's variants applied, for code that has no informers. */
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import { labelValue } from "../../../api/validation/names.ts";
@@ -6,7 +6,7 @@ import type { ApiClient } from "../../../client/api-client.ts";
 import { contentOf, resolveValues } from "../../rollouts/contract/values/resolve.ts";
 import { boardOf, variantOfLabel } from "../../rollouts/contract/values/variant.ts";
 
-/** Without a board, the Secret as it is stored. */
+/** Without a board, returns the Secret as stored. */
 export async function readBoardSecret(
   client: ApiClient,
   board: string | undefined,

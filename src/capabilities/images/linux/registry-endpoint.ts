@@ -17,7 +17,7 @@ export interface EndpointPlace {
   readonly host: string;
   /** `library/nginx` */
   readonly path: string;
-  /** As a mirror's address gives it. Otherwise HTTPS, and for a registry that the engine takes as insecure also HTTP. */
+  /** The scheme of a mirror's URL. The default is HTTPS, and also HTTP for the engine's insecure registries. */
   readonly scheme?: string;
   /** The registry that a mirror stands for. */
   readonly mirrorOf?: string;
@@ -38,7 +38,7 @@ const tokenBytesMax = 64 * 1024;
 const tokenSchema = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 const limitedMs = { usual: 5 * 60_000, max: 6 * 3_600_000 };
 
-/** By host and user, for the whole process: until when manifests, or anything at all, are not asked for. */
+/** Rate limits by host and user, for the whole process: until when to suspend manifest requests, or all requests. */
 const limits = new Map<string, { readonly untilMs: number; readonly isOfAll: boolean }>();
 
 export class RegistryEndpoint {
@@ -64,14 +64,15 @@ export class RegistryEndpoint {
     };
   }
 
-  /** An answer of 200 or 206. Each call asks the registry anew, because tokens and redirects expire. Throws `FetchError`. */
+  /** Returns a 200 or 206 response. Starts afresh each time, as tokens and redirects expire. Throws `FetchError`. */
   async request(request: RegistryRequest): Promise<IncomingMessage> {
     const { host, credentials } = this.#place;
     const { who } = this.optionsFor(request.signal);
     const limitKey = `${host} ${credentials[0]?.username ?? ""}`;
     const limit = limits.get(limitKey);
     const isCounted = request.method === "GET" && request.path.startsWith("manifests/");
-    if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted)) throw limited(who);
+    if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted))
+      throw rateLimitError(who);
     const response = await this.#follow(await this.#signedIn(request), request);
     const { statusCode: status = 0, headers } = response;
     if (status === 429 || /^0\b/.test(String(headers["ratelimit-remaining"]))) {
@@ -81,7 +82,7 @@ export class RegistryEndpoint {
     const isPage = /^text\/html/i.test(headers["content-type"] ?? "");
     if ((status === 200 || status === 206) && !isPage) return response;
     response.destroy();
-    if (status === 429) throw limited(who);
+    if (status === 429) throw rateLimitError(who);
     if (status === 200 || status === 511) throw loginPage(who);
     const failure = status === 404 ? "missing" : status >= 500 || status === 408 ? "unreachable" : "unsupported";
     throw new FetchError(failure, `${who} answers with status ${status}`);
@@ -147,7 +148,7 @@ export class RegistryEndpoint {
     throw new FetchError("unreachable", `${who} redirects to an address that has expired`);
   }
 
-  /** The header for a challenge; undefined if the credential is refused. */
+  /** Returns the Authorization header for a challenge; undefined if the credential is refused. */
   async #answer(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
     const basic = credential && basicAuthorization(credential.username, credential.password);
     if (!/^bearer /i.test(challenge)) return basic;
@@ -162,7 +163,7 @@ export class RegistryEndpoint {
     const response = await this.#exchange(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
     const body = await textOf(response, options, tokenBytesMax);
     const { statusCode: status = 0 } = response;
-    if (status === 429) throw limited(options.who);
+    if (status === 429) throw rateLimitError(options.who);
     if (status >= 500) throw new FetchError("unreachable", `${options.who} answers with status ${status}`);
     if (status !== 200) return undefined;
     try {
@@ -192,12 +193,12 @@ export class RegistryEndpoint {
   }
 }
 
-/** A date is of no use to a board whose clock may be wrong. */
+/** Parses Retry-After. A date is ignored, because the board's clock may be wrong. */
 function retryAfterMs(header: string | undefined): number {
   return Math.min(limitedMs.max, /^\d+$/.test(header ?? "") ? Number(header) * 1_000 : limitedMs.usual);
 }
 
-function limited(who: string): FetchError {
+function rateLimitError(who: string): FetchError {
   return new FetchError(
     "final",
     `${who} has reached its rate limit for this site, and is not asked until that has passed: sign in with imagePullSecrets, or set a mirror`,

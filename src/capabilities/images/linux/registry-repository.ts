@@ -39,8 +39,8 @@ export function registryRepository(
   const endpoints = [...ofMirrors, own].map((place) => new RegistryEndpoint(place, network));
   let preferred = endpoints[0];
 
-  /** The one that has answered last goes first. If all fail, the registry's own answer counts. */
-  async function atAny<T>(ask: (endpoint: RegistryEndpoint) => Promise<T>): Promise<T> {
+  /** Tries each endpoint, starting with the last one that answered. If all fail, throws the registry's own error. */
+  async function tryEndpoints<T>(ask: (endpoint: RegistryEndpoint) => Promise<T>): Promise<T> {
     let failure: unknown;
     for (const endpoint of endpoints.toSorted(
       (one, other) => Number(other === preferred) - Number(one === preferred),
@@ -58,9 +58,9 @@ export function registryRepository(
   }
 
   return {
-    resolve: (version, signal) => atAny((endpoint) => resolve(endpoint, version, signal)),
+    resolve: (version, signal) => tryEndpoints((endpoint) => resolve(endpoint, version, signal)),
     async *read(blob, from, signal) {
-      yield* await atAny((endpoint) => read(endpoint, blob, from, signal));
+      yield* await tryEndpoints((endpoint) => read(endpoint, blob, from, signal));
     },
   };
 }
@@ -83,7 +83,7 @@ async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal
   const response = await endpoint.request({
     method: "GET",
     path: `${isManifest === true ? "manifests" : "blobs"}/${digest}`,
-    // Closed, because some servers refuse an open range.
+    // The range has an explicit end, because some servers refuse an open range.
     headers: { ...(isManifest === true && { accept }), ...(from > 0 && { range: `bytes=${from}-${size - 1}` }) },
     signal,
   });
@@ -97,11 +97,11 @@ async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal
       `${options.who} answers with something else than the image: check proxies and mirrors`,
     );
   }
-  return start === from ? bodyOf(response, options) : skipping(bodyOf(response, options), from - start);
+  return start === from ? bodyOf(response, options) : skipBytes(bodyOf(response, options), from - start);
 }
 
-/** For a server that ignores ranges. */
-async function* skipping(chunks: Chunks, bytes: number): Chunks {
+/** Skips the first `bytes`, for a server that ignores the Range header. */
+async function* skipBytes(chunks: Chunks, bytes: number): Chunks {
   let left = bytes;
   try {
     for await (const chunk of chunks) {

@@ -12,7 +12,7 @@ export const unpackWith: UnpackWith = (program, packed) => {
   throw new UsageError(`the archive is compressed with ${program}, which is missing here: install the package ${name}`);
 };
 
-/** Throws with the program's own words if it fails. The program ends with its reader. */
+/** Yields a program's output, and throws with its error text if it fails. The program ends when reading stops. */
 export async function* outputOf(
   command: Command,
   input: AsyncIterable<Uint8Array> | Iterable<Uint8Array> = [],

@@ -1,4 +1,4 @@
-/** The client's end of an image's way to a board (`contract/image-upload.ts`). */
+/** The client's WebSocket for uploading an image to a board (`contract/image-upload.ts`). */
 import { on } from "node:events";
 import type { KubeconfigUser } from "../../../platform/host/clients/read-kubeconfig.ts";
 import { openVoterSocket } from "../../../platform/host/clients/voter-socket.ts";
@@ -6,7 +6,7 @@ import { bufferCollector } from "../../../platform/host/heap-tuning.ts";
 import type { UploadLink } from "../board/upload/upload-link.ts";
 import { uploadsPath } from "../contract/image-upload.ts";
 
-/** The kernel then notices a voter that has lost its power, also while the client only waits. */
+/** Pings let the kernel detect a voter that has lost power, even while the client is idle. */
 const pingEveryMs = 10_000;
 
 /** Throws `ApiError` and `UsageError`. */

@@ -1,21 +1,21 @@
-/** Renders the rules of HAProxy that find out who a visitor is, and whether they may pass. */
+/** Renders the HAProxy rules that identify a visitor and decide on access. */
 import type { AccessSettings, SignInSettings } from "../contract/access-settings.ts";
 import { isIpv6Network } from "../contract/address-list.ts";
 import { isSystemHash, type Passwords } from "../contract/password-file.ts";
 import { hexEscaped } from "../contract/path-pattern.ts";
 import type { ProxyPool } from "./proxy-plan.ts";
 
-/** Of trusted proxies behind each other. */
+/** Maximum length of a chain of trusted proxies. */
 const hopsMax = 4;
 
-/** Sets `txn.visitor` and `txn.scheme`, and the headers that tell them to the application. */
+/** Sets `txn.visitor` and `txn.scheme`, and the headers that pass them to the application. */
 export function identifyVisitor(trustedProxies: readonly string[]): readonly string[] {
   const isTrusting = trustedProxies.length > 0;
   const unlessSent = (header: string) => (isTrusting ? ` unless trusted { req.hdr(${header}) -m found }` : "");
   return [
     "http-request set-var(txn.visitor) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
-    ...(isTrusting ? believeProxies(trustedProxies) : []),
+    ...(isTrusting ? trustProxyHeaders(trustedProxies) : []),
     "http-request set-header X-Forwarded-For %[var(txn.visitor)]",
     "http-request set-header X-Real-IP %[var(txn.visitor)]",
     `http-request set-header X-Forwarded-Host %[req.hdr(host)]${unlessSent("x-forwarded-host")}`,
@@ -24,8 +24,8 @@ export function identifyVisitor(trustedProxies: readonly string[]): readonly str
   ];
 }
 
-/** The visitor is the last address of the chain that is no trusted proxy: what stands before it, the visitor has written. */
-function believeProxies(networks: readonly string[]): readonly string[] {
+/** The visitor is the last address in the chain that is not a trusted proxy. Earlier entries may be forged. */
+function trustProxyHeaders(networks: readonly string[]): readonly string[] {
   const proto = "req.hdr(x-forwarded-proto,1)";
   return [
     ...networks.flatMap((network) => [`acl trusted src ${network}`, `acl relayed var(txn.visitor) -m ip ${network}`]),
@@ -47,8 +47,8 @@ export function admitByAddress({
   password,
   signIn,
 }: AccessSettings): readonly string[] {
-  const denied = among("denied", deniedSources);
-  const allowed = among("allowed", allowedSources ?? []);
+  const denied = addressCondition("denied", deniedSources);
+  const allowed = addressCondition("allowed", allowedSources ?? []);
   const hasOtherWay = isOneEnough && (password ?? signIn) !== undefined;
   return [
     ...denied.acls,
@@ -62,8 +62,8 @@ export function admitByAddress({
   ];
 }
 
-/** HAProxy would find every IPv4 address in `::/0`. */
-function among(
+/** HAProxy would match every IPv4 address against `::/0`. */
+function addressCondition(
   name: string,
   networks: readonly string[],
 ): { readonly acls: readonly string[]; readonly condition: string } {
@@ -75,7 +75,7 @@ function among(
   };
 }
 
-/** The scripts only admit. So if one of them fails, the request is refused. */
+/** The scripts can only grant access, so a request is refused if a script fails. */
 export function admitByIdentity({ settings: { access }, passwordList, signInPool }: ProxyPool): readonly string[] {
   const { password, signIn, isOneEnough } = access;
   const lines = (signIn?.headers ?? [])

@@ -1,4 +1,4 @@
-/** Collects what a board is told of Ingresses, Services and certificates, and tells what its proxy is to do. */
+/** Collects a board's Ingresses, Services and certificates, and computes the desired state of its proxy. */
 
 import { hostPortsOf } from "../../../api/kinds/host-ports.ts";
 import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
@@ -23,13 +23,13 @@ export interface WantedProxy {
   readonly planWithout: (leftOut: ReadonlySet<string>) => ProxyPlan;
   /** By `<namespace>/<name>` of their Secrets. */
   readonly certificates: ReadonlyMap<string, SecretData>;
-  /** Ports that the board forwards to pods, with what they belong to: nothing would reach the proxy there. */
+  /** Ports that the board forwards to pods, with their owners. The proxy would get no traffic on them. */
   readonly forwarded: ReadonlyMap<number, string>;
 }
 
 export class IngressView {
   readonly #node: string;
-  /** The board's own. */
+  /** This board's address. */
   readonly #address: string;
   /** By `sliceKey`. */
   readonly #ingresses = new Map<string, Ingress>();
@@ -57,12 +57,12 @@ export class IngressView {
     for (const service of upserts) this.#services.set(`${service.namespace}/${service.name}`, service);
   }
 
-  /** All objects of the board's slice. */
+  /** Takes all objects of the board's slice. */
   sliceChanged(objects: readonly SliceObject[]): void {
     this.#slice = objects;
   }
 
-  /** The board's own. */
+  /** This board's Node. */
   get node(): Node | undefined {
     const own = this.#slice.find(({ kind, metadata }) => kind === "Node" && metadata.name === this.#node);
     return nodeSchema.safeParse(own).data;
@@ -117,7 +117,7 @@ export class IngressView {
   }
 }
 
-/** Keeps `object` if it is of the resource's kind; returns whether it is. An invalid one is left out. */
+/** Stores `object` if it has the resource's kind, and returns whether it has. An invalid object is skipped. */
 function take<T extends ApiObject>(object: SliceObject, { kind, schema }: Resource<T>, held: Map<string, T>): boolean {
   if (object.kind !== kind) return false;
   const parsed = schema.safeParse(object).data;

@@ -1,4 +1,4 @@
-/** Renders one backend of HAProxy: how a pool's requests are treated, and its servers. */
+/** Renders one HAProxy backend: the request rules and the servers of a pool. */
 
 import { forbiddenTargets } from "../../../api/services/usable-endpoints.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
@@ -11,7 +11,7 @@ import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
 
 export interface Listeners {
   readonly httpsPort: number | undefined;
-  /** Whether some have the name `ipv6`. */
+  /** Whether any listener has the name `ipv6`. */
   readonly hasIpv6: boolean;
 }
 
@@ -28,8 +28,8 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
   const byVisitor = pool.reach.trustedProxies.length > 0 ? "balance hdr(X-Real-IP)" : "balance source";
   const lines = [
     `backend ${name}`,
-    ...(name.startsWith(signInPrefix) ? [] : treatRequests(pool, listeners)),
-    // What may have had an effect is not sent twice.
+    ...(name.startsWith(signInPrefix) ? [] : renderRequestRules(pool, listeners)),
+    // Never retry a request that may have had a side effect.
     "http-request disable-l7-retry unless { method GET HEAD OPTIONS }",
     ...(connectSeconds === undefined ? [] : [`timeout connect ${connectSeconds}s`]),
     ...(readSeconds === undefined ? [] : [`timeout server ${readSeconds}s`, `timeout tunnel ${readSeconds}s`]),
@@ -40,7 +40,7 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
   return `\n${lines.join("\n  ")}\n`;
 }
 
-function treatRequests(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners): readonly string[] {
+function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners): readonly string[] {
   const { settings, isClosed, reach, redirects, rewrite } = pool;
   const { bodyBytesMax, upstreamHost, appRoot } = settings;
   const gate = hasIpv6 && !reach.servesIpv6 ? [`${noRoute} if { so_name ipv6 }`] : [];
@@ -67,8 +67,8 @@ function treatRequests(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners): read
 }
 
 /**
- * The addresses are checked with every request, because a name may resolve to another one at any time: nobody may reach what
- * this board serves to itself alone, or a metadata server.
+ * Checks the address on every request, because the name may resolve differently at any time. Requests must never reach
+ * this board's local-only services, or a metadata server.
  */
 function routeToExternal({ host }: ExternalServer): readonly string[] {
   const answer = (reason: string) =>
@@ -83,7 +83,7 @@ function routeToExternal({ host }: ExternalServer): readonly string[] {
   ];
 }
 
-/** Applications behind an Ingress have certificates of their own making. */
+/** Applications behind an Ingress use self-signed certificates. */
 const serverOptions = {
   http: "",
   https: " ssl verify none",
@@ -91,16 +91,16 @@ const serverOptions = {
   grpcs: " ssl verify none alpn h2",
 } as const;
 
-/** Such servers often have several sites, and choose one by the name in the TLS handshake. */
+/** External servers often host several sites, and choose one by the TLS server name (SNI). */
 function renderExternal({ host, port }: ExternalServer, protocol: BackendProtocol): string {
   const name = protocol === "https" || protocol === "grpcs" ? ` sni str(${host})` : "";
   return `server ${slotName(0)} 0.0.0.0:${port}${serverOptions[protocol]}${name}`;
 }
 
-/** A body of this size fits into the proxy's buffer, so that it can be refused with an answer. */
+/** A body of this size fits into the proxy's buffer, so the proxy can refuse it with a proper response. */
 const bufferedBytesMax = 32 << 10;
 
-/** A body without a declared length is counted as it passes. HAProxy 2.4 cannot do that, and a stream of gRPC has no end. */
+/** A body without a declared length is counted in transit, except on HAProxy 2.4 and for endless gRPC streams. */
 function limitBody(bytesMax: number, protocol: BackendProtocol): readonly string[] {
   const declared = `http-request deny deny_status 413 if { req.body_size gt ${bytesMax} }`;
   if (protocol.startsWith("grpc")) return [declared];
@@ -131,7 +131,7 @@ function renderCookie({ name, key }: PoolCookie, settings: IngressSettings): rea
   ];
 }
 
-/** A prefix is counted in elements, not compared, so that nothing of it stands here. */
+/** The prefix is skipped by counting path elements, so that none of its text appears in the configuration. */
 function renderRewrite({ parts, elements, pattern }: Rewrite): string {
   const groups = { slash: "\\1", rest: "\\2", slashAndRest: "\\1\\2" } as const;
   const text = parts.map((part) => {

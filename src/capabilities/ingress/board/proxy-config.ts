@@ -1,6 +1,6 @@
 /**
- * Renders the configuration of HAProxy. Hosts and paths stand in files of their own, in a spelling without spaces or quotes
- * (`RoutePath.key`), so that no text of an Ingress can become a setting.
+ * Renders the HAProxy configuration. Hosts and paths go into separate files, encoded without spaces or quotes
+ * (`RoutePath.key`), so that an Ingress cannot inject settings.
  */
 
 import { hashName } from "../../../lib/hash-name.ts";
@@ -13,22 +13,22 @@ import { renderScripts, signInHeader } from "./proxy-scripts.ts";
 import type { ServerSlots } from "./server-slots.ts";
 
 export interface ProxySettings {
-  /** Where the files are. */
+  /** The directory of the proxy's files. */
   readonly directory: string;
-  /** At which the running proxy takes commands. */
+  /** The socket on which the running proxy accepts commands. */
   readonly socket: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
-  /** Likewise; undefined where the board cannot listen with IPv6. */
+  /** The IPv6 address to listen on; undefined if the board cannot listen on IPv6. */
   readonly ipv6Address?: string | undefined;
   /** `10.43.0.10:53`: the fleet's name server, which is asked for the addresses of ExternalName Services. */
   readonly nameServer: string;
-  /** Undefined where the board serves none. */
+  /** Undefined if the board does not serve this protocol. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
 }
 
-/** A name for the file of a certificate; that of the board's own for undefined. */
+/** The file name for a Secret's certificate, or for the board's own certificate if `secret` is undefined. */
 export function certificateFile(secret: string | undefined): string {
   if (secret === undefined) return "own.pem";
   // A namespace and a name together may be longer than a file's name.
@@ -39,8 +39,8 @@ export function certificateFile(secret: string | undefined): string {
 const fileNameLengthMax = 200;
 
 /**
- * Contents by file name. `certified`: the Secrets that hold a usable certificate; the others' hosts get the board's own,
- * which browsers warn of.
+ * Returns the contents by file name. `certified` lists the Secrets with a usable certificate. Other hosts get the
+ * board's own certificate, which causes a browser warning.
  */
 export function renderProxy(
   plan: ProxyPlan,
@@ -69,7 +69,7 @@ function mapLines(entries: ReadonlyMap<string, string>): readonly string[] {
   return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`);
 }
 
-/** A name in the network namespace: the proxy's user cannot enter its directory. */
+/** An abstract socket name, because the proxy's user cannot enter the proxy's directory. */
 function signInSocket({ socket }: ProxySettings): string {
   return `abns@bramble-${hashName(socket)}`;
 }
@@ -84,17 +84,17 @@ function renderCertificates(
   );
   const line = (secret: string | undefined, hosts: readonly string[]) =>
     `${[`${directory}/${certificateFile(secret)}`, ...hosts].join(" ")}\n`;
-  // The first one is for clients that name no host, or one without a certificate.
+  // The first certificate is the default, for clients that name no host or a host without a certificate.
   const forAll = usable.find(({ hosts }) => hosts.includes(anyHost))?.secret;
   const named = usable.map(({ secret, hosts }) => [secret, hosts.filter((host) => host !== anyHost)] as const);
   return [
     line(forAll, []),
-    ...named.flatMap(([secret, hosts]) => inLines(hosts).map((some) => line(secret, some))).sort(),
+    ...named.flatMap(([secret, hosts]) => splitIntoLines(hosts).map((some) => line(secret, some))).sort(),
   ].join("");
 }
 
 /** HAProxy refuses a line of this list beyond 64 kB or 2,048 words. */
-function inLines(hosts: readonly string[]): readonly (readonly string[])[] {
+function splitIntoLines(hosts: readonly string[]): readonly (readonly string[])[] {
   return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
 }
 
@@ -148,7 +148,7 @@ ${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(s
   .join("")}`;
 }
 
-/** Whether a site of the plan is to be served by IPv6. */
+/** Whether any site of the plan must be served over IPv6. */
 export function servesIpv6({ pools }: ProxyPlan): boolean {
   return pools.some(({ reach }) => reach.servesIpv6);
 }
@@ -161,7 +161,7 @@ function renderBinds(address: string, options: string, { directory, httpPort, ht
   ].join("");
 }
 
-/** The script's questions come here, so that they find a pod as other requests do. */
+/** Renders the listener for the sign-in script's requests, so that they are routed to a pod like other requests. */
 function renderSignIn(settings: ProxySettings): string {
   return `
 frontend sign_in
@@ -172,11 +172,11 @@ frontend sign_in
 `;
 }
 
-/** Room for the headers that the proxy adds, such as a token of a sign-in service. */
+/** Buffer space for the headers that the proxy adds, such as a token of a sign-in service. */
 const addedBytesMax = 16 << 10;
-/** Each connection may need 100 KB, one that is slow to read twice as much, and a board may have 512 MB. */
+/** Each connection may need 100 KB, a slow reader twice as much, and a board may have only 512 MB. */
 const connectionsMax = 2000;
-/** After a reload the old process stays for its WebSockets. The oldest ends when there are more than these. */
+/** After a reload the old process stays for its WebSockets. Beyond this many, the oldest process is ended. */
 const oldWorkersMax = 10;
 
 const hostKinds = ["host", "wildcard", "any"] as const;
@@ -226,7 +226,7 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
     ...hostKinds
       .filter((kind) => hasPath(plan.defaults, kind))
       .map((kind) => find(`var(txn.${kind}),map_str(${directory}/defaults.map)`)),
-    // Programs that read it as a variable would send their own requests there (httpoxy).
+    // CGI programs would read this header as HTTP_PROXY, and send their own requests there (httpoxy).
     "  http-request del-header Proxy\n",
     // If no pool was found, the name is empty and HAProxy takes the default backend.
     "  use_backend %[var(txn.pool)]\n",
@@ -234,7 +234,7 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
   ].join("");
 }
 
-/** Of a key in a map, which begins with the host. */
+/** The kind of host with which a map key begins. */
 function kindOf(key: string): HostKind {
   if (!key.startsWith(anyHost)) return "host";
   return key.startsWith(`${anyHost}.`) ? "wildcard" : "any";
@@ -250,8 +250,8 @@ resolvers names
 }
 
 /**
- * Answers a certificate authority (RFC 8555, section 8.3) with the token that it sends and the thumbprint of the account's
- * key. This proves nothing to anybody else, because only the holder of that key can use the answer.
+ * Answers an ACME HTTP challenge (RFC 8555, section 8.3) with the received token and the account key's thumbprint. The
+ * answer is useless to anybody else, because only the holder of that key can use it.
  */
 function answerChallenges(directory: string): readonly string[] {
   const condition = "{ path -m reg ^/\\.well-known/acme-challenge/[A-Za-z0-9_-]+$ } { var(txn.thumbprint) -m found }";

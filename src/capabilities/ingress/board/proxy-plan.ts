@@ -1,4 +1,4 @@
-/** Plans the board's proxy from its Ingresses and Services: where requests go, and by which servers they are answered. */
+/** Plans the board's proxy from its Ingresses and Services: the routes, and the servers that answer them. */
 
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../../api/kinds/networking/ingress-class.ts";
@@ -28,22 +28,22 @@ export interface ProxyServer {
   readonly port: number;
 }
 
-/** Servers that answer the same requests, and the treatment of those requests. */
+/** A group of servers that answer the same requests, with the settings for those requests. */
 export interface ProxyPool {
   /** `default.web.80.bcdfghjklm` */
   readonly name: string;
   readonly settings: IngressSettings;
   readonly isClosed: boolean;
   readonly reach: Omit<ClassSettings, "otherNames">;
-  /** Of `ProxyPlan.passwords`. */
+  /** A key of `ProxyPlan.passwords`. */
   readonly passwordList?: string;
   /** The pool that answers `auth-url`. */
   readonly signInPool?: string;
   readonly redirects: boolean;
   readonly rewrite: Rewrite | undefined;
-  /** Clients stay with a server by this cookie. */
+  /** The cookie that pins a client to a server. */
   readonly cookie: PoolCookie | undefined;
-  /** Clients stay with a server by their address, as the Service asks. */
+  /** Whether the client's address pins it to a server, as the Service's session affinity requests. */
   readonly isByClient: boolean;
   readonly servers: readonly ProxyServer[];
   /** Answers in place of `servers`, for a Service of the type ExternalName. */
@@ -52,16 +52,16 @@ export interface ProxyPool {
 
 export interface PoolCookie {
   readonly name: string;
-  /** With it and the server's address, every board computes the same value. */
+  /** Every board computes the same cookie value from this key and the server's address. */
   readonly key: string;
 }
 
 export interface Rewrite {
   /** The new path, encoded, with captures of the old one between its parts. */
   readonly parts: readonly (string | { readonly capture: Capture | number })[];
-  /** Of a path that is a regular expression. Captures are the numbers of its groups then. */
+  /** Set if the path is a regular expression. Captures are then group numbers. */
   readonly pattern?: string;
-  /** Elements of the old path before the captures. */
+  /** The number of elements of the old path before the captures. */
   readonly elements: number;
 }
 
@@ -70,17 +70,17 @@ export interface ProxyPlan extends RouteMaps {
   /** By the name of the list. */
   readonly passwords: ReadonlyMap<string, Passwords>;
   readonly certificates: readonly ProxyCertificate[];
-  /** By host: the thumbprint of the account that orders its certificate. The proxy answers the authority's questions. */
+  /** By host: the thumbprint of the account that orders its certificate, for answering ACME challenges. */
   readonly challenges: ReadonlyMap<string, string>;
 }
 
 export interface ProxyCertificate {
-  /** `<namespace>/<name>` of its Secret; undefined for the board's own certificate. */
+  /** `<namespace>/<name>` of the certificate's Secret; undefined for the board's own certificate. */
   readonly secret: string | undefined;
   readonly hosts: readonly string[];
 }
 
-/** What a board knows besides its Ingresses. The maps go by `<namespace>/<name>`. */
+/** The planner's inputs other than Ingresses. The maps are keyed by `<namespace>/<name>`. */
 export interface ProxySources {
   readonly services: ReadonlyMap<string, BoardService>;
   readonly classes?: readonly IngressClass[];
@@ -90,7 +90,7 @@ export interface ProxySources {
 /** `data` of a Secret: texts in base64. */
 export type SecretData = Readonly<Record<string, string>>;
 
-/** Begins the names of the pools that the proxy itself asks. No namespace has such a name. */
+/** The name prefix of the pools that the proxy itself calls. No namespace can have such a name. */
 export const signInPrefix = "sign_in.";
 
 const plainPool = {
@@ -104,12 +104,12 @@ const plainPool = {
   servers: [],
 } as const;
 
-/** Gets the requests of Ingresses that are left out, so that these reach no other Ingress's pods in their place. */
+/** Receives the requests of excluded Ingresses, so that they do not fall through to another Ingress's pods. */
 const leftOutPool: ProxyPool = { ...plainPool, name: "left-out", isClosed: true };
 
 /**
- * `ingresses`: those that this board serves, the oldest first. `leftOut`: names of Ingresses of which only hosts and paths
- * count. Their requests get the status 503.
+ * `ingresses`: those that this board serves, the oldest first. `leftOut`: names of Ingresses that keep only their hosts
+ * and paths. Their requests get the status 503.
  */
 export function planProxy(
   ingresses: readonly Ingress[],
@@ -129,9 +129,9 @@ export function planProxy(
     const pool = isLeftOut ? leftOutPool : poolOf(route, guards, sources);
     for (const each of guards.signIn === undefined ? [pool] : [pool, guards.signIn]) pools.set(each.name, each);
     if (guards.passwords !== undefined) passwords.set(guards.passwords.name, guards.passwords.users);
-    // The proxy may have refused the pattern. Then all that it may be about is closed.
+    // The proxy may have refused the pattern, so close every path that the pattern could match.
     const path =
-      isLeftOut && route.path?.kind === "pattern" ? { ...route.path, key: plainBeginning(route.path.key) } : route.path;
+      isLeftOut && route.path?.kind === "pattern" ? { ...route.path, key: literalPrefix(route.path.key) } : route.path;
     return { host: route.host, path, pool: pool.name };
   });
   return {
@@ -143,11 +143,11 @@ export function planProxy(
   };
 }
 
-function plainBeginning(pattern: string): string {
+function literalPrefix(pattern: string): string {
   return /^[\w/-]*/.exec(pattern)?.[0] ?? "";
 }
 
-/** What a route's password and sign-in need. Each is absent if it cannot be had. */
+/** The data for a route's password check and sign-in. Each field is absent if it is unavailable. */
 interface Guards {
   readonly passwords?: { readonly name: string; readonly users: Passwords };
   readonly signIn?: ProxyPool;
@@ -218,7 +218,7 @@ function serversOf(
   return { servers: targets.map(({ address, port }) => ({ address, port })), ...(external && { external }) };
 }
 
-/** An Ingress with several Services needs several cookies: each would replace the other's. */
+/** An Ingress with several Services needs one cookie for each, or they would overwrite each other. */
 function cookieOf({ ingress, settings, service }: IngressRoute): PoolCookie {
   const { defaultBackend, rules = [] } = ingress.spec;
   const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend))];

@@ -3,10 +3,10 @@ import type { Passwords } from "../contract/password-file.ts";
 import { hexEscaped } from "../contract/path-pattern.ts";
 import type { ProxyPlan } from "./proxy-plan.ts";
 
-/** In which the script names the pool that it asks. */
+/** The header in which the script names the pool to call. */
 export const signInHeader = "bramble-sign-in";
 
-/** By file name. `signInSocket`: where the proxy listens for its own questions. */
+/** Returns the scripts by file name. `signInSocket` is where the proxy listens for its own sign-in requests. */
 export function renderScripts({ pools, passwords }: ProxyPlan, signInSocket: string): ReadonlyMap<string, string> {
   const scripts = new Map<string, string>();
   if (pools.some(({ settings }) => settings.bodyBytesMax !== undefined)) scripts.set("limit.lua", limitScript);

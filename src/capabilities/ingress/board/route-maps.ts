@@ -4,19 +4,19 @@ import type { RoutePath } from "../contract/route-path.ts";
 
 export interface RoutePlace {
   readonly host: string;
-  /** Undefined for requests that no path is about. */
+  /** Undefined for requests that match no path. */
   readonly path: RoutePath | undefined;
   readonly pool: string;
 }
 
 export interface RouteMaps {
-  /** Names of pools by host and path, both in the spelling of `RoutePath.key`: `a.example.org%2Fshop`. */
+  /** Pool names by host and path, both encoded as in `RoutePath.key`: `a.example.org%2Fshop`. */
   readonly exact: ReadonlyMap<string, string>;
-  /** As `exact`; the longest counts, and ends with a slash. */
+  /** Keyed like `exact`. Each prefix ends with a slash, and the longest match wins. */
   readonly prefixes: ReadonlyMap<string, string>;
-  /** By a regular expression for host and decoded path. The first counts. */
+  /** Keyed by a regular expression for host and decoded path. The first match wins. */
   readonly patterns: ReadonlyMap<string, string>;
-  /** By host, for requests that no path is about. */
+  /** Keyed by host, for requests that match no path. */
   readonly defaults: ReadonlyMap<string, string>;
 }
 

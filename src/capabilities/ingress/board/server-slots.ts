@@ -1,16 +1,16 @@
 /**
- * Gives each server of a pool a place in the proxy's configuration, and keeps places free. So pods come and go without a
- * reload: the proxy is told the difference.
+ * Assigns each server of a pool a slot in the proxy's configuration, and keeps spare slots. So pods can be added and
+ * removed through runtime commands, without a reload.
  */
 import type { ProxyPool, ProxyServer } from "./proxy-plan.ts";
 
-/** By the name of the pool; undefined is a free place. */
+/** By pool name; undefined marks a free slot. */
 export type ServerSlots = ReadonlyMap<string, readonly (ProxyServer | undefined)[]>;
 
-/** Places of a rollout, which starts new pods before it ends old ones. */
+/** Spare slots for a rollout, which starts new pods before it ends old ones. */
 const freeSlotsMin = 2;
 
-/** A server that was there before keeps its place, and with it its connections. */
+/** An existing server keeps its slot, and so its connections. */
 export function assignSlots(before: ServerSlots, pools: readonly ProxyPool[]): ServerSlots {
   return new Map(pools.map(({ name, servers }) => [name, slotsOf(before.get(name) ?? [], servers)]));
 }
@@ -31,7 +31,7 @@ function slotsOf(
   return slots;
 }
 
-/** Commands for HAProxy that change one state into another with the same pools and numbers of places. */
+/** The HAProxy commands that change `before` into `after`. Both must have the same pools and slot counts. */
 export function slotCommands(before: ServerSlots, after: ServerSlots): readonly string[] {
   return Array.from(after).flatMap(([pool, slots]) =>
     slots.flatMap((server, index) => {

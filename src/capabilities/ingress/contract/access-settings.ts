@@ -1,34 +1,34 @@
-/** Reads the settings of an Ingress that keep visitors away. Where one of them cannot be obeyed, nobody may come. */
+/** Reads the access restrictions of an Ingress. If one of them cannot be enforced, all requests are refused. */
 
 import { dnsSubdomain } from "../../../api/validation/names.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { readAddressList } from "./address-list.ts";
-import { type AskedUrl, readAskedUrl, readSignInUrl } from "./sign-in-url.ts";
+import { type AuthUrl, readAuthUrl, readSignInUrl } from "./sign-in-url.ts";
 
 export interface AccessSettings {
-  /** Visitors outside of these get 403; everybody may come where it is undefined. */
+  /** Visitors outside these networks get 403. Undefined allows all addresses. */
   readonly allowedSources: readonly string[] | undefined;
   readonly deniedSources: readonly string[];
   readonly password: PasswordSettings | undefined;
   readonly signIn: SignInSettings | undefined;
-  /** Whether one of allowlist, password and sign-in admits a visitor. Otherwise all must. */
+  /** Whether passing one of allowlist, password and sign-in is enough. Otherwise a visitor must pass all. */
   readonly isOneEnough: boolean;
 }
 
 export interface PasswordSettings {
-  /** In the Ingress's namespace. */
+  /** A Secret in the Ingress's namespace. */
   readonly secretName: string;
-  /** Whether each key of the Secret is a user. Otherwise one key has a file of `htpasswd`. */
+  /** Whether each key of the Secret is a user. Otherwise one key holds an `htpasswd` file. */
   readonly isMap: boolean;
   readonly realm: string;
 }
 
 /** A service decides on each request (forward authentication). */
 export interface SignInSettings {
-  readonly url: AskedUrl;
+  readonly url: AuthUrl;
   readonly method: string;
-  /** Where visitors go whom the service does not know. May have variables. */
+  /** The page to which unauthenticated visitors are redirected. May contain variables. */
   readonly page: string | undefined;
   /** Headers of the service's answer that the application gets, in lower case. */
   readonly headers: readonly string[];
@@ -44,7 +44,7 @@ export const openAccess: AccessSettings = {
 
 export interface ReadAccess {
   readonly access: AccessSettings;
-  /** By the key of the annotation: why it cannot be obeyed. */
+  /** Why an annotation cannot be enforced, by its key. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
@@ -63,14 +63,14 @@ interface Values {
   readonly secretName: string;
   readonly isMap: boolean;
   readonly realm: string;
-  readonly url: AskedUrl;
+  readonly url: AuthUrl;
   readonly method: string;
   readonly page: string;
   readonly parameter: string;
   readonly headers: readonly string[];
 }
 
-/** Returns what the value says, or why it cannot be obeyed. */
+/** Returns the parsed settings, or why the value cannot be enforced. */
 type Reader = (value: string, namespace: string) => Partial<Values> | string;
 
 const allowlist: Reader = (value) => {
@@ -99,7 +99,7 @@ const readers: Readonly<Record<string, Reader>> = {
   "auth-secret-type": (value) =>
     /^auth-(file|map)$/i.test(value) ? { isMap: /map/i.test(value) } : "it must be auth-file or auth-map",
   "auth-realm": (value) => ({ realm: value.replace(/[^ -~]|["\\]/g, " ").slice(0, 200) }),
-  "auth-url": readAskedUrl,
+  "auth-url": readAuthUrl,
   "auth-method": (value) =>
     /^(GET|HEAD|POST|PUT|OPTIONS)$/i.test(value) ? { method: value.toUpperCase() } : "it must be a method such as GET",
   "auth-signin": readSignInUrl,
@@ -114,12 +114,12 @@ const readers: Readonly<Record<string, Reader>> = {
     usualSnippet.test(value) ? {} : "of snippets, only those that set X-Forwarded headers are understood",
 };
 
-/** A protection that is switched off asks for nothing. */
+/** A restriction that is switched off does not count as an access setting. */
 export function isAccessSetting(name: string, value: string): boolean {
   return Object.hasOwn(readers, name) && (name.endsWith("source-range") || !/^(false|off|none|)$/i.test(value));
 }
 
-/** `waived`: keys of annotations without which the site is to be served. */
+/** `waived` lists the annotation keys that the user allows the site to be served without. */
 export function readAccess(
   annotations: readonly AccessAnnotation[],
   namespace: string,
@@ -137,7 +137,7 @@ export function readAccess(
     }
     for (const [field, said] of Object.entries(read)) {
       const other = keys.get(field);
-      if (other !== undefined && !saySame(said, ownValue<unknown>(values, field)))
+      if (other !== undefined && !areEquivalent(said, ownValue<unknown>(values, field)))
         faults.set(key, `it contradicts ${other}`);
       keys.set(field, key);
     }
@@ -151,7 +151,7 @@ export function readAccess(
   return { access: accessOf(values), faults };
 }
 
-/** Half a protection must not leave a site open. */
+/** An incomplete restriction must not leave a site open. */
 const dependencies: readonly (readonly [field: keyof Values, needed: keyof Values, name: string])[] = [
   ["isBasic", "secretName", "auth-secret"],
   ["secretName", "isBasic", "auth-type"],
@@ -159,7 +159,7 @@ const dependencies: readonly (readonly [field: keyof Values, needed: keyof Value
   ["headers", "url", "auth-url"],
 ];
 
-function saySame(one: unknown, other: unknown): boolean {
+function areEquivalent(one: unknown, other: unknown): boolean {
   const ordered = (value: unknown) => (Array.isArray(value) ? Array.from(new Set(value)).sort() : value);
   return sameJson(ordered(one), ordered(other));
 }
@@ -171,12 +171,12 @@ function accessOf(values: Partial<Values>): AccessSettings {
     allowedSources: allowed,
     deniedSources: denied,
     password: isBasic && secretName !== undefined ? { secretName, isMap, realm } : undefined,
-    signIn: url && { url, method, page: page && withWayBack(page, parameter), headers },
+    signIn: url && { url, method, page: page && withReturnUrl(page, parameter), headers },
     isOneEnough,
   };
 }
 
-function withWayBack(page: string, parameter: string): string {
+function withReturnUrl(page: string, parameter: string): string {
   if (new RegExp(`[?&]${parameter}=`).test(page)) return page;
   return `${page}${page.includes("?") ? "&" : "?"}${parameter}=$scheme://$http_host$escaped_request_uri`;
 }

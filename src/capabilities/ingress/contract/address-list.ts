@@ -3,7 +3,7 @@
 import { isIpAddress } from "../../../api/validation/network.ts";
 import { formatPrefix, parseNetwork } from "../../../lib/ipv4.ts";
 
-/** Networks in their usual spelling, or why the text is no such list. */
+/** Returns the networks in canonical form, or why the text is invalid. */
 export function readAddressList(text: string): readonly string[] | string {
   const entries = text.split(/[\s,;]+/).filter((entry) => entry !== "");
   const networks = entries.map(networkOf);

@@ -1,4 +1,4 @@
-/** Reads what the annotations of an IngressClass say about all of its sites. */
+/** Reads the annotations of an IngressClass, which apply to all of its sites. */
 
 import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
@@ -9,7 +9,7 @@ import { readAddressList } from "./address-list.ts";
 export const alsoServesAnnotation = "bramble.io/also-serves";
 /** `true`: the sites are served at the boards' IPv6 addresses, too. */
 export const ipv6Annotation = "bramble.io/ipv6";
-/** Addresses of proxies in front of the boards, whose `X-Forwarded` headers are believed. */
+/** Addresses of proxies in front of the boards, whose `X-Forwarded` headers are trusted. */
 const trustedProxiesAnnotation = "bramble.io/trusted-proxies";
 
 export interface ClassSettings {

@@ -13,9 +13,9 @@ import { ownValue } from "../../../lib/own-value.ts";
 
 type Annotations = Readonly<Record<string, string>>;
 
-/** The prefixes whose settings Bramble reads. Its own comes last, so that it counts. */
+/** The prefixes whose settings Bramble reads. Bramble's own comes last, so that it takes precedence. */
 export const readPrefixes = ["nginx.ingress.kubernetes.io/", "ingress.bramble.io/"] as const;
-/** On an Ingress: keys of annotations, separated by commas. The site is served although they are not obeyed. */
+/** On an Ingress: comma-separated annotation keys. The site is served although these are not enforced. */
 export const serveWithoutAnnotation = "ingress.bramble.io/serve-without";
 
 /** Matches whole words of a text such as `auth-tls-secret`. */
@@ -34,17 +34,17 @@ const access = anyWord(
   "(white|black|allow|deny|block)-?list(ed|ing)?|source-ranges?|(allowed|denied|blocked)-[a-z]+|acls?|waf[a-z0-9]*",
   "mtls|client-(ca|certs?|certificates?)|verify-client|middlewares?|snippets?|modsecurity|owasp",
 );
-/** These restrict access in the annotations of proxies, and mean many things elsewhere. */
+/** These words restrict access in proxy annotations, but are ambiguous elsewhere. */
 const proxyAccess = anyWord(
   "allow|deny|block|access|restrict[a-z]*|satisfy|polic(y|ies)|plugins?|filters?|predicates?|cidrs?|security-groups?",
   "internal|private|tls-options?|entry-?points?|(permanent|temporal|request)-redirect|lua|config",
 );
-/** These have a word about access, and keep nobody out. */
+/** These names contain a word about access, but restrict nothing. */
 const exceptions = anyWord(
   "cors|limit-(white|allow)list|access-log|retry-policy|(tls|ssl)-(negotiation-)?policy|allow-http",
   "allow-(public-unauthenticated-access|websockets|spdy)",
 );
-/** What proxies are told besides access: how to reach the application, and how to encrypt. */
+/** Proxy settings unrelated to access: how to reach the application, and how to encrypt. */
 const harmless = anyWord(
   "class|timeouts?|buffer(s|ing)?|size|retry|retries|keepalive|websockets?|grpc|http2|h2|protocols?|serversscheme",
   "serverstransport|ssl|tls|https|hsts|acme|cert|certificate|ciphers?|redirect|rewrites?|strip|app-root|regex|path-type",
@@ -64,10 +64,10 @@ export function isForOtherProxy(key: string): boolean {
   return proxies.test(owner) && name !== "ingress-class";
 }
 
-/** Of an Ingress's annotation that Bramble does not obey. */
+/** Whether an Ingress annotation that Bramble ignores may be an access restriction. */
 export function mayRestrictAccess(key: string, value: string): boolean {
   const { owner, name } = wordsOf(key);
-  if (tools.test(owner) || asksForNothing(name, value)) return false;
+  if (tools.test(owner) || restrictsNothing(name, value)) return false;
   if (access.test(`${owner}-${name}`)) return true;
   return (proxies.test(owner) && proxyAccess.test(name)) || (isForOtherProxy(key) && !harmless.test(name));
 }
@@ -77,7 +77,7 @@ export function guardsOfService(annotations: Annotations = {}): readonly string[
   return Object.entries(annotations)
     .filter(([key, value]) => {
       const { owner, name } = wordsOf(key);
-      if (!proxies.test(owner) || tools.test(owner) || asksForNothing(name, value)) return false;
+      if (!proxies.test(owner) || tools.test(owner) || restrictsNothing(name, value)) return false;
       return access.test(name) || proxyAccess.test(name);
     })
     .map(([key]) => key)
@@ -96,12 +96,12 @@ export function waivedGuards(annotations: Annotations | undefined): readonly str
   return (ownValue(annotations, serveWithoutAnnotation) ?? "").split(/[\s,]+/).filter((key) => key !== "");
 }
 
-function asksForNothing(name: string, value: string): boolean {
+function restrictsNothing(name: string, value: string): boolean {
   const text = value.trim().toLowerCase();
   if (exceptions.test(name)) return true;
   if (/entry-?points$/.test(name) && publicEntryPoints.test(text)) return true;
   if (name === "scheme" && text === "internet-facing") return true;
-  // An empty list of those who may come admits nobody.
+  // An empty allowlist admits nobody.
   return /^(false|off|none|)$/.test(text) && !/allow|white|public/.test(name);
 }
 
@@ -110,6 +110,6 @@ function wordsOf(key: string): { readonly owner: string; readonly name: string }
   const [prefix = "", name = prefix] = key.split("/");
   const dashed = (text: string) => text.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   const parted = name.replace(/([a-z]{2})([A-Z][a-z])/g, "$1-$2");
-  // Capitals may part words, or be a whim.
+  // Capital letters may separate words, or be arbitrary.
   return { owner: dashed(prefix), name: access.test(dashed(name)) ? dashed(name) : dashed(parted) };
 }

@@ -11,16 +11,16 @@ import { alsoServesAnnotation, classSettings } from "./class-settings.ts";
 export const ownClassName = "bramble";
 /** The `spec.controller` of the classes that the boards serve themselves. */
 export const ownController = "bramble.io/ingress";
-/** What the class of a new fleet serves besides. An existing fleet is left as it is: it would publish sites. */
+/** Other classes that a new fleet's class also serves. Existing fleets are unchanged, or sites would be exposed. */
 export const usualOtherClasses = ["traefik", "nginx"] as const;
-/** On an Ingress: its class, as it was given before there was `spec.ingressClassName`. */
+/** On an Ingress: the legacy way to name its class, from before `spec.ingressClassName`. */
 export const olderClassAnnotation = "kubernetes.io/ingress.class";
 /** On an IngressClass: the labels of the boards that serve it, such as `site=home`. Without it, all boards do. */
 const boardsAnnotation = "bramble.io/boards";
 /** On an IngressClass: Ingresses that name no class get this one. */
 export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-class";
 
-/** The class that is given to Ingresses without one. Of several the youngest counts, as in Kubernetes. */
+/** The class for Ingresses that name none. Among several defaults the newest wins, as in Kubernetes. */
 export function defaultIngressClass(classes: readonly IngressClass[]): IngressClass | undefined {
   const [youngest] = classes
     .filter(({ metadata }) => ownValue(metadata.annotations, defaultClassAnnotation) === "true")
@@ -62,14 +62,14 @@ export function isOwnClass(ingressClass: IngressClass | undefined): ingressClass
   return ingressClass?.spec.controller === ownController;
 }
 
-/** Whether a board with these labels serves the class. If the class names its boards wrongly, none does. */
+/** Whether a board with these labels serves the class. If the class's selector is invalid, no board does. */
 export function servesClass(labels: Labels | undefined, ingressClass: IngressClass | undefined): boolean {
   if (!isOwnClass(ingressClass)) return false;
   const selector = parseLabelSelector(ownValue(ingressClass.metadata.annotations, boardsAnnotation) ?? "");
   return selector.ok && matchesRequirements(selector.requirements, labels);
 }
 
-/** The Ingresses that a board with these labels serves, the oldest first: it has precedence. */
+/** The Ingresses that a board with these labels serves, the oldest first, because the oldest has precedence. */
 export function servedIngresses(
   labels: Labels | undefined,
   ingresses: Iterable<Ingress>,

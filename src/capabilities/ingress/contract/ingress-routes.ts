@@ -1,4 +1,4 @@
-/** Lists where the Ingresses of a board route requests, and which of them ask for something that cannot be done. */
+/** Lists the routes of a board's Ingresses, and the Ingresses that request something unsupported. */
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import type { IngressBackend } from "../../../api/kinds/networking/ingress-spec.ts";
 import { serveWithoutAnnotation, waivedGuards } from "./foreign-guards.ts";
@@ -11,14 +11,14 @@ export const anyHost = "*";
 export interface IngressRoute {
   readonly ingress: Ingress;
   readonly settings: IngressSettings;
-  /** The Ingress asks for protection that does not exist here: nobody may pass. */
+  /** Whether all requests are refused, because the Ingress requests a restriction that cannot be enforced. */
   readonly isClosed: boolean;
   /** `a.example.org`, `*.example.org` for one label more, or `anyHost`. */
   readonly host: string;
-  /** Undefined for the Ingress's default backend, which gets the requests that no path is about. */
+  /** Undefined for the Ingress's default backend, which gets the requests that match no path. */
   readonly path: RoutePath | undefined;
   readonly service: NonNullable<IngressBackend["service"]>;
-  /** Whether HTTP requests are to come again by HTTPS. */
+  /** Whether HTTP requests are redirected to HTTPS. */
   readonly redirects: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface IngressRoutes {
 /** `guardsOfService` of the Service with this name in the Ingress's namespace. */
 export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
 
-/** `ingresses`: the oldest first. A host and path belongs to the first that names it. */
+/** `ingresses` must be sorted oldest first. A host and path belong to the first Ingress that names them. */
 export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: ServiceGuards = () => []): IngressRoutes {
   const problems: IngressProblem[] = [];
   const holders = new Map<string, IngressRoute>();
@@ -45,7 +45,7 @@ export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: Serv
       const key = placeOf(route);
       const holder = holders.get(key)?.ingress;
       if (holder === undefined) holders.set(key, route);
-      // The default for every host is a fallback, and may stand in many Ingresses.
+      // The default backend for all hosts is only a fallback, so many Ingresses may define it.
       else if (holder !== ingress && route.path !== undefined)
         problems.push({
           ingress,
@@ -101,12 +101,12 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
     }
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
     const [first] = http?.paths ?? [];
-    // The redirection needs a route, also where no path is about `/`.
+    // The redirect needs a route, even if no path matches `/`.
     if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRoot(each, host)))
       add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
   }
   if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
-  const closure = closureMessage(own, faults, ofServices, waived);
+  const closure = closedSiteMessage(own, faults, ofServices, waived);
   if (closure !== undefined) complain("AccessNotRestricted", closure);
   return routes;
 }
@@ -116,7 +116,7 @@ function isRoot({ host, path }: IngressRoute, wanted: string): boolean {
 }
 
 /** `own` and `ofServices`: keys of the annotations that close the site. Undefined if there are none. */
-function closureMessage(
+function closedSiteMessage(
   own: readonly string[],
   faults: ReadonlyMap<string, string>,
   ofServices: ReadonlyMap<string, readonly string[]>,
@@ -134,11 +134,11 @@ function closureMessage(
 export interface CertifiedHost {
   readonly host: string;
   readonly ingress: Ingress;
-  /** In the Ingress's namespace; undefined where it names none, and the fleet's own certificate must do. */
+  /** A Secret in the Ingress's namespace; undefined if the Ingress names none and uses the fleet's own certificate. */
   readonly secretName: string | undefined;
 }
 
-/** The hosts with a certificate. `ingresses`: the oldest first, since the first that names a host counts. */
+/** The hosts with a certificate. `ingresses` must be sorted oldest first: the first to name a host wins. */
 export function certifiedHosts(ingresses: readonly Ingress[]): readonly CertifiedHost[] {
   const found = new Map<string, CertifiedHost>();
   for (const ingress of ingresses) {
@@ -151,14 +151,14 @@ export function certifiedHosts(ingresses: readonly Ingress[]): readonly Certifie
   return Array.from(found.values());
 }
 
-/** `<namespace>/<name>` of the Secrets with its certificates. */
+/** `<namespace>/<name>` of the Secrets that hold the Ingress's certificates. */
 export function certificateSecrets({ metadata, spec }: Ingress): readonly string[] {
   return (spec.tls ?? []).flatMap(({ secretName }) =>
     secretName ? [`${metadata.namespace ?? ""}/${secretName}`] : [],
   );
 }
 
-/** Likewise, of all Secrets that its proxies need. */
+/** `<namespace>/<name>` of all Secrets that the proxies need for the Ingress. */
 export function secretsOfIngress(ingress: Ingress): readonly string[] {
   const { password } = readIngressSettings(ingress.metadata).settings.access;
   return [

@@ -27,7 +27,7 @@ import { pathLengthMax } from "./route-path.ts";
 const timeoutSecondsMax = 2_147_483;
 /** Some browsers count a cookie's life in 31 bits. */
 const cookieSecondsMax = 2 ** 31 - 1;
-/** Each request under way may fill two buffers of this size. */
+/** Each request in progress may fill two buffers of this size. */
 const headerBytesLimit = 256 << 10;
 
 export interface IngressSettings {
@@ -36,13 +36,13 @@ export interface IngressSettings {
   /** Undefined for no limit. */
   readonly bodyBytesMax: number | undefined;
   readonly connectSeconds: number | undefined;
-  /** The longest silence of the application. */
+  /** Timeout for reading from the application. */
   readonly readSeconds: number | undefined;
   /** Replaces the request's path. May contain `$1` and `$2`. */
   readonly rewriteTarget: string | undefined;
   /** Whether paths are patterns, such as `/api(/|$)(.*)`. */
   readonly usesPatterns: boolean;
-  /** Each client stays with its pod by a cookie. */
+  /** Whether a cookie pins each client to its pod. */
   readonly isSticky: boolean;
   readonly cookieName: string;
   readonly cookieSeconds: number | undefined;
@@ -52,11 +52,11 @@ export interface IngressSettings {
   readonly access: AccessSettings;
   /** Where requests for `/` are sent. */
   readonly appRoot: string | undefined;
-  /** Of all headers of a request, or of an answer. */
+  /** Size limit for all headers of a request or a response. */
   readonly headerBytesMax: number;
   /** The `Host` that the application sees instead of the client's. */
   readonly upstreamHost: string | undefined;
-  /** The name of the issuer of which Bramble orders the certificates; undefined if a person provides them. */
+  /** The issuer from which Bramble orders the certificates; undefined if the user provides them. */
   readonly certificateIssuer: string | undefined;
 }
 
@@ -64,11 +64,11 @@ export type BackendProtocol = "http" | "https" | "grpc" | "grpcs";
 
 export interface ReadSettings {
   readonly settings: IngressSettings;
-  /** Annotations without effect, or with less: `<annotation> has no effect: <reason>`. */
+  /** Annotations that are fully or partly ignored: `<annotation> has no effect: <reason>`. */
   readonly ignored: readonly string[];
-  /** Annotations that may restrict access and cannot be obeyed. Nobody may reach the application then. */
+  /** Annotations that may restrict access but cannot be enforced. If there are any, all requests are refused. */
   readonly unprotected: readonly string[];
-  /** Why, for those of them that are obeyed with another value. */
+  /** The reasons, for those `unprotected` annotations that another value would make enforceable. */
   readonly faults: ReadonlyMap<string, string>;
 }
 
@@ -92,15 +92,15 @@ export const usualSettings: IngressSettings = {
   certificateIssuer: undefined,
 };
 
-/** The settings, or the values that would be understood. `limit`: applies in place of a value that is too large. */
+/** The settings, or a description of the valid values. `limit` replaces a value that is too large. */
 type Read = (Partial<IngressSettings> & { readonly limit?: string }) | string;
 type Reader = (value: string) => Read;
 
 const aPath = `a path that begins with /, of at most ${pathLengthMax} characters`;
 
 const readers: Readonly<Record<string, Reader>> = {
-  "ssl-redirect": (value) => whether(value, (isSet) => ({ redirect: isSet ? "certified" : "never" })),
-  "force-ssl-redirect": (value) => whether(value, (isSet) => (isSet ? { redirect: "always" } : {})),
+  "ssl-redirect": (value) => booleanSetting(value, (isSet) => ({ redirect: isSet ? "certified" : "never" })),
+  "force-ssl-redirect": (value) => booleanSetting(value, (isSet) => (isSet ? { redirect: "always" } : {})),
   "proxy-body-size": (value) => {
     const bytes = byteCount(value);
     return bytes === undefined
@@ -119,7 +119,7 @@ const readers: Readonly<Record<string, Reader>> = {
   "proxy-read-timeout": (value) => seconds(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
   "rewrite-target": (value) =>
     value.startsWith("/") && !/[?#\s]/.test(value) && value.length <= pathLengthMax ? { rewriteTarget: value } : aPath,
-  "use-regex": (value) => whether(value, (usesPatterns) => ({ usesPatterns })),
+  "use-regex": (value) => booleanSetting(value, (usesPatterns) => ({ usesPatterns })),
   affinity: (value) => (value === "cookie" ? { isSticky: true } : "cookie"),
   "session-cookie-name": (value) =>
     /^[\w-]{1,64}$/.test(value) ? { cookieName: value } : "letters, digits, - and _, at most 64",
@@ -143,7 +143,7 @@ const readers: Readonly<Record<string, Reader>> = {
 
 const protocols: readonly BackendProtocol[] = ["http", "https", "grpc", "grpcs"];
 
-/** These ask for what happens anyway, or concern how nginx works inside. */
+/** These annotations request the default behaviour, or concern nginx internals. */
 const needless =
   /^(proxy-(request-)?buffering|proxy-buffers-(size|number)|auth-(cache|keepalive).*|auth-always-set-cookie|proxy-busy-buffers-size|proxy-max-temp-file-size|proxy-http-version|proxy-send-timeout|proxy-next-upstream.*|client-body-buffer-size|websocket-services|affinity-mode|affinity-canary-behavior|session-cookie-(hash|change-on-failure|conditional-samesite-none|secure)|service-upstream|ssl-prefer-server-ciphers)$/;
 
@@ -155,7 +155,7 @@ export function readIngressSettings({
   const ignored: string[] = [];
   const unprotected: string[] = [];
   const guards: AccessAnnotation[] = [];
-  // Other proxies' come first and Bramble's own last, so that these count.
+  // Other proxies' annotations come first and Bramble's own last, so that Bramble's take precedence.
   const entries = Object.entries(annotations)
     .sort(byKey)
     .sort(([one], [other]) => prefixIndex(one) - prefixIndex(other));
@@ -192,7 +192,10 @@ function byKey([one]: readonly [string, string], [other]: readonly [string, stri
   return one < other ? 1 : -1;
 }
 
-function whether(value: string, use: (isSet: boolean) => Partial<IngressSettings>): Partial<IngressSettings> | string {
+function booleanSetting(
+  value: string,
+  use: (isSet: boolean) => Partial<IngressSettings>,
+): Partial<IngressSettings> | string {
   return value === "true" || value === "false" ? use(value === "true") : "true or false";
 }
 

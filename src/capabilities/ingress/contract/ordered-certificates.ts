@@ -7,14 +7,14 @@ import { anyHost } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 
 /**
- * On an IngressClass: the thumbprint of the fleet's ACME account key. With it, every board can answer every question of the
- * certificate authority, and needs no message about the single order.
+ * On an IngressClass: the thumbprint of the fleet's ACME account key. With it, every board can answer any ACME
+ * challenge without being told about the order.
  */
 export const thumbprintAnnotation = "bramble.io/acme-thumbprint";
 
 export interface OrderedCertificate {
   readonly issuer: string;
-  /** The name of the Secret for it. */
+  /** The name of the Secret that will hold the certificate. */
   readonly secretName: string;
   /** `anyHost` for a rule without a host. */
   readonly hosts: readonly string[];
@@ -29,7 +29,7 @@ export function orderedCertificates({ metadata, spec }: Ingress): readonly Order
   );
 }
 
-/** Undefined unless it is the SHA-256 hash of a key in base64url (RFC 7638). */
+/** Undefined unless the annotation is a key's SHA-256 hash in base64url (RFC 7638). */
 export function thumbprintOf(ingressClass: IngressClass | undefined): string | undefined {
   const text = ownValue(ingressClass?.metadata.annotations, thumbprintAnnotation) ?? "";
   return /^[\w-]{43}$/.test(text) ? text : undefined;

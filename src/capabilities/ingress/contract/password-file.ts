@@ -8,14 +8,14 @@ import type { PasswordSettings } from "./access-settings.ts";
 /** Hashes of passwords by user. */
 export type Passwords = ReadonlyMap<string, string>;
 
-/** The proxy computes a hash of each when it loads. */
+/** Limited because the proxy computes a hash for each user when it loads. */
 const usersMax = 500;
-/** A higher cost keeps a small board's proxy from all other requests for seconds. */
+/** A higher cost would block a small board's proxy for seconds. */
 const bcryptCostMax = 12;
 
-/** The proxy checks these with a script of ours. */
+/** Hash formats that the proxy checks with Bramble's Lua script. */
 const scriptedHash = /^(\$apr1\$[^$\s:]{0,8}\$[./\w]{22}|\{SHA\}[+/\w]{27}=|\{SSHA\}[+/\w]{28,200}={0,2})$/;
-/** And these with the system's `crypt`. */
+/** Hash formats that the proxy checks with the system's `crypt`. */
 const systemHash =
   /^(\$2[aby]\$\d\d\$[./\w]{53}|\$1\$[./\w]{0,8}\$[./\w]{22}|\$[56]\$(rounds=\d{4,5}\$)?[./\w]{0,16}\$[./\w]{43,86}|[./A-Za-z0-9]{13})$/;
 
@@ -23,7 +23,7 @@ export function isSystemHash(hash: string): boolean {
   return systemHash.test(hash);
 }
 
-/** `data`: of the Secret, undefined if there is none. Returns cause and remedy, without a hash, if it cannot be used. */
+/** `data` is the Secret's, or undefined if it is missing. On failure returns cause and remedy, never a hash. */
 export function readPasswords(
   data: Readonly<Record<string, string>> | undefined,
   { secretName, isMap }: PasswordSettings,
@@ -51,7 +51,7 @@ function readLines(lines: readonly string[]): Passwords | string {
   for (const [index, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;
     const [user = "", written = ""] = line.trim().split(":");
-    // Compose files and Traefik's labels have every $ twice.
+    // Compose files and Traefik's labels double every $.
     const hash = written.startsWith("$$") ? written.replaceAll("$$", "$") : written;
     if (!/^[^\p{Cc},]{1,255}$/u.test(user) || !(scriptedHash.test(hash) || isSystemHash(hash)))
       return `line ${index + 1} is not USER:HASH in a known format: write it with htpasswd -B or openssl passwd -apr1`;

@@ -1,4 +1,4 @@
-/** Spells paths as regular expressions for the proxy: without spaces and quotes, and only with what all dialects read alike. */
+/** Encodes paths as regular expressions for the proxy: without spaces or quotes, and only with portable syntax. */
 
 const escaped = String.raw`\\[dDwWsS!-/:-@[-\x60{-~]`;
 const tokens = new RegExp(
@@ -13,7 +13,7 @@ const tokens = new RegExp(
   "guy",
 );
 
-/** Undefined unless the text is a regular expression of that kind. */
+/** Undefined unless the text is a regular expression in that portable syntax. */
 export function readPathPattern(text: string): string | undefined {
   // Patterns ignore case anyway.
   const source = text.replace(/^\^?(\(\?i\))?\^?/, "");

@@ -1,15 +1,15 @@
-/** Reads the paths of Ingresses: which requests one is about, and the parts of a request's path that a rewrite may use. */
+/** Parses Ingress paths: which requests they match, and which parts of a request's path a rewrite may use. */
 import type { IngressPath } from "../../../api/kinds/networking/ingress-spec.ts";
 import { readPathPattern } from "./path-pattern.ts";
 
 export interface RoutePath {
   readonly kind: "exact" | "prefix" | "pattern";
   /**
-   * The path in one spelling: decoded, then everything but letters, digits and `-._~` encoded, slashes too. A prefix has no
-   * slash at its end. Of a pattern, as `readPathPattern` spells it.
+   * The canonical path: decoded, then everything but letters, digits and `-._~` encoded, slashes too. A prefix has no
+   * trailing slash. For a pattern, the result of `readPathPattern`.
    */
   readonly key: string;
-  /** How many elements it has: `/shop/cart` has two. */
+  /** The number of path elements: `/shop/cart` has two. */
   readonly elements: number;
   /** What `$1` and `$2` of a rewrite stand for, with the request `/api/x` for the path `/api`. */
   readonly captures: readonly Capture[];
@@ -21,7 +21,7 @@ export type Capture = "slash" | "rest" | "slashAndRest";
 /** Encoded, a path may be nine times as long, and HAProxy reads lines of 16 kB from its maps. */
 export const pathLengthMax = 1024;
 
-/** Endings of regular expressions that people write for nginx, and their groups. With these a pattern is a prefix. */
+/** Common endings of nginx path patterns, and their groups. A pattern with such an ending is treated as a prefix. */
 const endings: readonly (readonly [ending: string, captures: readonly Capture[]])[] = [
   ["(/|$)(.*)", ["slash", "rest"]],
   ["(/.*)?", ["slashAndRest"]],
@@ -33,9 +33,9 @@ const endings: readonly (readonly [ending: string, captures: readonly Capture[]]
 
 /** `isPattern`: the path may be a regular expression. Returns undefined for one that is not understood. */
 export function readRoutePath({ path = "", pathType }: IngressPath, isPattern: boolean): RoutePath | undefined {
-  if (pathType === "Exact") return { kind: "exact", ...inOneSpelling(path), captures: [] };
+  if (pathType === "Exact") return { kind: "exact", ...canonicalPath(path), captures: [] };
   if (!isPattern) {
-    // As other controllers write a prefix.
+    // Other controllers write a prefix in this way.
     const plain = pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "") : path;
     return prefixOf(plain, []);
   }
@@ -48,20 +48,20 @@ export function readRoutePath({ path = "", pathType }: IngressPath, isPattern: b
 }
 
 function prefixOf(path: string, captures: readonly Capture[]): RoutePath {
-  const { key, elements } = inOneSpelling(path);
+  const { key, elements } = canonicalPath(path);
   return { kind: "prefix", key: key.replace(/%2F$/, ""), elements, captures };
 }
 
-function inOneSpelling(path: string): Pick<RoutePath, "key" | "elements"> {
+function canonicalPath(path: string): Pick<RoutePath, "key" | "elements"> {
   const key = encodePath(path).replace(/(%2F)+/g, "%2F");
   return { key, elements: key.split("%2F").filter((element) => element !== "").length };
 }
 
-/** Everything but letters, digits and `-._~` as `%XX`, slashes too. What is encoded already stays so. */
+/** Encodes everything but letters, digits and `-._~` as `%XX`, slashes too. Existing escapes are kept. */
 export function encodePath(path: string): string {
   return path
     .split(/((?:%[0-9a-f]{2})+)/i)
-    .map((part, index) => (index % 2 === 1 ? respelled(part) : encodeText(part)))
+    .map((part, index) => (index % 2 === 1 ? minimallyEncoded(part) : encodeText(part)))
     .join("");
 }
 
@@ -73,7 +73,7 @@ function encodeText(text: string): string {
 }
 
 /** The same bytes, encoded only where they must be. */
-function respelled(encoded: string): string {
+function minimallyEncoded(encoded: string): string {
   return encoded.toUpperCase().replace(/%([0-9A-F]{2})/g, (same, digits: string) => {
     const character = String.fromCharCode(Number.parseInt(digits, 16));
     return /[\w.~-]/.test(character) ? character : same;

@@ -12,7 +12,7 @@ export function findServicePort<Port extends { readonly name?: string | undefine
   return ports.find((each) => (name === undefined ? each.port === number : each.name === name));
 }
 
-/** The server that an ExternalName stands for. Its address is asked for with each request. */
+/** The server behind an ExternalName Service. Its address is resolved for each request. */
 export interface ExternalServer {
   readonly host: string;
   readonly port: number;

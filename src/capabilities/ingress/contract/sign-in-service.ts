@@ -3,7 +3,7 @@ import type { IngressRoute } from "./ingress-routes.ts";
 import type { BackendProtocol } from "./ingress-settings.ts";
 import { encodePath } from "./route-path.ts";
 import type { ExternalServer } from "./service-port.ts";
-import type { AskedUrl } from "./sign-in-url.ts";
+import type { AuthUrl } from "./sign-in-url.ts";
 
 export type SignInService = { readonly protocol: BackendProtocol } & (
   | { readonly namespace: string; readonly service: IngressRoute["service"] }
@@ -11,11 +11,11 @@ export type SignInService = { readonly protocol: BackendProtocol } & (
 );
 
 /**
- * A Service by its name, the Service behind one of `routes`, or a server elsewhere. Returns the reason if the address leads
- * nowhere. `hasService` takes `<namespace>/<name>`.
+ * Resolves to a named Service, the Service behind one of `routes`, or an external server. Returns the reason if the URL
+ * cannot be resolved. `hasService` takes `<namespace>/<name>`.
  */
 export function findSignInService(
-  { isHttps, host, port = isHttps ? 443 : 80, target }: AskedUrl,
+  { isHttps, host, port = isHttps ? 443 : 80, target }: AuthUrl,
   from: IngressRoute,
   routes: readonly IngressRoute[],
   hasService: (key: string) => boolean,
@@ -41,7 +41,7 @@ export function findSignInService(
   return { protocol: settings.protocol, namespace: ingress.metadata.namespace ?? "", service };
 }
 
-/** Among the paths of this very host. */
+/** Searches only the paths of exactly this host. */
 function routeOf(routes: readonly IngressRoute[], host: string, path: string): IngressRoute | undefined {
   const key = encodePath(path);
   const fitOf = (route: IngressRoute) => {

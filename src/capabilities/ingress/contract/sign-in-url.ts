@@ -1,7 +1,7 @@
 /** Reads the addresses of a sign-in service. They may have nginx's variables, which the proxy fills in for each request. */
 import { dnsSubdomain } from "../../../api/validation/names.ts";
 
-export interface AskedUrl {
+export interface AuthUrl {
   readonly isHttps: boolean;
   /** Undefined for the host of the request itself. */
   readonly host: string | undefined;
@@ -17,8 +17,8 @@ const variables = [
   ...["scheme", "pass_access_scheme", "request_uri", "escaped_request_uri", "request_method", "remote_addr"],
 ];
 
-/** The value of `auth-url`, or why it is none. */
-export function readAskedUrl(text: string): { readonly url: AskedUrl } | string {
+/** Parses the value of `auth-url`, or returns why it is invalid. */
+export function readAuthUrl(text: string): { readonly url: AuthUrl } | string {
   const plain = withoutBraces(text);
   const [, scheme, name = "", port, target = ""] =
     /^(https?|\$scheme):\/\/([^/:?#]+)(?::([1-9]\d{0,4}))?([/?][^#]*)?$/i.exec(plain) ?? [];
@@ -35,7 +35,7 @@ export function readAskedUrl(text: string): { readonly url: AskedUrl } | string 
   return faultIn(plain) ?? { url };
 }
 
-/** The value of `auth-signin`, or why it is none. */
+/** Parses the value of `auth-signin`, or returns why it is invalid. */
 export function readSignInUrl(text: string): { readonly page: string } | string {
   const page = withoutBraces(text);
   if (!/^((https?|\$scheme):\/)?\//i.test(page)) return "it must be an address such as https://auth.example.org/";

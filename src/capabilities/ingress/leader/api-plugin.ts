@@ -19,7 +19,7 @@ export const ingressApiPlugin: ApiPlugin = {
   firstObjects: ownClass,
 };
 
-/** A fleet of an earlier release may have a default class already, which stays the default. */
+/** A fleet of an earlier release may already have a default class, which stays the default. */
 async function ownClass(fleet: StartingFleet): Promise<readonly FirstObject[]> {
   const isDefault = defaultIngressClass(await fleet.list(ingressClassResource)) === undefined;
   const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };

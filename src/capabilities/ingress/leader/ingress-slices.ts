@@ -45,24 +45,24 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
   };
 }
 
-/** The annotations that say which class an Ingress has, and how requests are treated. */
+/** The annotations that set an Ingress's class and its request handling. */
 const isIngressAnnotation: IsKept = (key, value) => key === olderClassAnnotation || affectsSettings(key, value);
-/** Likewise for an IngressClass: whether it is the default, which boards serve it, and how. */
+/** The IngressClass annotations that boards need: whether it is the default, which boards serve it, and how. */
 const classAnnotations =
   /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint|also-serves|ipv6|trusted-proxies))$/;
 
 function ingressForBoards({ metadata, spec }: Ingress): SliceObject {
-  return reduced("networking.k8s.io/v1", "Ingress", metadata, agedMetadata(metadata, isIngressAnnotation), { spec });
+  return reduced("networking.k8s.io/v1", "Ingress", metadata, metadataWithAge(metadata, isIngressAnnotation), { spec });
 }
 
 function ingressClassForBoards({ metadata, spec }: IngressClass): SliceObject {
   const { controller } = spec;
-  const kept = agedMetadata(metadata, (key) => classAnnotations.test(key));
+  const kept = metadataWithAge(metadata, (key) => classAnnotations.test(key));
   return reduced("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });
 }
 
-/** With the age, which decides between two that want the same. */
-function agedMetadata(metadata: ObjectMeta, isKept: IsKept) {
+/** Keeps the creation time, which decides conflicts between two objects. */
+function metadataWithAge(metadata: ObjectMeta, isKept: IsKept) {
   const { uid, creationTimestamp } = metadata;
   return { uid, creationTimestamp, annotations: annotationsOf(metadata, isKept) };
 }

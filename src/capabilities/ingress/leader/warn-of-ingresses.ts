@@ -1,4 +1,4 @@
-/** Warns of what the boards do not obey in the Ingresses that they serve, and in the Services behind them. */
+/** Warns about settings that the boards ignore in their Ingresses, and in the Services behind them. */
 
 import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
 import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
@@ -13,7 +13,7 @@ import { classOf, isOwnClass, missingClassMessage } from "../contract/ingress-cl
 import { nameOf } from "../contract/ingress-routes.ts";
 import { ingressWarnings } from "../contract/ingress-warnings.ts";
 
-/** Of a change, only the warnings that it adds. */
+/** For an update, returns only the new warnings. */
 export const warnOfIngresses: MutatingStep = (context, { subresource, namespace, object, oldObject, warn }) => {
   const isGuarded = isService(object) && guardsOfService(object.metadata.annotations).length > 0;
   if (subresource !== undefined || !(isIngress(object) || isGuarded)) return object;

@@ -1,6 +1,6 @@
 /**
- * Orders certificates with the program `lego`. It answers no question of the authority itself: the boards' proxies do, with
- * the thumbprint of the account.
+ * Orders certificates with the program `lego`. The boards' proxies, not lego, answer the ACME challenges, using the
+ * account's thumbprint.
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -25,12 +25,12 @@ import { orderFailure } from "./order-failure.ts";
 const program = "lego";
 const timeoutMs = 5 * 60_000;
 const outputLengthMax = 100_000;
-/** A board may have to reload its proxy first. One that the leader cannot reach may still be reached by the authority. */
+/** A board may have to reload its proxy first. The authority may reach a board that the leader cannot reach. */
 const boardsAnswerWithinMs = 20_000;
 const askEveryMs = 500;
 
 export interface AcmeAuthorityOptions {
-  /** In memory, since private keys are there. */
+  /** An in-memory directory, because it holds private keys. */
   readonly directory: string;
   readonly clock: Clock;
   readonly log: Logger;
@@ -127,7 +127,7 @@ async function orderWith(
   }
 }
 
-/** Returns after a while if some never do. */
+/** Waits until the boards answer challenges, or until a timeout. */
 async function untilBoardsAnswer(
   { boards, hosts, accountKey }: CertificateOrder,
   clock: Clock,

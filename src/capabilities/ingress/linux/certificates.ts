@@ -7,12 +7,12 @@ import type { SecretData } from "../board/proxy-plan.ts";
 
 export type ReadCertificate =
   | { readonly kind: "usable"; readonly pem: string }
-  /** `reason` continues "the certificate of Secret x cannot be used: ". */
+  /** `reason` completes the sentence "the certificate of Secret x cannot be used: ". */
   | { readonly kind: "unusable"; readonly reason: string };
 
 const certificateBlocks = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-/** The chain and the key in one file, written anew, so that nothing else of the Secret comes along. */
+/** Re-encodes the chain and the key into one file, so that nothing else from the Secret is included. */
 export function readCertificate(data: SecretData): ReadCertificate {
   const [certificate, key] = ["tls.crt", "tls.key"].map((name) => Buffer.from(data[name] ?? "", "base64").toString());
   if (!certificate || !key) return { kind: "unusable", reason: "it must have tls.crt and tls.key" };
@@ -36,7 +36,7 @@ export function certificateFault(data: SecretData, hosts: readonly string[], now
   const certificate = new X509Certificate(read.pem);
   const { validToDate, subjectAltName = "" } = certificate;
   if (validToDate.getTime() <= nowMs) return `it expired on ${formatTime(validToDate.getTime())}`;
-  // Browsers read no other name of a certificate.
+  // Browsers check only the subject alternative names.
   const foreign = hosts.filter(
     (host) => certificate.checkHost(host.replace("*", "any"), { subject: "never" }) === undefined,
   );

@@ -1,4 +1,4 @@
-/** Serves Ingresses on a board: connects what the board is told of them to its proxy, and reports how that goes. */
+/** Serves Ingresses on a board: passes the board's Ingresses to its proxy, and reports the proxy's state. */
 import { podsService } from "../../../agent/agent-services.ts";
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
@@ -8,7 +8,7 @@ import { IngressView } from "../board/ingress-view.ts";
 import { certificateSecrets, nameOf } from "../contract/ingress-routes.ts";
 import { IngressProxy, type ProxyProblem, type ProxyState } from "./ingress-proxy.ts";
 
-/** In memory, since private keys are there. */
+/** An in-memory directory, because it holds private keys. */
 export const ingressDirectory = "/run/bramble/ingress";
 
 export const ingressPart = definePart({ name: "ingress", startsBefore: [podsService], start: startIngress });
@@ -27,9 +27,9 @@ async function startIngress(context: BoardPartContext): Promise<RunningPart> {
     httpsPort: board.ingressPorts.https || undefined,
     onState: stateReporter(context, view),
   });
-  // An earlier process may have left Ingresses served.
+  // The proxy of an earlier process may still be serving Ingresses.
   if (proxy.ports.length > 0) reporter.node.annotate({ [ingressPortsAnnotation]: proxy.ports.join(",") });
-  // The proxy of an earlier process goes on until the Services are known.
+  // The proxy of an earlier process keeps running until the Services are known.
   let hasServices = false;
   const want = () => hasServices && proxy.want(view.wanted);
   desired.followFleetPart((change) => view.fleetChanged(change) && want());

@@ -37,7 +37,7 @@ import { refusedIngresses } from "./refused-ingresses.ts";
 /** Several Ingresses often change together, and every reload costs a process. */
 const gatherMs = 200;
 const problemCheckMs = 10_000;
-/** Most probes only check that the process exists. */
+/** Only every nth probe queries the proxy; the others only check that the process exists. */
 const probesPerQuestion = 6;
 const probeAnswerMs = 2_000;
 /** Each attempt may download the lists of all packages. */
@@ -51,9 +51,9 @@ const proxyFailed: Fault = {
 };
 
 export interface ProxyState {
-  /** On which the board serves Ingresses. */
+  /** The ports on which the board serves Ingresses. */
   readonly ports: readonly number[];
-  /** Why it does not serve all of them, or not all of their ports. */
+  /** Why the board does not serve all Ingresses, or not all ports. */
   readonly problem: ProxyProblem | undefined;
   /** HAProxy's version and its reason, by `<namespace>/<name>` of the Ingresses that are left out. */
   readonly refusedIngresses: ReadonlyMap<string, string>;
@@ -69,15 +69,15 @@ export interface ProxyProblem {
 }
 
 export interface IngressProxyOptions extends PartContext {
-  /** In memory, since private keys are there: `/run/bramble/ingress`. */
+  /** An in-memory directory, because it holds private keys: `/run/bramble/ingress`. */
   readonly directory: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
-  /** Likewise for IPv6. */
+  /** The IPv6 address to listen on. */
   readonly ipv6Address?: string;
   /** See `ProxySettings`. */
   readonly nameServer: string;
-  /** Undefined where the board serves none. */
+  /** Undefined if the board does not serve this protocol. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
   readonly onState: (state: ProxyState) => void;
@@ -87,9 +87,9 @@ export class IngressProxy {
   readonly #options: IngressProxyOptions;
   #record: ProxyRecord | undefined;
   #wanted: { readonly proxy: WantedProxy | undefined } | undefined;
-  /** What the running proxy does completely. */
+  /** The desired state that the running proxy fully implements. */
   #served: WantedProxy | undefined;
-  /** `digest`: of the content with all Ingresses. While that stays, they need not be searched again. */
+  /** The refused Ingresses, cached while `digest` (of the content with all Ingresses) stays the same. */
   #refused: { readonly digest: string; readonly ingresses: ReadonlyMap<string, string> } | undefined;
   #refusedCertificates: ReadonlyMap<string, string> = new Map();
   readonly #loop: PartLoop;
@@ -121,17 +121,17 @@ export class IngressProxy {
     return new IngressProxy(options, record !== undefined && isRunning(record) ? record : undefined);
   }
 
-  /** Of the running proxy. */
+  /** The record of the running proxy. */
   get record(): ProxyRecord | undefined {
     return this.#record;
   }
 
-  /** On which it listens. */
+  /** The ports on which the proxy listens. */
   get ports(): readonly number[] {
     return this.#record?.ports ?? [];
   }
 
-  /** Undefined where the board serves no Ingress. Until the first call, the proxy of an earlier process goes on. */
+  /** Sets the desired state; undefined for no Ingress. An earlier process's proxy runs until the first call. */
   want(proxy: WantedProxy | undefined): void {
     if (proxy === undefined && this.#wanted !== undefined && this.#wanted.proxy === undefined) return;
     this.#wanted = { proxy };
@@ -237,7 +237,7 @@ export class IngressProxy {
     return ipv6.taken === undefined ? undefined : portsTaken(new Map([[ipv6.taken, "for IPv6, another program"]]));
   }
 
-  /** Where the proxy can listen with IPv6, or the port that keeps it from that. Neither on a board without IPv6. */
+  /** The IPv6 address to listen on, or the taken port that prevents it. Neither on a board without IPv6. */
   async #ipv6(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
     const { ipv6Address: address = "::" } = this.#options;
     if (!(await isPortFree(0, address))) return {};
@@ -248,7 +248,7 @@ export class IngressProxy {
     return { address };
   }
 
-  /** Applies all Ingresses, or those that HAProxy takes. */
+  /** Applies all Ingresses, or those that HAProxy accepts. */
   async #applyAccepted(
     names: readonly string[],
     contentWithout: ContentWithout,
@@ -266,7 +266,7 @@ export class IngressProxy {
     throw await proxyFailure(`refuses the configuration (${fault})`);
   }
 
-  /** Rejects if HAProxy refuses a configuration without any Ingress, too. */
+  /** Rejects if HAProxy refuses even a configuration without any Ingress. */
   async #findRefused(names: readonly string[], contentWithout: ContentWithout): Promise<ReadonlyMap<string, string>> {
     const faultWithout = async (leftOut: Iterable<string>) =>
       (await writeFiles(this.#options.directory, this.#spareFiles, contentWithout(leftOut))).fault;
@@ -302,7 +302,7 @@ export class IngressProxy {
     if (commands.length === 0) return true;
     const slots = recordedSlots(content.slots);
     await writeServers(directory, running.files, content);
-    // Whatever of it arrives: the next attempt reloads.
+    // Clear the digest first, so that the next attempt reloads if only some commands arrive.
     await this.#remember({ ...running, digest: "", slots });
     try {
       await changeServers(content.settings.socket, commands, content.slots);
@@ -333,7 +333,7 @@ export class IngressProxy {
     }
   }
 
-  /** Those that the proxy does not hold itself, with their holders. */
+  /** The ports that something other than the proxy holds, with their holders. */
   async #takenPorts(forwarded: ReadonlyMap<number, string>): Promise<ReadonlyMap<number, string>> {
     const { address, httpPort, httpsPort } = this.#options;
     const taken = new Map<number, string>();

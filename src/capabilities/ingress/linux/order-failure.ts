@@ -1,9 +1,9 @@
-/** Says in plain words why a certificate authority issued no certificate, from the messages of the program `lego`. */
+/** Explains why a certificate authority issued no certificate, from the output of the program `lego`. */
 import { OrderError } from "../leader/certificates/certificate-authority.ts";
 
 interface Problem {
   readonly host: string;
-  /** `rateLimited` (RFC 8555, section 6.7). */
+  /** The ACME error type, such as `rateLimited` (RFC 8555, section 6.7). */
   readonly type: string;
   readonly detail: string;
 }
@@ -11,11 +11,11 @@ interface Problem {
 const customersAlone = "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
 const detailLengthMax = 300;
 
-/** `output`: everything that the program printed. `directory`: the authority's URL. `hosts`: of the order. */
+/** `output` is all that lego printed, `directory` is the authority's URL, and `hosts` are the ordered hosts. */
 export function orderFailure(output: string, directory: string, hosts: readonly string[]): OrderError {
-  // An old nonce is no reason: the program asks again.
+  // A stale nonce is not the cause, because lego retries after it.
   const problems = problemsIn(output, hosts).filter(({ type }) => type !== "badNonce");
-  if (problems.length === 0) return new OrderError(withoutAnswer(output, directory));
+  if (problems.length === 0) return new OrderError(connectionFailure(output, directory));
   return new OrderError(Array.from(new Set(problems.map(explain))).join("; "), retryTime(output));
 }
 
@@ -63,7 +63,7 @@ function retryTime(output: string): number | undefined {
   return date === undefined ? undefined : Date.parse(`${date}T${time}Z`);
 }
 
-function withoutAnswer(output: string, directory: string): string {
+function connectionFailure(output: string, directory: string): string {
   const lines = output.split("\n").filter((line) => line.trim() !== "");
   const message = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "").slice(0, detailLengthMax);
   if (/External Account Binding/i.test(message)) return customersAlone;

@@ -18,7 +18,7 @@ export interface ProxyContent {
   readonly settings: Omit<ProxySettings, "directory">;
 }
 
-/** Of everything that needs a reload when it changes. The servers do not, as long as there are places for them. */
+/** A digest of everything whose change needs a reload. Servers are excluded, as long as they fit into the slots. */
 export function contentDigest({ plan, slots, certificates, settings }: ProxyContent): string {
   const places = new Map(Array.from(slots, ([pool, servers]) => [pool, servers.map(() => undefined)]));
   const files = renderProxy(plan, places, new Set(certificates.keys()), { ...settings, directory: "" });
@@ -26,7 +26,7 @@ export function contentDigest({ plan, slots, certificates, settings }: ProxyCont
   return createHash("sha256").update(text).digest("hex");
 }
 
-/** Writes the configuration alone, as it is with other servers. */
+/** Rewrites only the configuration file, with the current servers. */
 export async function writeServers(directory: string, files: string, content: ProxyContent): Promise<void> {
   const place = join(directory, files);
   const rendered = render(place, content).get(basename(proxyPaths.config)) ?? "";
@@ -34,15 +34,15 @@ export async function writeServers(directory: string, files: string, content: Pr
 }
 
 export interface CheckedFiles {
-  /** Why HAProxy refuses the files; undefined if it takes them. */
+  /** Why HAProxy refuses the files; undefined if it accepts them. */
   readonly fault: string | undefined;
   /** HAProxy's reasons by Secret. */
   readonly refusedCertificates: ReadonlyMap<string, string>;
 }
 
 /**
- * Writes everything into a new directory `files`. Certificates that HAProxy refuses are left out, so that one of them does
- * not keep all changes away.
+ * Writes everything into the new directory `files`. Certificates that HAProxy refuses are left out, so that one bad
+ * certificate does not block all changes.
  */
 export async function writeFiles(directory: string, files: string, content: ProxyContent): Promise<CheckedFiles> {
   const place = join(directory, files);
@@ -81,7 +81,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
   await rename(`${path}.new`, path);
 }
 
-/** For hosts without a certificate: browsers warn of it, but can go on. */
+/** The fallback certificate for hosts without one. Browsers show a warning, but can proceed. */
 async function ownCertificate(directory: string): Promise<string> {
   const path = join(directory, certificateFile(undefined));
   const known = await readFile(path, "utf8").catch(() => undefined);

@@ -15,7 +15,7 @@ import { CommandError, runCommand } from "../../../platform/host/run-command.ts"
 import { workerOf } from "./proxy-socket.ts";
 
 const program = "haproxy";
-/** With its updates, which brought `option idle-close-on-response`. */
+/** Needs the 2.4 updates that added `option idle-close-on-response`. */
 const oldestVersion = "2.4";
 const loadsWithinMs = 20_000;
 const pauseMs = 20;
@@ -24,10 +24,10 @@ const signalAgainMs = 5_000;
 const reasonLengthMax = 600;
 const logBytesMax = 256 << 10;
 
-/** Where things are below the proxy's directory. */
+/** Paths relative to the proxy's directory. */
 export const proxyPaths = { config: "current/haproxy.cfg", log: "proxy.log", socket: "proxy.sock" } as const;
 
-/** Resolves with the reason why HAProxy would refuse the configuration; undefined if it would take it. */
+/** Resolves with the reason why HAProxy would refuse the configuration; undefined if it is valid. */
 export async function configurationFault(path: string): Promise<string | undefined> {
   try {
     await runCommand([program, "-c", "-f", path]);
@@ -43,14 +43,14 @@ export function proxyVersion(): Promise<string> {
   return programVersion([program, "-v"]);
 }
 
-/** For a failure that no Ingress causes. `what` continues the program's name. */
+/** The error for a failure that no Ingress causes. `what` follows the program's name in the message. */
 export async function proxyFailure(what: string): Promise<Error> {
   return new Error(
     `${await proxyVersion()} ${what}. Bramble needs ${program} ${oldestVersion} or newer: if it is older or damaged, run apt-get install --reinstall ${program}`,
   );
 }
 
-/** Starts it in a session of its own, so that it stays when this process ends. Rejects if it does not load in time, and ends it then. */
+/** Starts HAProxy in its own session, to outlive this process. Ends it and rejects if it does not load in time. */
 export async function startProxy(directory: string, clock: Clock): Promise<LastingProcess> {
   const log = await open(join(directory, proxyPaths.log), "a", 0o600);
   try {
@@ -75,8 +75,8 @@ export async function startProxy(directory: string, clock: Clock): Promise<Lasti
 }
 
 /**
- * The process takes the configuration anew. If it cannot, this rejects, and it goes on with the one before. If it does not
- * answer at all, it is ended, so that the next attempt starts another.
+ * Makes HAProxy reload its configuration. On failure this rejects, and HAProxy keeps the previous configuration. If
+ * HAProxy does not respond at all, it is ended, so that the next attempt starts a new one.
  */
 export async function reloadProxy(proxy: LastingProcess, directory: string, clock: Clock): Promise<void> {
   const path = join(directory, proxyPaths.log);
@@ -84,7 +84,7 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
   const before = await stateBefore(directory);
   const signal = () => isRunning(proxy) && process.kill(proxy.pid, "SIGUSR2");
   signal();
-  // It ignores the signal while it finishes the load before, and logs every reload that it begins.
+  // HAProxy ignores the signal while it finishes the previous load, and logs every reload that it begins.
   const cancel = clock.after(signalAgainMs, () => {
     void readLog(directory, before).then((log) => log === "" && signal());
   });
@@ -99,20 +99,20 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
   }
 }
 
-/** Waits a while for a proxy that was told to end: until then, its ports would seem to be another program's. */
+/** Waits a while for a stopping proxy to exit. Until then, its ports would seem to belong to another program. */
 export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<void> {
   const deadlineMs = clock.monotonicMs() + endsWithinMs;
   while (isRunning(proxy) && clock.monotonicMs() < deadlineMs) await delay(clock, pauseMs);
 }
 
-/** Resolves when its ports are free. */
+/** Ends an unresponsive proxy, and resolves when its ports are free. */
 export async function endFrozenProxy(proxy: LastingProcess, clock: Clock): Promise<void> {
   const workers = childrenOf(proxy.pid).flatMap((pid) => identifyProcess(pid) ?? []);
   killProxy(proxy);
   for (const each of [proxy, ...workers]) await untilEnded(each, clock);
 }
 
-/** With its workers, which would keep the ports. */
+/** Also kills the workers, which would otherwise keep the ports. */
 function killProxy(proxy: LastingProcess): void {
   if (isRunning(proxy)) process.kill(-proxy.pid, "SIGKILL");
 }

@@ -8,15 +8,15 @@ const serverSchema = z.object({ address: z.string(), port: z.int() });
 const recordSchema = z.object({
   pid: z.int().positive(),
   startedAt: z.string(),
-  /** The ports on which it listens. */
+  /** The ports on which the proxy listens. */
   ports: z.array(z.int()),
-  /** Whether it listens there with IPv6, too. */
+  /** Whether the proxy also listens on IPv6. */
   hasIpv6: z.boolean().optional(),
   /** The digest of its configuration without the servers. */
   digest: z.string(),
   /** The name of the directory with its files. */
   files: z.string(),
-  /** The servers by pool; null is a free place. */
+  /** The servers by pool; null marks a free slot. */
   slots: z.record(z.string(), z.array(serverSchema.nullable())),
 });
 export type ProxyRecord = z.infer<typeof recordSchema>;

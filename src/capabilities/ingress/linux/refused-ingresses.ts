@@ -1,8 +1,7 @@
 /**
- * Finds the Ingresses that HAProxy refuses, by trying halves of them. Returns HAProxy's reasons by name.
- *
- * `faultWithout` returns why HAProxy refuses the configuration without these Ingresses, or undefined if it takes it. It
- * must take the one without any. Of two that it refuses only together, the later one in `names` is returned.
+ * Finds the Ingresses that HAProxy refuses, by bisection. Returns HAProxy's reasons by name. `faultWithout` returns why
+ * HAProxy refuses the configuration without these Ingresses, or undefined if it is valid. The configuration without any
+ * Ingress must be valid. If two are refused only together, the later one in `names` is returned.
  */
 export async function refusedIngresses(
   names: readonly string[],

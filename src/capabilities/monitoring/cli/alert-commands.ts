@@ -1,4 +1,4 @@
-/** `bramble alerts`: names receivers, tries them and silences them. Each is an AlertReceiver, which kubectl can write too. */
+/** `bramble alerts`: adds, tests and silences receivers. Each is an AlertReceiver, which kubectl can write too. */
 
 import { Argument, type Command, Option } from "commander";
 import { formatTime } from "../../../api/meta/time.ts";
@@ -68,7 +68,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     .argument("[name]", "a receiver; by default all")
     .action(async (name: string | undefined, flags: AdministratorFiles) => {
       const client = await clientOf(flags);
-      await testReceivers(client, await receiversMeant(client, name), io);
+      await testReceivers(client, await selectReceivers(client, name), io);
     });
   command("silence", "begin no alerts for a while; `bramble cordon` silences one board")
     .argument("<duration>", "as in 3h; 0 ends the silence", (text) =>
@@ -111,7 +111,7 @@ async function addReceiver(
   await testReceivers(client, [receiver], io);
 }
 
-/** Throws `UsageError` unless every one has got its message. */
+/** Throws `UsageError` unless every receiver got its test message. */
 async function testReceivers(client: ApiClient, receivers: readonly AlertReceiver[], io: CliContext): Promise<void> {
   const id = io.random.below(2 ** 32).toString(36);
   const failed: string[] = [];
@@ -131,14 +131,14 @@ async function testReceivers(client: ApiClient, receivers: readonly AlertReceive
 
 async function silence(client: ApiClient, name: string | undefined, durationMs: number, io: CliContext): Promise<void> {
   const silencedUntil = durationMs === 0 ? null : formatTime(io.nowMs() + durationMs);
-  for (const { metadata, spec } of await receiversMeant(client, name)) {
+  for (const { metadata, spec } of await selectReceivers(client, name)) {
     if (spec.type === "heartbeat") continue;
     await client.mergePatch(alertReceiverResource, metadata, { spec: { silencedUntil } });
     io.out(`${metadata.name} ${silencedUntil === null ? "gets alerts again" : `is silenced until ${silencedUntil}`}\n`);
   }
 }
 
-async function receiversMeant(client: ApiClient, name: string | undefined): Promise<readonly AlertReceiver[]> {
+async function selectReceivers(client: ApiClient, name: string | undefined): Promise<readonly AlertReceiver[]> {
   if (name !== undefined) return [await client.get(alertReceiverResource, { name })];
   const { items } = await client.list(alertReceiverResource);
   if (items.length === 0) throw new UsageError("the fleet has no receiver: add one with `bramble alerts add`");

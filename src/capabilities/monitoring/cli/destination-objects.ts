@@ -1,4 +1,4 @@
-/** Writes a receiver or an export, with a Secret for its credentials, and waits for the leader's word about it. */
+/** Writes a receiver or an export, with a Secret for its credentials, and waits for the leader's result. */
 import { readFileSync, statSync } from "node:fs";
 import type { Command } from "commander";
 import { secretResource } from "../../../api/kinds/secret.ts";
@@ -19,7 +19,7 @@ export interface CredentialFlags {
   readonly caFile?: string;
 }
 
-/** Longer than any attempt of the leader. */
+/** Longer than any delivery attempt by the leader. */
 const answerMsMax = 30_000;
 const askEveryMs = 250;
 const fileBytesMax = 256 * 1024;
@@ -36,7 +36,7 @@ export interface DestinationDraft {
   readonly name: string;
   readonly url: string;
   readonly schemes: readonly string[];
-  /** Without the address and the Secret. */
+  /** The spec without the address and the Secret. */
   readonly spec: object;
 }
 
@@ -55,9 +55,9 @@ export async function writeDestination<T extends ApiObject>(
   const stringData = {
     ...(/^http|@/i.test(url) && { url }),
     ...(flags.user !== undefined && { username: flags.user }),
-    ...fileAs("password", flags.passwordFile),
-    ...fileAs("token", flags.tokenFile),
-    ...fileAs("ca.crt", flags.caFile),
+    ...readCredentialFile("password", flags.passwordFile),
+    ...readCredentialFile("token", flags.tokenFile),
+    ...readCredentialFile("ca.crt", flags.caFile),
   };
   const secretName = Object.keys(stringData).length === 0 ? undefined : `${resource.kind.toLowerCase()}-${name}`;
   const type = { apiVersion: apiVersionOfResource(resource), kind: resource.kind };
@@ -73,7 +73,7 @@ export async function writeDestination<T extends ApiObject>(
       stringData,
       metadata: { name: secretName, namespace: destinationNamespace, ownerReferences },
     });
-  // First, so that the leader never tries the new address without its credentials.
+  // Write the Secret first, so that the leader never tries the new address without its credentials.
   if (secretName !== undefined) await put(client, secretResource, secretWith([]));
   const written = await put(client, resource, object);
   if (secretName !== undefined)
@@ -81,7 +81,7 @@ export async function writeDestination<T extends ApiObject>(
   return written;
 }
 
-/** Resolves with the first answer of `read` that is defined. Throws `UsageError`. */
+/** Polls `read` until it returns a value. Throws `UsageError`. */
 export async function awaitLeader<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
   const timeoutError = () =>
     new UsageError(
@@ -95,7 +95,7 @@ async function put<T extends ApiObject>(client: ApiClient, resource: Resource<T>
   return known === undefined ? client.create(resource, object) : client.update(resource, object);
 }
 
-function fileAs(key: string, path: string | undefined): Record<string, string> {
+function readCredentialFile(key: string, path: string | undefined): Record<string, string> {
   if (path === undefined) return {};
   try {
     const file = path === "-" ? 0 : path;

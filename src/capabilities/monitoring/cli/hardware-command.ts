@@ -1,4 +1,4 @@
-/** `bramble hardware`: what this board or another one is made of. */
+/** `bramble hardware`: shows the hardware of this board or another one. */
 
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../../../cli/cli-actions.ts";

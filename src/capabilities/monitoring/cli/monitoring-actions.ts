@@ -2,7 +2,7 @@
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 
 export interface MonitoringActions {
-  /** Of this machine, with or without a fleet. */
+  /** The hardware of this machine, with or without a fleet. */
   hardware(): Promise<BoardHardware>;
   /** Bramble's own recent log on this machine. Throws where the system has no journal. */
   journal(): Promise<string>;

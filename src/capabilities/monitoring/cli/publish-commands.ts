@@ -1,4 +1,4 @@
-/** `bramble telemetry publish`: has the leader publish the public topics on a user's own broker, by a TelemetryExport. */
+/** `bramble telemetry publish`: writes a TelemetryExport, which sends the public topics to a user's broker. */
 
 import { type Command, Option } from "commander";
 import { findCondition } from "../../../api/meta/condition.ts";
@@ -52,7 +52,7 @@ async function publish(
   const known = await client.find(telemetryExportResource, { name });
   const draft = { name, url, schemes: brokerSchemes, spec: { homeAssistant } };
   const written = await writeDestination(client, telemetryExportResource, draft, flags);
-  // The outcome that appears next is about these settings.
+  // Clear the old conditions, so that the next result belongs to the new settings.
   if (known !== undefined)
     await client.mergePatchStatus(telemetryExportResource, written.metadata, { status: { conditions: null } });
   const { status, message = "" } = await awaitLeader(io, async () =>

@@ -1,6 +1,6 @@
 /**
- * `bramble report`: one archive for a bug report. Of objects it takes chosen fields only, so no variables, arguments,
- * annotations or data; pods' logs are left out. A part that cannot be read is named, and the rest is written.
+ * `bramble report`: writes one archive for a bug report. It takes only selected fields of objects: no variables,
+ * arguments, annotations, data or pod logs. A part that cannot be read is named, and the rest is still written.
  */
 
 import type { Command } from "commander";
@@ -32,7 +32,7 @@ import { secretsRemover } from "./without-secrets.ts";
 /** By the file's name. */
 type Parts = Readonly<Record<string, () => unknown>>;
 
-/** Each of them starts a process for it. */
+/** Limited because each board starts a process to read its hardware. */
 const hardwareBoardsMax = 20;
 const partsAtOnce = 4;
 
@@ -94,7 +94,7 @@ function boardParts(actions: CliActions & MonitoringActions, { dataDir }: Admini
   };
 }
 
-/** Without the right to read the Secrets, their values could not be removed, so nothing of the fleet is taken. */
+/** Collects nothing from the fleet if the user may not read Secrets, since their values could not be redacted. */
 async function fleetParts(
   fleet: FleetConnection,
 ): Promise<{ readonly parts: Parts; readonly secrets: readonly string[] }> {
@@ -147,14 +147,14 @@ async function fleetParts(
       ]),
     ),
   };
-  // Names such as `default` or `bramble` stand all over a report.
+  // Skip names such as `default` or `bramble`, which appear all over a report.
   const values = secrets.items.flatMap(({ data = {} }) =>
     Object.entries(data).filter(([key]) => !/^(namespace|user(name)?)$/.test(key)),
   );
   return { parts, secrets: values.map(([, value]) => Buffer.from(value, "base64").toString()) };
 }
 
-/** The name of a Wi-Fi network tells where its owner lives. */
+/** The name of a Wi-Fi network can reveal where its owner lives. */
 function withoutNetworkNames(hardware: BoardHardware): BoardHardware {
   return { ...hardware, wifi: hardware.wifi.map((connection) => ({ ...connection, network: "" })) };
 }

@@ -1,7 +1,7 @@
 /** Removes credentials from the texts of a report. */
 
 const hidden = "[hidden]";
-/** A shorter value, such as `admin` or `80`, would blot out ordinary words. */
+/** Redacting a shorter value, such as `admin` or `80`, would hide ordinary words. */
 const valueLengthMin = 6;
 
 const patterns: readonly (readonly [RegExp, string])[] = [

@@ -26,7 +26,7 @@ const prefix = definitionPrefix.bramble;
 export const receiverTypes = ["ntfy", "webhook", "alertmanager", "mqtt", "heartbeat"] as const;
 export type ReceiverType = (typeof receiverTypes)[number];
 
-/** What entries of `attention` are about. */
+/** The subjects of `attention` entries. */
 export const alertSubjects = ["boards", "applications", "storage", "monitoring"] as const;
 export type AlertSubject = (typeof alertSubjects)[number];
 

@@ -1,4 +1,4 @@
-/** What receivers of alerts and exports of topics share: an address outside the fleet, and whether it is reached. */
+/** The fields that alert receivers and topic exports share: an external address, and its delivery status. */
 
 import type { Column } from "../../../api/define-resource.ts";
 import { type Condition, conditionSchema, findCondition } from "../../../api/meta/condition.ts";
@@ -10,10 +10,10 @@ import { dnsSubdomain } from "../../../api/validation/names.ts";
 
 export const brambleGroup = { group: "bramble.io", version: "v1" } as const;
 
-/** Only administrators can read and write its Secrets. */
+/** Only administrators can read and write Secrets in this namespace. */
 export const destinationNamespace = "kube-system";
 
-/** False while the leader cannot deliver; its message says why. */
+/** This condition is false while the leader cannot deliver; its message gives the reason. */
 export const deliveringCondition = "Delivering";
 
 export const destinationFields = { url: text, secretName: text };

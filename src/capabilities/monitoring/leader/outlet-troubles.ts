@@ -1,4 +1,4 @@
-/** Receivers of alerts and brokers that the fleet cannot deliver to. Pure. */
+/** Reports alert receivers and brokers that the fleet cannot deliver to. Pure. */
 
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";

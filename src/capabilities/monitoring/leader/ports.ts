@@ -1,8 +1,8 @@
 /** The port through which alerts and exported topics leave the leader. */
 
-/** A server outside the fleet's own programs, with the credentials for it. */
+/** An external server, with its credentials. */
 export interface Destination {
-  /** Without a user and a password. */
+  /** The URL without user and password. */
   readonly url: string;
   /** Where to connect instead of the URL's host. */
   readonly address?: string | undefined;
@@ -27,25 +27,28 @@ export interface WebAnswer {
 
 export interface BrokerSessionOptions {
   readonly clientId: string;
-  /** Retained. */
+  /** The MQTT last will, published as a retained message. */
   readonly will?: { readonly topic: string; readonly payload: string };
 }
 
 /** One connection to a broker. It never reconnects, and keeps a bounded amount of unsent messages. */
 export interface BrokerSession {
-  /** Resolves when the broker has taken the message. Rejects with its reason if it refuses that. */
+  /** Resolves when the broker accepts the message. Rejects with the broker's reason otherwise. */
   deliver(topic: string, payload: string, isRetained: boolean): Promise<void>;
   /** Never waits. Ends the session if the broker does not keep up. */
   send(topic: string, payload: Uint8Array, isRetained: boolean): void;
-  /** The topics that have retained messages. Empty where the broker does not tell. */
+  /** The topics that have retained messages. Empty if the broker does not reveal them. */
   retainedTopics(filters: readonly string[]): Promise<readonly string[]>;
   /** Resolves with the cause when the connection has ended. */
   readonly ended: Promise<string>;
-  /** The broker then publishes the will, if there is one. */
+  /** Closes the connection. The broker then publishes the last will, if there is one. */
   close(): void;
 }
 
-/** Each throws an error that says why the server is not reached, without the URL's path. Aborting ends the attempt or the session. */
+/**
+ * Both methods throw an error that explains why the server is unreachable, without the URL's path. Aborting ends the
+ * attempt or the session.
+ */
 export interface Carrier {
   /** Follows no redirect, and does not read the answer's body. */
   request(destination: Destination, request: WebRequest, signal: AbortSignal): Promise<WebAnswer>;

@@ -1,4 +1,4 @@
-/** One connection to a user's broker. MQTT 5 is tried first, because only that version tells when a message is refused. */
+/** One connection to a user's broker. MQTT 5 is tried first, because only that version reports refused messages. */
 import "../../../platform/mqtt/packet-numbers.ts";
 import { connect as connectTcp, type Socket } from "node:net";
 import { connect as connectTls } from "node:tls";
@@ -9,7 +9,7 @@ import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
 import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
 import { placeOf, unreachable } from "./connect-options.ts";
 
-/** The broker publishes the will after one and a half times this. */
+/** The broker publishes the last will after 1.5 times this interval. */
 const keepAliveSeconds = 10;
 /** More than all topics of a large fleet. */
 const unsentBytesMax = 8 * 1024 * 1024;
@@ -38,7 +38,7 @@ export async function connectBroker(
 class Session implements BrokerSession {
   readonly opened: Promise<BrokerSession>;
   readonly ended: Promise<string>;
-  /** A server was reached, and has not refused the credentials. */
+  /** True if a server was reached and did not refuse the credentials, so MQTT 3.1.1 is worth a try. */
   mayBeOlder = false;
   readonly #destination: Destination;
   readonly #hasWill: boolean;
@@ -130,7 +130,7 @@ class Session implements BrokerSession {
   }
 
   close(): void {
-    // A goodbye would cancel the will.
+    // DISCONNECT would suppress the last will.
     if (!this.#hasWill && this.#client.connected) this.#client.end();
     else this.#socket.destroy();
     setTimeout(() => this.#socket.destroy(), quietMs).unref();

@@ -1,4 +1,4 @@
-/** How sockets reach a receiver or a broker, and what is said when they do not. */
+/** Socket options for reaching a receiver or a broker, and the messages for failed connections. */
 import { isIP } from "node:net";
 import type { ConnectionOptions } from "node:tls";
 import { messageOf, mostSpecificError } from "../../../lib/errors.ts";
@@ -36,7 +36,7 @@ const causes: Readonly<Record<string, string>> = {
 };
 const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 
-/** The same text for the same cause, because each new one is written to the fleet's state. */
+/** The same cause always gives the same text, because each new text is written to the fleet's state. */
 export function unreachable({ url }: Destination, thrown: unknown): Error {
   const error = mostSpecificError(thrown);
   const code = error instanceof Error && "code" in error ? String(error.code) : "";

@@ -32,7 +32,7 @@ function request(
       });
       sent.destroy();
     });
-    // A server that answers "101 Switching Protocols" causes neither of the two.
+    // A "101 Switching Protocols" response triggers neither the response event nor the error event.
     sent.once("close", () => reject(new Error("it has closed the connection")));
     sent.end(body);
   }).catch((thrown: unknown) => {

@@ -1,4 +1,4 @@
-/** Counts the IPv4 packets that pass the board's default route beyond its LAN, in a table that does nothing else. */
+/** Counts the IPv4 packets that cross the board's default route beyond its LAN, in a dedicated nftables table. */
 import { z } from "zod";
 import type { RunCommand } from "../../../platform/host/run-command.ts";
 import { unlessAbsent } from "../../../platform/nftables/unless-absent.ts";

@@ -28,10 +28,10 @@ import {
 } from "../board/uplink/plan.ts";
 import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
-/** The route may come a while after the start, and is looked at more often than the counters. */
+/** The route may appear a while after the start, so it is checked more often than the counters. */
 const routeCheckMs = 15 * pulseMs;
 const countMs = 225 * pulseMs;
-/** The most that a power cut makes the board forget. An idle board takes days for it. */
+/** The most bytes that a power cut can lose from the count. An idle board needs days to reach this. */
 const unsavedBytesMax = 20e6;
 
 const notSaved: Fault = {
@@ -109,7 +109,7 @@ async function startUplink(context: Context) {
     },
     async stop() {
       await loop.stop();
-      // The kernel's counters go with a reboot.
+      // The kernel's counters are lost in a reboot.
       await count(applied);
       if (unsavedBytes > 0)
         await save().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));
@@ -117,7 +117,7 @@ async function startUplink(context: Context) {
   };
 }
 
-/** A file that cannot be read begins the count anew. */
+/** If the file cannot be read, the count restarts at zero. */
 async function readUse(path: string): Promise<UplinkUse> {
   return jsonAs(uplinkUseSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
 }

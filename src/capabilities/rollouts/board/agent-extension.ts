@@ -1,4 +1,4 @@
-/** Adds rollouts to the agent. The code behind it is loaded when the board has a pod in a rollout, or has kept one. */
+/** Adds rollouts to the agent. The code is loaded only if the board has a pod in a rollout, or has saved one. */
 
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
@@ -50,7 +50,7 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     adjustSlice: (view) => rollouts?.goingBack.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
     hasAdded: isStandIn,
     contextFor: (uid) => rollouts?.goingBack.contextFor(uid),
-    // A stand-in starts after the pods of its DaemonSet have ended, and the next of them after the stand-in.
+    // A stand-in starts after its DaemonSet's pods have ended, and the next pod starts after the stand-in has ended.
     mustWait: (pod, other) =>
       (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
     waitReason: (uid) => rollouts?.goingBack.problemAhead(uid),

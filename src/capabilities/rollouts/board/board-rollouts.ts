@@ -1,4 +1,4 @@
-/** A board's share of rollouts. Its code is loaded when the board first has a pod with one of their annotations. */
+/** The board's side of rollouts. Loaded when the board first has a pod with a rollout annotation. */
 
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
@@ -13,7 +13,7 @@ export interface BoardRollouts {
 
 export interface RolloutsOptions {
   readonly localTime: LocalTime;
-  /** The board is a voter that knows no leader. Its link to itself then leads nowhere. */
+  /** Whether the board is a voter without a leader. Its link to itself then does not reach the fleet. */
   readonly lacksLeader: () => boolean;
 }
 

@@ -1,4 +1,4 @@
-/** The part that keeps the last good pods of DaemonSets, and runs them as stand-ins when `planStanding` says so. */
+/** Saves the last good pod of each DaemonSet, and runs it as a stand-in when `planStanding` decides so. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
@@ -16,10 +16,10 @@ import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { trialOf } from "../contract/trial.ts";
 import { daemonSetOf, withKeptValues, withStandIn } from "./good-pod.ts";
-import { ImagesAhead } from "./images-ahead.ts";
+import { ImagePrefetch } from "./images-ahead.ts";
 import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
 import { firstStanding, isOnTrial, livePods, planStanding, type SetFacts, type Verdict } from "./plan.ts";
-import { PodCourses } from "./pod-courses.ts";
+import { PodHistories } from "./pod-courses.ts";
 import { standInUid } from "./stand-in-uid.ts";
 import { imagesProblem, verdictStatus } from "./statuses.ts";
 
@@ -33,14 +33,14 @@ export class GoingBack {
   readonly #keptSets: KeptSets;
   readonly #isLinked: () => boolean;
   readonly #loop: PartLoop;
-  readonly #courses: PodCourses;
-  /** In effect; the same as on the disk, unless that takes no writes. */
+  readonly #courses: PodHistories;
+  /** The current state. It matches the disk unless writes fail. */
   #sets: Sets;
   /** The slice's pods by their DaemonSets. */
   #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
-  /** Of pods that wait for a stand-in's end, by uid. */
-  readonly #ahead = new Map<string, ImagesAhead>();
-  /** When each state was first seen, by a name for it. */
+  /** Image prefetches for pods that wait for a stand-in to end, by pod uid. */
+  readonly #ahead = new Map<string, ImagePrefetch>();
+  /** When each state was first seen, by a key that names the state. */
   #sinceMs: ReadonlyMap<string, number> = new Map();
   /** The uids of pods whose verdict has been reported. */
   #reported: ReadonlySet<string> = new Set();
@@ -55,7 +55,7 @@ export class GoingBack {
     this.#keptSets = keptSets;
     this.#isLinked = isLinked;
     this.#sets = keptSets.stored;
-    this.#courses = new PodCourses(context, () => board.desired.slice.value);
+    this.#courses = new PodHistories(context, () => board.desired.slice.value);
     const part = { name: "rollouts", failure, isReportedElsewhere: isEngineAway, reconcile: () => this.#reconcile() };
     this.#loop = new PartLoop(part, { ...context, health: board.health });
   }
@@ -87,13 +87,13 @@ export class GoingBack {
     };
   }
 
-  /** The engine answers, and each pod on the board has a worker. */
+  /** Called once the engine responds and each pod on the board has a worker. */
   begin(): void {
     this.#hasBegun = true;
     this.wake();
   }
 
-  /** The slice, the link or the pods on the board have changed. */
+  /** Called when the slice, the link or the pods on the board have changed. */
   wake(): void {
     if (this.#hasBegun && this.#sets.size + this.#keptSets.stored.size > 0) this.#loop.wake();
   }
@@ -115,11 +115,11 @@ export class GoingBack {
     return state && imagesProblem(state);
   }
 
-  /** Ids and names. */
+  /** The IDs and names of images that must not be removed. */
   get neededImages(): readonly string[] {
     return Array.from(this.#sets.values()).flatMap(({ good: { images, pod } }) => [
       ...images.map(({ id }) => id),
-      // Those of volumes.
+      // The images of image volumes.
       ...imageUsesOf(pod).flatMap(({ image }) => (images.some((one) => one.image === image) ? [] : image)),
     ]);
   }
@@ -137,7 +137,7 @@ export class GoingBack {
     } finally {
       // A pod that has arrived meanwhile may have started, and no stand-in must start beside it.
       if (known !== this.#pods) this.#loop.wake();
-      // Also if the disk takes no writes: then a power cut only makes the board decide again.
+      // Apply the decision even if the write fails: after a power cut the board just decides again.
       else this.#takeEffect(sets);
     }
     const isPending = Array.from(sets).some(([name, { standing }]) => {
@@ -154,7 +154,7 @@ export class GoingBack {
       const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
       if (name === undefined || standing.hasStandIn) continue;
       const good = livePods(pods, standing).filter((pod) => trialOf(pod) !== undefined && !isOnTrial(pod));
-      // Of two, as during a surge, the one that is kept already stays until it ends.
+      // If two pods are good, as during a surge, the one that is already saved stays until it ends.
       const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
       const next = pod && (await this.#courses.asGoodPod(pod));
       if (next !== undefined) sets.set(name, { good: next, standing });
@@ -195,7 +195,7 @@ export class GoingBack {
     return sets;
   }
 
-  /** Before the pod's containers are removed. */
+  /** Adds the end of the pod's log to the verdict. Must run before the pod's containers are removed. */
   async #withLog(verdict: Verdict): Promise<Verdict> {
     if (verdict.log !== undefined) return verdict;
     const { runtime } = this.#context;
@@ -211,7 +211,7 @@ export class GoingBack {
   #takeEffect(sets: Sets): void {
     const decisions = (of: Sets) => Array.from(of, ([name, { standing }]) => [name, standing]);
     const isNews = !sameJson(decisions(sets), decisions(this.#sets));
-    // Also those that are dropped now, because the leader has deleted their pods meanwhile.
+    // Include the sets that are dropped now because the leader has deleted their pods.
     this.#reportVerdicts([...sets.values(), ...this.#sets.values()]);
     this.#sets = sets;
     this.#fetchForSuccessors();
@@ -233,13 +233,13 @@ export class GoingBack {
         this.#host.wake(uid);
         this.wake();
       };
-      const images = this.#ahead.get(uid) ?? new ImagesAhead(this.#context, undefined, onChange);
+      const images = this.#ahead.get(uid) ?? new ImagePrefetch(this.#context, undefined, onChange);
       this.#ahead.set(uid, images);
       images.update(pod, true);
     }
   }
 
-  /** Once in each process: the reporter repeats its items until a voter has them. */
+  /** Reports each verdict once per process; the reporter retries until a voter has it. */
   #reportVerdicts(sets: readonly KeptSet[]): void {
     const { report, events, clock } = this.#context;
     const reported = new Set<string>();

@@ -17,20 +17,20 @@ export const goodPodSchema = z.object({
   pod: podSchema,
   /** Its ConfigMaps, Secrets, claims and volumes, as they were when its containers last became Ready. */
   values: z.array(apiObject).readonly(),
-  /** Its NetworkPolicies and its namespace. */
+  /** The pod's NetworkPolicies and its Namespace. */
   policies: z.array(apiObject).readonly(),
-  /** By id, because the next version may take their names. */
+  /** The pod's images with their IDs, because the next version may reuse their names. */
   images: z.array(z.object({ image: z.string(), id: z.string(), digest: z.string().optional() })).readonly(),
 });
 export type GoodPod = z.infer<typeof goodPodSchema>;
 
-/** `default/sensor`; undefined for a pod of another controller. */
+/** The pod's DaemonSet, such as `default/sensor`; undefined for a pod of another controller. */
 export function daemonSetOf(pod: Pod): string | undefined {
   const owner = controllerOf(pod);
   return owner?.kind === "DaemonSet" ? `${pod.metadata.namespace}/${owner.name}` : undefined;
 }
 
-/** Without what changes while the pod runs, and without what only the fleet can provide. */
+/** Strips the fields that change while the pod runs, and those that depend on the fleet. */
 export function podToKeep({ apiVersion, kind, metadata, spec }: Pod): Pod {
   const { name, namespace, uid, labels, ownerReferences, creationTimestamp } = metadata;
   const { [nextVersionAnnotation]: _next, [trialAnnotation]: _trial, ...annotations } = metadata.annotations ?? {};
@@ -96,7 +96,7 @@ export function withStandIn(view: SliceView, good: GoodPod, uid: string): SliceV
   };
 }
 
-/** The slice as the stand-in alone sees it: new values may be what has broken the next version. */
+/** The slice with the stand-in's saved ConfigMaps and Secrets: new values may have broken the next version. */
 export function withKeptValues(view: SliceView, good: GoodPod): SliceView {
   const { configMap, secret } = keptView(good);
   return { ...view, configMap, secret };

@@ -1,4 +1,4 @@
-/** Gets the images of a pod that has not begun, as that pod itself will, and tries again after failures. */
+/** Prefetches the images of a pod that has not started, and retries after failures. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { buildOf, ensurePodImage } from "../../../agent/pod/pod-image.ts";
@@ -14,25 +14,25 @@ import type { Readiness } from "../contract/next-version.ts";
 const retry: BackoffLimits = { delayMsMin: 10_000, delayMsMax: 300_000 };
 const mustWait = new Error("the board may not fetch now");
 
-/** `unknown` until the engine has shown whether something is missing; `waiting` if so, and the board may not fetch. */
+/** `unknown` until the engine has been checked; `waiting` if an image is missing and the board may not fetch yet. */
 export type FetchState = "unknown" | "waiting" | "there" | Readiness;
 
-export class ImagesAhead {
-  /** Of the images that the engine has by now. */
+export class ImagePrefetch {
+  /** The IDs of the images that the engine already has. */
   readonly imageIds = new Set<string>();
   readonly #context: AgentContext;
   readonly #nextVersion: string | undefined;
   readonly #onChange: () => void;
   #state: FetchState = "unknown";
   #fingerprint = "";
-  /** The attempt that is to follow the one under way. */
+  /** The attempt that is queued behind the current one. */
   #due: { readonly pod: Pod; readonly mayFetch: boolean } | undefined;
   #attempt: AbortController | undefined;
   #mayFetch = true;
   #failures = 0;
   #cancelRetry = () => {};
 
-  /** `nextVersion`: the pod is only announced, as this version. */
+  /** `nextVersion` is set if the pod is only announced, and names its version. */
   constructor(context: AgentContext, nextVersion: string | undefined, onChange: () => void) {
     this.#context = context;
     this.#nextVersion = nextVersion;
@@ -43,7 +43,7 @@ export class ImagesAhead {
     return this.#state;
   }
 
-  /** Begins, and looks again whenever the pod's builds or Secrets change. A download pauses unless the board `mayFetch`. */
+  /** Starts fetching, and checks again when the pod's builds or Secrets change. Downloads pause unless `mayFetch`. */
   update(pod: Pod, mayFetch: boolean): void {
     const builds = imageUsesOf(pod).map((use) => buildOf(pod, use, this.#context)?.digest);
     const fingerprint = [sliceFingerprint(pod, this.#context), ...builds].join(" ");
@@ -93,7 +93,7 @@ export class ImagesAhead {
       nextVersion: this.#nextVersion,
       beforePull: () => {
         if (!mayFetch) throw mustWait;
-        // After a failure only new bytes are news, because each change of the answer is a write on the voters.
+        // After a failure, report only real progress: each change of the state causes a write on the voters.
         if (this.#failures === 0 && !signal.aborted) this.#show(fetching);
       },
     };
@@ -116,7 +116,7 @@ export class ImagesAhead {
     const reason = isLasting ? "FetchFailed" : "FetchDelayed";
     const message = messageOf(thrown);
     events.record(pod, "Warning", reason, message);
-    // The texts of one cause may differ with each attempt.
+    // Compare reasons, not messages: the message for one cause may differ between attempts.
     if (typeof this.#state === "string" || this.#state.reason !== reason) this.#show({ reason, message });
     if (this.#due === undefined)
       this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#begin(pod));

@@ -18,7 +18,7 @@ export class KeptSets {
   readonly #store: KeptStore;
   #stored: Sets;
 
-  /** Records that cannot be read are passed over, and replaced when the DaemonSet has a good pod again. */
+  /** Unreadable records are skipped, and replaced when the DaemonSet has a good pod again. */
   constructor(store: KeptStore, records: readonly SliceObject[]) {
     const sets = new Map<string, KeptSet>();
     for (const { kind, metadata, spec } of records) {

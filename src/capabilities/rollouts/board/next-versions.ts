@@ -1,4 +1,4 @@
-/** Answers the announcements on this board's pods: fetches their next images, and keeps to the hours of their rollouts. */
+/** Handles next-version announcements on this board's pods: prefetches their images, and observes the rollout hours. */
 
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceView } from "../../../agent/slice/slice-view.ts";
@@ -18,9 +18,9 @@ import {
   readinessOf,
   waitForHours,
 } from "../contract/next-version.ts";
-import { ImagesAhead } from "./images-ahead.ts";
+import { ImagePrefetch } from "./images-ahead.ts";
 
-/** The board's clock and zone, by which hours are judged. */
+/** The board's clock and time zone, for evaluating rollout hours. */
 export interface LocalTime {
   /** Undefined while the clock may be wrong. */
   trustedMs(): number | undefined;
@@ -29,7 +29,7 @@ export interface LocalTime {
   readonly zones: TimeZones;
 }
 
-/** The clock may be set, and the zone's offset may change. */
+/** Maximum time between checks, because the clock or the zone's offset may change. */
 const checkMsMax = 60_000;
 const untrustedCheckMs = 8_000;
 /** Fetched images stay protected from clean-up between the old pod's end and the next one's arrival. */
@@ -37,7 +37,7 @@ const gapMs = 600_000;
 
 interface Announced {
   readonly next: NextVersion;
-  readonly images: ImagesAhead;
+  readonly images: ImagePrefetch;
   waits: { readonly fetch?: Readiness | undefined; readonly switch?: Readiness | undefined };
 }
 
@@ -45,7 +45,7 @@ export class NextVersions {
   readonly #host: ExtensionHost;
   readonly #localTime: LocalTime;
   readonly #announced = new Map<string, Announced>();
-  /** Pods that have begun to end do not start again when the hours close meanwhile. */
+  /** Pods that are already terminating. They do not restart if the rollout hours end meanwhile. */
   #ending: ReadonlySet<string> = new Set();
   #overdue: ReadonlySet<string> = new Set();
   #fetched: readonly { readonly ids: readonly string[]; readonly untilMs: number }[] = [];
@@ -56,17 +56,20 @@ export class NextVersions {
     this.#localTime = localTime;
   }
 
-  /** The view in which pods that must outlast their deletion (`isSwitchOverdue`) are not deleted. */
+  /** The view with the deletion removed from pods that must keep running (`isSwitchOverdue`). */
   withOverduePods(view: SliceView): SliceView {
     const deleted = Array.from(view.pods).filter(([, pod]) => isTerminating(pod));
     const overdue = deleted.filter(([uid, pod]) => !this.#ending.has(uid) && this.#isOverdue(pod));
     this.#overdue = new Set(overdue.map(([uid]) => uid));
     this.#ending = new Set(deleted.map(([uid]) => uid).filter((uid) => !this.#overdue.has(uid)));
     if (overdue.length === 0) return view;
-    return { ...view, pods: new Map([...view.pods, ...overdue.map(([uid, pod]) => [uid, undeleted(pod)] as const)]) };
+    return {
+      ...view,
+      pods: new Map([...view.pods, ...overdue.map(([uid, pod]) => [uid, withoutDeletion(pod)] as const)]),
+    };
   }
 
-  /** The view has changed, and the engine answers. */
+  /** Called when the view has changed and the engine responds. */
   update({ pods }: SliceView): void {
     for (const [uid, { next }] of this.#announced) {
       const pod = pods.get(uid);
@@ -103,13 +106,13 @@ export class NextVersions {
     for (const { images } of this.#announced.values()) images.end();
   }
 
-  /** Returns when the hours are to be judged again. */
+  /** Updates the answer to an announcement. Returns the time until the hours must be checked again. */
   #answer(uid: string, next: NextVersion, nextPod: Pod): number {
     const onChange = () => this.#host.wake(uid);
     const announced = this.#announced.get(uid) ?? {
       next,
       waits: {},
-      images: new ImagesAhead(this.#host.context, next.version, onChange),
+      images: new ImagePrefetch(this.#host.context, next.version, onChange),
     };
     this.#announced.set(uid, announced);
     const { againMs, ...waits } = this.#judgeHours(next.hours);
@@ -160,7 +163,7 @@ export class NextVersions {
   #isOverdue(pod: Pod): boolean {
     const next = nextVersionOf(pod);
     if (next?.hours === undefined || isPodFinished(pod)) return false;
-    // Then the deletion is no switch, and the clock might never let it happen.
+    // With an untrusted clock the deletion is not part of a rollout, and waiting for the hours might never end.
     if (readinessOf(pod, next.version)?.reason === "ClockNotTrusted") return false;
     const time = this.#timeFor(next.hours);
     return typeof time !== "string" && isSwitchOverdue(pod, time);
@@ -176,7 +179,7 @@ export class NextVersions {
   }
 }
 
-function undeleted(pod: Pod): Pod {
+function withoutDeletion(pod: Pod): Pod {
   const { deletionTimestamp: _, deletionGracePeriodSeconds: __, resourceVersion, ...metadata } = pod.metadata;
   return { ...pod, metadata: { ...metadata, resourceVersion: `${resourceVersion}-overdue` } };
 }

@@ -12,19 +12,19 @@ import { crashedContainer, crashesMax, trialOf, wentBackInVainReason, wentBackRe
 export const linkAwayMs = 45_000;
 /** After a power cut of the whole site, voters and routers have to start, too. */
 const linkAwayAfterStartMs = 90_000;
-/** Nothing runs between two pods, so a needless stand-in costs little. */
+/** Shorter between two pods: nothing runs then, so an unneeded stand-in costs little. */
 const gapAwayMs = 15_000;
-/** If the link is back so soon after the board went back, the pod on trial has cut it. */
+/** If the link returns within this time after a rollback, the pod on trial is blamed for the outage. */
 const linkBackMs = 60_000;
-/** A connected board that has had no pod of a DaemonSet for so long is no longer wanted by it. */
+/** If a connected board has no pod of a DaemonSet for this long, the DaemonSet no longer targets the board. */
 export const unwantedMs = 120_000;
 
 const verdictSchema = z.object({
-  /** Of the pod on trial. */
+  /** The uid of the pod on trial. */
   uid: z.string(),
-  /** Why the board has ended it. */
+  /** Why the board stopped the pod. */
   cause: z.string(),
-  /** The container whose log tells most. */
+  /** The container with the most relevant log. */
   container: z.string().optional(),
   log: z.string().optional(),
   /** The pod's `status.reason`; absent until it is known whether the link comes back without the pod. */
@@ -34,7 +34,7 @@ export type Verdict = z.infer<typeof verdictSchema>;
 
 /** What the board has decided about a DaemonSet. It is on the disk before it takes effect. */
 export const standingSchema = z.object({
-  /** The DaemonSet's last pod here was on trial or about to be replaced, so its end is no end of the application. */
+  /** The DaemonSet's last pod here was on trial or about to be replaced, so another pod is expected after it. */
   expectsSuccessor: z.boolean(),
   hasStandIn: z.boolean(),
   /** How many stand-ins there have been. Each has a uid of its own. */
@@ -45,26 +45,26 @@ export type Standing = z.infer<typeof standingSchema>;
 
 export const firstStanding: Standing = { expectsSuccessor: false, hasStandIn: false, standIns: 0 };
 
-/** Durations count from this process's start at most, because a clock says nothing about the time before a power cut. */
+/** Durations start no earlier than this process, because the clock cannot measure the time before a power cut. */
 export interface SetFacts {
   readonly good: Pod;
-  /** Those of the DaemonSet in the slice. */
+  /** The DaemonSet's pods in the slice. */
   readonly pods: readonly Pod[];
   readonly link: { readonly isUp: boolean; readonly wasEverUp: boolean; readonly forMs: number };
-  /** For how long there has been none of `pods`. */
+  /** How long `pods` has been empty. */
   readonly vacantMs: number;
-  /** For how long nothing has been left of the pod with the verdict. */
+  /** Time since the pod with the verdict was completely removed. */
   readonly backMs: number;
-  readonly courseOf: (pod: Pod) => PodCourse;
+  readonly courseOf: (pod: Pod) => PodHistory;
   readonly hasImages: (pod: Pod) => boolean;
 }
 
-export interface PodCourse {
-  /** As the board sees it. */
+export interface PodHistory {
+  /** The status that the board observes locally. */
   readonly status: PodStatus;
-  /** Since its first container was seen; undefined before. */
+  /** Time since the pod's first container was seen; undefined before that. */
   readonly begunMs: number | undefined;
-  /** Since it was last Ready or waited for an image. */
+  /** Time since the pod was last Ready or waiting for an image. */
   readonly unreadyMs: number;
 }
 
@@ -80,7 +80,7 @@ export function planStanding(before: Standing, facts: SetFacts): Standing | unde
       ? before.expectsSuccessor
       : pods.some((pod) => isOnTrial(pod) || nextVersionOf(pod) !== undefined);
   const standing = { ...before, expectsSuccessor, verdict: before.verdict && planVerdict(before.verdict, facts) };
-  // The next pod takes over only while the link is there, so that a loss of the link can be laid at its door.
+  // The next pod takes over only while the link is up, so that a later link loss can be blamed on that pod.
   if (standing.hasStandIn) return { ...standing, hasStandIn: !(link.isUp && live.some(facts.hasImages)) };
   if (link.isUp) return standing;
   const onTrial = live.find((pod) => isOnTrial(pod) && pod.metadata.uid !== good.metadata.uid);
@@ -90,7 +90,7 @@ export function planStanding(before: Standing, facts: SetFacts): Standing | unde
   return { ...standing, verdict, hasStandIn: needsStandIn, standIns: standing.standIns + Number(needsStandIn) };
 }
 
-/** Those that the board is to run, now or after the stand-in. */
+/** The pods that the board should run, now or after the stand-in. */
 export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verdict">): readonly Pod[] {
   return pods.filter((pod) => isPodActive(pod) && pod.metadata.uid !== verdict?.uid);
 }
@@ -110,7 +110,7 @@ function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
   const { deadlineSeconds = Number.POSITIVE_INFINITY } = trialOf(pod) ?? {};
   if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)
     return { uid, cause: `the pod was not Ready within ${deadlineSeconds} s`, reason: wentBackReason };
-  // A pod that provides the link gets the whole time to do so.
+  // A pod may provide the link itself, so the timeout counts from the pod's start at the earliest.
   if (Math.min(link.forMs, begunMs ?? link.forMs) < (link.wasEverUp ? linkAwayMs : linkAwayAfterStartMs))
     return undefined;
   if (begunMs === undefined)
@@ -118,7 +118,7 @@ function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
   return { uid, cause: "the board lost its link after the pod began" };
 }
 
-/** A verdict is kept until the fleet has heard of it. */
+/** A verdict is kept until the fleet has received it. */
 function planVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)

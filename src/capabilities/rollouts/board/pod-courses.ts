@@ -1,4 +1,4 @@
-/** Follows the pods of DaemonSets that go back by themselves: since when they run, and with which values they became Ready. */
+/** Tracks pods of DaemonSets with automatic rollback: when they started, and with which values they became Ready. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
@@ -8,35 +8,35 @@ import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { type GoodPod, podToKeep, policiesOf, valuesOf } from "./good-pod.ts";
-import type { PodCourse } from "./plan.ts";
+import type { PodHistory } from "./plan.ts";
 
 const waitsForImage: ReadonlySet<string | undefined> = new Set(["ErrImagePull", "ImagePullBackOff"]);
 
-interface Course {
+interface TrackedPod {
   status: PodStatus;
   begunAtMs?: number;
   /** Undefined while the pod is Ready or waits for an image. */
   unreadyAtMs?: number | undefined;
-  /** Of the containers that last became Ready. Values that change later have proved nothing. */
+  /** A snapshot from when the containers last became Ready. Values that changed later are untested. */
   proof?: { readonly containers: string; readonly values: readonly SliceObject[]; images?: GoodPod["images"] };
 }
 
-export class PodCourses {
+export class PodHistories {
   readonly #context: AgentContext;
   readonly #slice: () => BoardSlice;
-  readonly #courses = new Map<string, Course>();
+  readonly #courses = new Map<string, TrackedPod>();
 
   constructor(context: AgentContext, slice: () => BoardSlice) {
     this.#context = context;
     this.#slice = slice;
   }
 
-  /** A worker has compared the pod. `good` is the one that is kept for its DaemonSet. Returns whether that is news. */
+  /** Records a worker's check of the pod. `good` is its DaemonSet's saved pod. Returns whether anything changed. */
   seen(pod: Pod, status: PodStatus | undefined, good: GoodPod | undefined): boolean {
     const { uid = "" } = pod.metadata;
     const known = this.#courses.get(uid);
     if (known !== undefined && (status === undefined || known.status === status)) return false;
-    const course: Course = { ...known, status: status ?? {} };
+    const course: TrackedPod = { ...known, status: status ?? {} };
     this.#courses.set(uid, course);
     const ids = containersIn(course.status).flatMap(({ containerID }) => containerID ?? []);
     if (ids.length > 0) course.begunAtMs ??= this.#context.clock.monotonicMs();
@@ -51,8 +51,8 @@ export class PodCourses {
     this.#courses.delete(uid);
   }
 
-  /** To be asked regularly, because a download shows in no status. `isWaiting`: the pod may not start yet. */
-  courseOf(pod: Pod, isWaiting: boolean): PodCourse {
+  /** Call this regularly, because no status shows a download. `isWaiting`: the pod may not start yet. */
+  courseOf(pod: Pod, isWaiting: boolean): PodHistory {
     const course = this.#courses.get(pod.metadata.uid ?? "") ?? { status: {} };
     const { status, begunAtMs } = course;
     const nowMs = this.#context.clock.monotonicMs();
@@ -76,7 +76,7 @@ export class PodCourses {
 
   async #imagesOf(uid: string): Promise<GoodPod["images"]> {
     const { containers } = observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`));
-    // The newest container comes last, and counts.
+    // The newest container comes last, and wins.
     const ran = containers.filter(({ role }) => role !== "ephemeral").toReversed();
     const images = ran.map(({ image, imageId: id, labels }) => ({ image, id, digest: labels[label.imageDigest] }));
     return [...new Map(images.map((one) => [one.image, one])).values()];

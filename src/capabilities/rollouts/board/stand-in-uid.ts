@@ -1,6 +1,6 @@
-/** A stand-in's uid tells it from the fleet's pods, also where only its containers are left. */
+/** A stand-in's uid distinguishes it from the fleet's pods, even when only its containers are left. */
 
-/** `count` makes each stand-in of the pod a new one. */
+/** `count` gives each stand-in of the pod a different uid. */
 export function standInUid(podUid: string | undefined, count: number): string {
   return `${podUid}-standin${count}`;
 }

@@ -1,4 +1,4 @@
-/** What the board says about the pods that a stand-in replaces or holds up. Pure. */
+/** The statuses that the board reports for pods that a stand-in replaces or delays. Pure. */
 
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
@@ -6,14 +6,14 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { FetchState } from "./images-ahead.ts";
 import type { Verdict } from "./plan.ts";
 
-/** Of the pod that the board has ended. */
+/** The status of a pod that the board has stopped. */
 export function verdictStatus({ reason, cause, log = "" }: Verdict, nowMs: number): PodStatus {
   const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
   const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
   return { phase: "Failed", reason, message: `${cause}\n${log}`.trimEnd(), conditions };
 }
 
-/** Why the next pod's images do not come; undefined while they do, because the leader takes any message for an obstacle. */
+/** Why the next pod's images fail to arrive. Undefined while they download: any message counts as an obstacle. */
 export function imagesProblem(state: FetchState): Problem | undefined {
   return typeof state === "string" || state.reason === "Fetching" ? undefined : { ...state, reason: "ErrImagePull" };
 }

@@ -1,4 +1,4 @@
-/** Reads what a rollout's progress is made of, beside the workload itself. */
+/** Reads the objects, other than the workload, that show a rollout's progress. */
 import { ApiError } from "../../../api/api-error.ts";
 import { daemonSetResource } from "../../../api/kinds/apps/daemon-set.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
@@ -23,7 +23,7 @@ export async function readRolloutStatus(
   return state && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
 }
 
-/** None for other kinds than DaemonSets, and for users who may not list boards. */
+/** Empty for kinds other than DaemonSets, and for users who may not list boards. */
 export async function readBoardSteps(
   session: ObjectSession,
   workload: PlainObject,

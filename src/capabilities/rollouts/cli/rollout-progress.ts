@@ -1,4 +1,4 @@
-/** How far a rollout is by the figures of its workload, in the words of `kubectl rollout status`. */
+/** Describes a rollout's progress from the workload's status, in the words of `kubectl rollout status`. */
 import { z } from "zod";
 import { rolloutWait } from "../../../api/rules/daemon-set/boards-reached.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
@@ -36,7 +36,7 @@ export function isObserved(object: PlainObject): boolean {
   return status.observedGeneration >= metadata.generation;
 }
 
-/** How far a rollout is: a line to show, and whether it is at its end. Throws `UsageError` where it got stuck. */
+/** Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. */
 export function rolloutProgress(kind: string, name: string, object: PlainObject): { done: boolean; line: string } {
   const { spec, status } = workloadSchema.parse(object);
   if (!isObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };

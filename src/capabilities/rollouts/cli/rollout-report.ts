@@ -1,11 +1,11 @@
-/** What `bramble rollout status` prints about stages and boards. Pure. */
+/** Formats the stages and boards for `bramble rollout status`. Pure. */
 
 import { textTable } from "../../../cli/output.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
-/** The first time a table, unless all boards are done. Then a line for each board whose step has changed. */
+/** Returns a table at first, unless all boards are done; later, a line for each board whose step has changed. */
 export function stepsText(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
   const cells = ({ node, step, why = "" }: NodeStep) => [node, step, oneLine(why)];
   if (before === undefined)

@@ -33,7 +33,7 @@ export async function rolloutStatus(
   }
 }
 
-/** Stages and downloads go on without a change of the workload. */
+/** Polling interval: stages and downloads progress without changing the workload. */
 const checkEveryMs = 2_000;
 
 /** The workload after its next change, or as it is if none comes soon. */
@@ -51,7 +51,7 @@ async function nextState(
   const ended = AbortSignal.any([signal, over.signal]);
   try {
     for await (const { type } of session.api.watch({ method: "GET", path, query }, ended)) {
-      // An ERROR says that the version is too old to watch from.
+      // An ERROR event means that the resourceVersion is too old to watch from.
       if (type === "ERROR") await session.io.pause(checkEveryMs);
       if (type !== "BOOKMARK") break;
     }
@@ -66,7 +66,10 @@ async function nextState(
   return plainObject(successBody(reply));
 }
 
-/** Returns a function that prints what is new, and tells whether the rollout has ended. It throws `UsageError` for one that has failed. */
+/**
+ * Returns a function that prints new progress and returns whether the rollout has ended. That function throws
+ * `UsageError` if the rollout has failed.
+ */
 function reporter(
   session: ObjectSession,
   kind: string,
@@ -101,7 +104,7 @@ function reporter(
     const wait = known && waitText(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
-    // Boards that have gone back never count as updated.
+    // Boards that have rolled back never count as updated.
     const isSettled =
       known?.phase !== "Stopped" &&
       steps.some(({ step }) => step === "gone back") &&

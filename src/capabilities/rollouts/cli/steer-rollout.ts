@@ -10,7 +10,7 @@ import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { readRolloutStatus } from "./rollout-objects.ts";
 import { logText } from "./rollout-report.ts";
 
-/** Throws `UsageError` for Kubernetes' own kinds without a rollout. Kinds of applications may have one. */
+/** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {
   if (["", "apps", "batch"].includes(group) && revisionResource(plural) === undefined)
     throw new UsageError(`a ${singular} has no rollout: use a deployment, daemonset or statefulset`);
@@ -66,7 +66,7 @@ export async function rolloutHistory(session: ObjectSession, words: readonly str
   }
 }
 
-/** Back to a revision, or with 0 to the last one before the current that has not failed. */
+/** Rolls back to a revision; 0 means the latest earlier revision that has not failed. */
 export async function undoRollout(session: ObjectSession, words: readonly string[], toRevision: number): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const revisions = await readRevisions(session, target);

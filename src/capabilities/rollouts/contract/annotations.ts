@@ -13,7 +13,7 @@ export const autoRollbackAnnotation = "bramble.io/auto-rollback";
 export const undoneAnnotation = "bramble.io/undone";
 /** `"true"`: no further pod is replaced. A Deployment has `spec.paused` for this. */
 export const pausedAnnotation = "bramble.io/rollout-paused";
-/** A person's consent to a stage: the `status.approval` of the workload's RolloutState. */
+/** The user's approval of a stage. Its value is the `status.approval` of the workload's RolloutState. */
 export const approvedAnnotation = "bramble.io/rollout-approved";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
@@ -38,7 +38,7 @@ export function flagWarnings(workload: Annotated): readonly string[] {
     .map((key) => `metadata.annotations[${key}]: has no effect, because it is neither "true" nor "false"`);
 }
 
-/** For `kubectl rollout status`, which would report the success of the version that the workload returned to. */
+/** Warns of a rollback, because `kubectl rollout status` would report the restored version as a success. */
 export function undoneWarnings({ metadata }: Annotated): readonly string[] {
   const text = metadata.annotations?.[undoneAnnotation];
   return text ? [oneLine(text, 300)] : [];

@@ -13,9 +13,9 @@ import type { RolloutStatus } from "./rollout-state.ts";
 export interface Steps {
   readonly set: DaemonSet;
   readonly nodes: readonly Node[];
-  /** Those that the set controls. */
+  /** The pods that the DaemonSet controls. */
   readonly pods: readonly Pod[];
-  /** Of the set's RolloutState, if it has one. */
+  /** The status of the DaemonSet's RolloutState, if it has one. */
   readonly status: RolloutStatus | undefined;
   isAway(node: Node): boolean;
 }
@@ -41,10 +41,10 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
       const own = byBoard.get(name) ?? [];
       const failure = failures.get(name);
       if (failure !== undefined && (failure.version === version || known?.phase === "Undone")) {
-        const isBack = own.some((pod) => works(pod) && versionOfPod(pod) !== failure.version);
+        const isBack = own.some((pod) => podWorks(pod) && versionOfPod(pod) !== failure.version);
         return { node: name, step: isBack ? "gone back" : "switching", why: failure.cause };
       }
-      if (own.some((pod) => works(pod) && versionOfPod(pod) === version)) return { node: name, step: "done" };
+      if (own.some((pod) => podWorks(pod) && versionOfPod(pod) === version)) return { node: name, step: "done" };
       if (isAway(node)) return { node: name, step: "owed" };
       if (hasStages && !admitted.has(name)) return { node: name, step: "waiting", why: "its stage has not begun" };
       return { node: name, ...stepOf(own, version) };
@@ -52,8 +52,8 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
-/** Of a board that is away the pods are not Ready; that they ran is in their containers. */
-function works(pod: Pod): boolean {
+/** Pods on a disconnected board are not Ready, so their container statuses show whether they ran. */
+function podWorks(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }
 

@@ -1,4 +1,4 @@
-/** Tells which version has failed, where and why. */
+/** Describes which version has failed, where and why. */
 import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
 
 /** `revision 3 failed on shed: …`; `others` counts further places. */
@@ -13,7 +13,7 @@ export function withLog(text: string, log: string | undefined): string {
   return log ? `${text}\nIts last log lines:\n${log}` : text;
 }
 
-/** The failure that the message of a Stopped or Undone rollout tells of; otherwise the first of its current version. */
+/** The failure behind the message of a Stopped or Undone rollout; otherwise the current version's first failure. */
 export function decisiveFailure({
   phase,
   version,

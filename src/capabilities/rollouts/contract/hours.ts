@@ -11,7 +11,7 @@ export interface RolloutHours {
 }
 
 interface Window {
-  /** The days on which it opens; 0 is Monday. */
+  /** The days on which the window opens; 0 is Monday. */
   readonly days: ReadonlySet<number>;
   readonly fromMinute: number;
   readonly minutes: number;
@@ -22,7 +22,7 @@ const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
 const form = "must be days, times or both, such as 02:00-05:00, Sat,Sun or Mon-Fri 22:00-05:00";
 
-/** The window, or what is wrong with its text. */
+/** Returns the window, or an error message. */
 export function parseWindow(text: string): Window | string {
   if (text.length > 100) return form;
   const tight = text
@@ -59,7 +59,7 @@ function minuteOf(text: string): number | undefined {
   return minute < 60 && hour * 60 + minute <= dayMinutes ? hour * 60 + minute : undefined;
 }
 
-/** Whether one of the windows is open. Without any, it always is. A window that cannot be read never opens. */
+/** Whether one of the windows is open; always true without windows. An invalid window never opens. */
 export function isOpen(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): boolean {
   if (windows === undefined || windows.length === 0) return true;
   const minute = minuteOfWeek(zone, atMs);

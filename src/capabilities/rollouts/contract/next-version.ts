@@ -1,6 +1,6 @@
 /**
  * Fetch first, switch later. The leader announces a DaemonSet's next version on the pod that it will replace. The board
- * fetches the images, and answers with a condition of that pod. Only when it is true does the leader delete the pod.
+ * fetches the images and answers with a pod condition. The leader deletes the pod once the condition is true.
  */
 
 import { z } from "zod";
@@ -15,7 +15,7 @@ import { memoize } from "../../../lib/memoize.ts";
 import { isOpen, type RolloutHours } from "./hours.ts";
 
 export const nextVersionCondition = "bramble.io/NextVersionReady";
-/** A board's time zone, such as `Europe/Berlin`. Boards of releases that do not answer announcements have none. */
+/** A board's time zone, such as `Europe/Berlin`. Absent on boards that are too old to answer announcements. */
 export const timeZoneAnnotation = "bramble.io/time-zone";
 
 const windows = z.array(z.string()).readonly().optional();
@@ -37,8 +37,8 @@ export function nextVersionOf(pod: Pod): NextVersion | undefined {
 }
 
 /**
- * The announced pod, as far as its images go: it has the same pins and pull Secrets as the real one will. Its name and uid
- * are those of `pod`.
+ * A placeholder for the announced pod, with the images, pins and pull Secrets that the real pod will have. Its name and
+ * uid are those of `pod`.
  */
 export const nextPodOf = memoize((pod: Pod): Pod | undefined => {
   const next = nextVersionOf(pod);
@@ -89,7 +89,7 @@ export function readinessCondition(version: string, { reason, message }: Readine
   return { type: nextVersionCondition, status, reason, message: `${version}: ${message}` };
 }
 
-/** What the pod's board has answered about this version; undefined if nothing yet. */
+/** The board's answer to the announcement of this version; undefined if it has not answered yet. */
 export function readinessOf(pod: Pod, version: string): Readiness | undefined {
   const { reason, message = "" } = findCondition(pod.status.conditions, nextVersionCondition) ?? {};
   const known = reasons.find((one) => one === reason);
@@ -104,7 +104,7 @@ export interface BoardTime {
   readonly zone: TimeZone;
 }
 
-/** Why the board must not do this now; undefined if it may. */
+/** Why the hours forbid this step now; undefined if they allow it. */
 export function waitForHours(
   purpose: "fetch" | "switch",
   hours: RolloutHours | undefined,
@@ -120,8 +120,8 @@ export function waitForHours(
 }
 
 /**
- * Whether a board keeps a deleted pod running: it was deleted for a switch within the hours, but the board has heard of
- * that only after they ended. Pods that somebody deletes outside the hours end at once.
+ * Whether the board keeps a deleted pod running: the pod was deleted for a rollout within the hours, but the board saw
+ * the deletion only after they ended. Pods that a user deletes outside the hours end at once.
  */
 export function isSwitchOverdue(pod: Pod, time: BoardTime): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;

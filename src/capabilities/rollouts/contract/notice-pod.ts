@@ -1,6 +1,6 @@
 /**
- * While a board cannot fetch a DaemonSet's next version, its old pod runs on. People and programs look for the new pod's
- * `ImagePullBackOff`, so one pod of the new version shows that. Its scheduling gate keeps it from ever running.
+ * While a board cannot fetch a DaemonSet's next version, its old pod keeps running. Users and tools expect an
+ * `ImagePullBackOff`, so one notice pod of the new version shows it. A scheduling gate keeps that pod from running.
  */
 import type { Pod } from "../../../api/kinds/pod.ts";
 

@@ -1,4 +1,4 @@
-/** The merge patches of a workload by which people steer its rollout. */
+/** The merge patches with which users control a workload's rollout. */
 import { approvedAnnotation, pausedAnnotation } from "./annotations.ts";
 
 /** `resource` is a plural. */

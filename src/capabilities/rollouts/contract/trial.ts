@@ -9,8 +9,8 @@ import { boardRestartsOf } from "../../../api/kinds/pod-disruption.ts";
 import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 
 /**
- * On a DaemonSet's pod, from its creation until its version is known to be good. Pods without it are good. With the
- * value `{}`, the DaemonSet goes back by itself, but this pod is not on trial: its board keeps it as the last good one.
+ * Set on a DaemonSet's pod from its creation until its version is known to be good. Pods without it are good. The value
+ * `{}` means that automatic rollback is on but this pod is not on trial: its board saves it as the last good pod.
  */
 export const trialAnnotation = "bramble.io/trial";
 
@@ -26,14 +26,17 @@ export function trialOf(pod: Pod): Trial | undefined {
   return trialOrder.read(pod).value;
 }
 
-/** `status.reason` of a failed pod that its board has replaced by the last good one. The message says why, then the log's last lines. */
+/**
+ * `status.reason` of a failed pod that its board has replaced with the last good one. The message has the cause,
+ * followed by the last log lines.
+ */
 export const wentBackReason = "WentBack";
-/** The same for a pod that the board suspected of cutting its link, wrongly: the link stayed away without it, too. */
+/** `status.reason` of a pod that was wrongly blamed for a link outage: the link stayed down after the pod stopped. */
 export const wentBackInVainReason = "WentBackInVain";
 
 export const crashesMax = 3;
 
-/** The container that has ended `crashesMax` times, with its last exit code. Ends with its board do not count. */
+/** The container that has exited `crashesMax` times, with its last exit code. Exits caused by a reboot do not count. */
 export function crashedContainer({
   status,
 }: Pick<Pod, "status">): { readonly name: string; readonly exitCode: number } | undefined {

@@ -1,4 +1,4 @@
-/** Holds the controllers of workloads to the stages and hours of their rollouts. */
+/** Makes the workload controllers follow the stages and hours of their rollouts. */
 
 import type { DaemonSet } from "../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";

@@ -76,7 +76,7 @@ export function validateSourceSpec(spec: Spec): Cause[] {
 
 function validateGit({ url, branch, tag, path, secretName }: GitManifests): Cause[] {
   return [
-    // The refusal does not repeat a password.
+    // The error message must not repeat a password.
     ...(/^https?:\/\/[^/]*@|^ssh:\/\/[^/]*:[^/]*@/i.test(url)
       ? [forbidden("spec.git.url", "must not contain a user or password: put them into the Secret of `secretName`")]
       : validateText(url, gitUrl, "spec.git.url")),

@@ -12,9 +12,9 @@ import { manifestSourceSpecSchema, placeOfSource, validateSourceSpec } from "./m
 
 const prefix = definitionPrefix.bramble;
 
-/** True while the fleet's objects are as the manifests say. Otherwise its message has the cause and the remedy. */
+/** True while the fleet's objects match the manifests. Otherwise its message has the cause and the remedy. */
 export const syncedCondition = "Synced";
-/** The reason of `Synced` while a workload stays on the version that the fleet went back to. */
+/** The reason of `Synced` while a workload stays on the version that the fleet rolled back to. */
 export const undoneReason = "Undone";
 /** On a source: the revision that a person has accepted, although it is empty or comes from a rewritten history. */
 export const acceptAnnotation = "bramble.io/accept";
@@ -57,7 +57,7 @@ const manifestSourceSchema = define(
 );
 export type ManifestSource = z.infer<typeof manifestSourceSchema>;
 
-/** As git abbreviates commits. */
+/** Abbreviates a revision as git does. */
 export function shortRevision(revision: string): string {
   return revision.slice(0, 10);
 }

@@ -1,4 +1,4 @@
-/** Applies the objects of one revision, and prunes those that have left it. A refused object harms only itself. */
+/** Applies the objects of one revision, and prunes the removed ones. A refused object does not block the others. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
@@ -10,14 +10,14 @@ import { isConflict } from "../../../client/refusal.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
-import { configurationOf, type Round, undoneBecause } from "./plan.ts";
+import { configurationOf, type Round, rollbackReason } from "./plan.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
 export interface RoundOptions {
   readonly source: ManifestSource;
   readonly objects: SourceObjects;
   readonly sourceAt: (key: string) => ManifestSource | undefined;
-  /** By path: the configuration and the object's version after it was applied. While both stay, it is not sent again. */
+  /** By path: each object's configuration and version after the last apply. Unchanged objects are not sent again. */
   readonly settled: Map<string, string>;
   /** Whether the revision has been applied before, so that a change is a repair. */
   readonly isRepair: boolean;
@@ -35,7 +35,7 @@ interface Progress {
 
 const attemptsMax = 5;
 
-/** `known`: failures that were found before. */
+/** `known` lists the failures that were found earlier. */
 export async function applyRound(
   options: RoundOptions,
   manifests: readonly PlacedObject[],
@@ -59,7 +59,7 @@ export async function applyRound(
   }
   for (const path of settled.keys()) if (!places.has(path)) settled.delete(path);
   const earlier = (source.status.objects ?? []).filter((ref) => !progress.kept.has(keyOf(ref)));
-  // An object that was refused may be the successor of one that has left.
+  // Prune nothing after a failure: a refused object may be the replacement of a removed one.
   const remaining = progress.failures.length > 0 ? earlier : await prune(options, earlier, progress);
   const objects = [...progress.kept.values(), ...remaining].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
   return { objects, failures: progress.failures, undone: progress.undone };
@@ -79,7 +79,7 @@ async function applyObject(options: RoundOptions, manifest: PlacedObject, locate
   for (let attempts = 1; ; attempts += 1) {
     const live = await options.objects.find(located);
     refuseForeign(options, ref, live);
-    const why = undoneBecause(configuration, live);
+    const why = rollbackReason(configuration, live);
     try {
       const object = why === undefined ? await write(options, manifest, located, configuration, live) : live;
       if (why !== undefined) progress.undone.push(`${shownName(ref)}: ${why.replace(/\.$/, "")}`);
@@ -125,7 +125,7 @@ function refuseForeign({ source, sourceAt }: RoundOptions, ref: AppliedObject, l
     throw new UsageError(`the source ${owner} keeps it: remove it from one of the two`);
 }
 
-/** Returns the objects that could not be looked at or deleted, for the next round. */
+/** Returns the objects that could not be read or deleted, to retry in the next round. */
 async function prune(options: RoundOptions, earlier: readonly AppliedObject[], progress: Progress) {
   const { source, objects, record } = options;
   const remaining: AppliedObject[] = [];
@@ -158,7 +158,7 @@ async function prune(options: RoundOptions, earlier: readonly AppliedObject[], p
   return remaining;
 }
 
-/** Throws what is no refusal of the object: a fleet that cannot answer is retried, and says nothing about the manifests. */
+/** Describes a refusal of the object. Rethrows other errors, which are retried and are not the manifests' fault. */
 function refusalOf(thrown: unknown, { spec }: ManifestSource): string {
   if (thrown instanceof UsageError) return thrown.message;
   if (!(thrown instanceof ApiError) || ["ServerTimeout", "Timeout"].includes(thrown.reason)) throw thrown;

@@ -28,14 +28,14 @@ function isAccepted({ metadata }: ManifestSource, revision: string): boolean {
   return accepted.length >= 7 && revision.startsWith(accepted);
 }
 
-/** A consent is used once: an empty folder has the same revision every time. Undefined if there is none to remove. */
-export function withoutConsent(source: ManifestSource, revision: string): ManifestSource["metadata"] | undefined {
+/** Removes a used approval, since every empty folder has the same revision. Undefined if there is none to remove. */
+export function withoutApproval(source: ManifestSource, revision: string): ManifestSource["metadata"] | undefined {
   const { [acceptAnnotation]: _, ...annotations } = source.metadata.annotations ?? {};
   return isAccepted(source, revision) ? { ...source.metadata, annotations } : undefined;
 }
 
-/** Why a person must look at this revision first; undefined if it may be applied. */
-export function objectionTo(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
+/** Why a user must approve this revision first; undefined if it may be applied. */
+export function whyApprovalNeeded(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
   const { metadata, spec, status } = source;
   const { revision, origin, objects, isRewritten, changedMs } = snapshot;
   if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
@@ -67,7 +67,7 @@ export function isWorkload({ apiVersion, kind }: PlainObject): boolean {
   return /^(apps|extensions)\//.test(apiVersion) && ["DaemonSet", "Deployment", "StatefulSet"].includes(kind);
 }
 
-/** What the source applies for a manifest. Exported manifests have fields that only the server may set. */
+/** The configuration to apply for a manifest, without the server-set fields that exported manifests contain. */
 export function configurationOf(manifest: PlainObject, namespace: string | undefined, sourceKey: string): PlainObject {
   const { uid: _uid, resourceVersion: _version, managedFields: _managers, namespace: _, ...own } = manifest.metadata;
   const { [undoneAnnotation]: _undone, ...given } = own.annotations ?? {};
@@ -84,20 +84,20 @@ export function configurationOf(manifest: PlainObject, namespace: string | undef
   };
 }
 
-/** The applier of `stringData` does not own the keys of `data`, so a key that leaves the manifest would stay. */
+/** Moves `stringData` into `data`. Otherwise the applier would not own the keys, and removed keys would stay. */
 function withSecretData(manifest: PlainObject): PlainObject {
   const { stringData, ...rest } = manifest;
   const data = manifest["data"] ?? {};
   if (manifest.apiVersion !== "v1" || manifest.kind !== "Secret" || !isPlainObject(stringData)) return manifest;
   const entries = Object.entries(stringData);
   const encoded = entries.flatMap(([key, value]) => (typeof value === "string" ? [[key, base64OfText(value)]] : []));
-  // The server explains other values.
+  // Leave invalid values to the server, which reports them.
   if (encoded.length < entries.length || !isPlainObject(data)) return manifest;
   return { ...rest, data: { ...data, ...Object.fromEntries(encoded) } };
 }
 
 /** Why the fleet undid the template of `configuration`; undefined if it did not, or if that was another template. */
-export function undoneBecause(configuration: PlainObject, live: PlainObject | undefined): string | undefined {
+export function rollbackReason(configuration: PlainObject, live: PlainObject | undefined): string | undefined {
   const template = configuration.metadata.annotations?.[templateAnnotation];
   const { [templateAnnotation]: applied, [undoneAnnotation]: why } = live?.metadata.annotations ?? {};
   return template !== undefined && template === applied ? why : undefined;
@@ -110,7 +110,7 @@ export interface Round {
   readonly failures: readonly string[];
   /** Workloads that stay on the version that the fleet went back to. */
   readonly undone: readonly string[];
-  /** On its Compose files, each with file and line. */
+  /** Notes on the revision's Compose files, each with file and line. */
   readonly notes?: readonly string[];
 }
 
@@ -136,7 +136,7 @@ export function verdictOf(shown: string, { objects, failures, undone, notes = []
   return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
 }
 
-/** Has no time of the last check, so that a source without a change writes nothing. */
+/** The status omits the time of the last check, so that an unchanged source causes no write. */
 export function statusOf(
   { metadata, status }: ManifestSource,
   verdict: Verdict,

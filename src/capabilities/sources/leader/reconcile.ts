@@ -29,16 +29,16 @@ export function manifestSourceController(context: ControllerContext, ports: Sour
     name: "manifest-source",
     // A repository that does not answer must not hold up the others.
     concurrency: 8,
-    // Its own writes of the status do not wake it: each would cost a request to the repository.
+    // The controller ignores its own status writes, because each wake-up costs a request to the repository.
     watches: [
       watch(sources, (change) =>
-        change.type === "updated" && ordersOf(change.old) === ordersOf(change.object) ? [] : [change.key],
+        change.type === "updated" && syncKey(change.old) === syncKey(change.object) ? [] : [change.key],
       ),
     ],
     reconcile,
   });
 }
 
-function ordersOf({ metadata: { uid, generation, annotations } }: ManifestSource): string {
+function syncKey({ metadata: { uid, generation, annotations } }: ManifestSource): string {
   return `${uid} ${generation} ${annotations?.[acceptAnnotation]}`;
 }

@@ -13,7 +13,7 @@ interface Need extends Pick<ResourceAttributes, "verb" | "group" | "resource" | 
 
 const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource, object);
 
-/** Any change counts: another URL gets the Secret, and another path gets the account's rights. */
+/** Checks every change: a new URL would receive the Secret, and a new path would use the account's rights. */
 export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {
   const { identity, resource, name, namespace = "", oldObject } = request;
   if (oldObject !== undefined && isManifestSource(oldObject) && sameJson(orders(oldObject), orders(source)))
@@ -51,7 +51,7 @@ function needsOf({ spec: { serviceAccountName, git, folder } }: ManifestSource, 
       name: git.secretName,
       why: "the source sends its Secret to the repository",
     });
-  // Outside any namespace: the administrator of one has no right to the boards' files.
+  // Needs a fleet-wide right: a namespace's administrator must not read the boards' files.
   if (folder !== undefined)
     needs.push({
       group: "bramble.io",

@@ -3,7 +3,7 @@
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { leftData } from "../../compose/contract/left-data.ts";
+import { findAbandonedData } from "../../compose/contract/left-data.ts";
 import {
   clashOf,
   type ProjectObjects,
@@ -17,15 +17,15 @@ export interface Separation {
   readonly objects: readonly PlacedObject[];
   /** Projects that are not applied, or that share data by accident. */
   readonly failures: readonly string[];
-  /** On the Compose files. */
+  /** Notes on the Compose files. */
   readonly notes: readonly string[];
-  /** On what this round changes. */
+  /** Warnings about the changes of this round. */
   readonly warnings: readonly string[];
 }
 
 interface Namespace {
   readonly name: string;
-  /** Its claims and workloads. */
+  /** The namespace's claims and workloads. */
   readonly live: readonly PlainObject[];
   /** Whether the source with this key is this one, or is gone. */
   isOwnSource(key: string): boolean;
@@ -41,7 +41,7 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const plain = workloadsAmong(beside).map(({ object }) => object);
   const servicesOf = ({ objects }: SourceProject) =>
     workloadsAmong(objects.map(({ object }) => object)).map(({ service }) => service);
-  // Its project has been renamed, or the service has moved to another one.
+  // A workload is taken over if its project was renamed, or its service has moved to another project.
   const mayTakeOver = ({ object, project, service }: DataWorkload) =>
     namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
     !projects.some((each) => each.key === project && servicesOf(each).includes(service));
@@ -51,7 +51,7 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const failures: string[] = [];
   const notes: string[] = [];
   const warnings: string[] = [];
-  // Projects that run come first, and so keep their names.
+  // Running projects come first, so they keep their claim names.
   for (const project of projects.toSorted((one, other) => Number(isNew(one)) - Number(isNew(other)))) {
     const given: ProjectObjects = {
       ...project,
@@ -74,7 +74,7 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
     notes.push(...project.notes.map((note) => withClaimNames(note, separated.renamed)));
     for (const { object, type, text } of separated.findings)
       if (type !== "lends") (type === "note" ? warnings : failures).push(placed(object, text));
-    const left = leftData({ key: project.key, objects: [...separated.objects.values()], inactive: [], live });
+    const left = findAbandonedData({ key: project.key, objects: [...separated.objects.values()], inactive: [], live });
     warnings.push(...left.map(({ text }) => placed(undefined, text)));
   }
   return { objects: [...objects, ...manifests], failures, notes, warnings };

@@ -14,7 +14,7 @@ export interface Located {
   readonly path: string;
 }
 
-/** For one round. Each request throws the `ApiError` of a refusal. */
+/** Used for one round. Each method throws `ApiError` if the request is refused. */
 export class SourceObjects {
   readonly #client: ApiClient;
   readonly #signal: AbortSignal;
@@ -40,7 +40,7 @@ export class SourceObjects {
     return reply.status === 404 ? undefined : objectIn(reply);
   }
 
-  /** A workload must still be as `live`, or this is a conflict: the fleet may have undone it meanwhile. */
+  /** Fails with a conflict if a workload no longer equals `live`: the fleet may have rolled it back meanwhile. */
   async apply(
     { path }: Located,
     configuration: PlainObject,

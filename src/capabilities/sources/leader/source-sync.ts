@@ -19,18 +19,26 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 import { placeOfSource } from "../contract/manifest-source-spec.ts";
 import { applyRound } from "./apply-round.ts";
-import { objectionTo, type Round, revisionName, statusOf, type Verdict, verdictOf, withoutConsent } from "./plan.ts";
+import {
+  type Round,
+  revisionName,
+  statusOf,
+  type Verdict,
+  verdictOf,
+  whyApprovalNeeded,
+  withoutApproval,
+} from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
 import { separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 
 const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
-/** A new failure is checked again soon: a Secret, a binding or a kind may be created a moment after what needs it. */
+/** A new failure is retried soon: a Secret, a binding or a kind may be created just after the object needing it. */
 const firstRetryMs = 5_000;
 const workMsMax = 50;
 const eventsMax = 10;
 const notesMax = 20;
-/** By namespace: two sources must not both find the name of a claim free. */
+/** One round at a time per namespace, so that two sources cannot both take the same free claim name. */
 const projectRounds = new KeyedMutex();
 
 export class SourceSync {
@@ -50,7 +58,7 @@ export class SourceSync {
     this.#events = new EventRecorder(context, "manifest-source");
   }
 
-  /** It closes itself when `signal` aborts. */
+  /** The returned object closes itself when `signal` aborts. */
   static async open(context: ControllerContext, ports: SourcePorts, source: ManifestSource, signal: AbortSignal) {
     const { uid = "", namespace = "" } = source.metadata;
     const sync = new SourceSync(context, ports, uid, await ports.openReader(uid, namespace));
@@ -101,12 +109,12 @@ export class SourceSync {
     const name = git?.secretName;
     const secret = name === undefined ? undefined : await client.find(secretResource, { namespace, name }, signal);
     if (name !== undefined && secret === undefined) throw missing("Secret", name);
-    // Another repository or branch is its author's choice, and no rewritten history.
+    // Switching to another repository or branch is deliberate, and does not count as a rewritten history.
     const after = status.origin === placeOfSource(spec) && git?.allowRewrites !== true ? status.revision : undefined;
     const snapshot = await (git === undefined
       ? this.#reader.readFolder(folder, signal)
       : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after }, signal));
-    const objection = objectionTo(snapshot, source);
+    const objection = whyApprovalNeeded(snapshot, source);
     if (objection !== undefined) throw objection;
     return snapshot;
   }
@@ -139,7 +147,7 @@ export class SourceSync {
     });
   }
 
-  /** With the leader's rights, because a source's account need not be allowed to list. No cache, which may lag. */
+  /** Uses the leader's rights, because the source's account may not list. Bypasses the cache, which may lag. */
   async #claimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
     const { client } = this.#context;
     const lists = await Promise.all([
@@ -164,7 +172,7 @@ export class SourceSync {
     const current = this.#current(source);
     if (current === undefined) return done;
     const metadata =
-      applied?.round.failures.length === 0 ? withoutConsent(current, applied.snapshot.revision) : undefined;
+      applied?.round.failures.length === 0 ? withoutApproval(current, applied.snapshot.revision) : undefined;
     if (isChanged || metadata !== undefined) {
       const next = { ...current, ...(metadata && { metadata }), status };
       const written = await client.updateStatus(manifestSourceResource, next, signal);

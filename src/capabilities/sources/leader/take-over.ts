@@ -12,15 +12,15 @@ type Managers = NonNullable<PlainObject["metadata"]["managedFields"]>;
 /** `fieldsV1`: a tree whose leaves are empty. */
 type Fields = Readonly<Record<string, unknown>>;
 
-/** People, and the leader, which writes templates only to go back. Other managers are programs that mean what they add. */
+/** The managers to take over from: users, and the leader's rollbacks. Fields that other programs add are kept. */
 const overruled = /^(kubectl(-.*)?|bramble(-controller|-rollback)?)$/;
 const template = ["f:spec", "f:template"];
-/** Removing it would restart the pods a second time. */
+/** Not taken over: removing this annotation would restart the pods a second time. */
 const restartMark = [...template, "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
-/** It must go with the next template, also where that equals the one that the fleet went back to. */
+/** This annotation must be removed with the next template, even if that equals the rolled-back template. */
 const undoneMark = ["f:metadata", "f:annotations", `f:${undoneAnnotation}`];
 
-/** The managers of `live` after that; undefined if there is nothing to take over. */
+/** The managers of `live` after the takeover; undefined if there is nothing to take over. */
 export function managersAfterTakeOver({ apiVersion, metadata }: PlainObject): Managers | undefined {
   const { managedFields = [] } = metadata;
   const own = managedFields.find(({ manager, operation }) => manager === sourceManager && operation === "Apply");
@@ -29,8 +29,8 @@ export function managersAfterTakeOver({ apiVersion, metadata }: PlainObject): Ma
     .filter((entry) => entry !== own)
     .map((entry) => {
       const fields = fieldsOf(entry);
-      const inTemplate = overruled.test(entry.manager ?? "") ? only(fields, template) : {};
-      const part = union(without(inTemplate, only(fields, restartMark)), only(fields, undoneMark));
+      const inTemplate = overruled.test(entry.manager ?? "") ? subtreeAt(fields, template) : {};
+      const part = union(without(inTemplate, subtreeAt(fields, restartMark)), subtreeAt(fields, undoneMark));
       taken = union(taken, part);
       return { ...entry, fieldsV1: without(fields, part) };
     });
@@ -52,10 +52,10 @@ function isEmpty(fields: Fields): boolean {
   return Object.keys(fields).length === 0;
 }
 
-/** The branch at `path`, with the way to it. */
-function only(fields: Fields, [key, ...rest]: readonly string[]): Fields {
+/** Keeps only the subtree at `path` and its ancestors. */
+function subtreeAt(fields: Fields, [key, ...rest]: readonly string[]): Fields {
   if (key === undefined) return fields;
-  const inner = only(below(fields, key), rest);
+  const inner = subtreeAt(below(fields, key), rest);
   return Object.hasOwn(fields, key) && (rest.length === 0 || !isEmpty(inner)) ? { [key]: inner } : {};
 }
 
@@ -69,7 +69,7 @@ function without(fields: Fields, removed: Fields): Fields {
   );
 }
 
-/** A leaf that gets fields below it stays owned itself, which `.` says. */
+/** A leaf that gains child fields stays owned itself, which the key `.` marks. */
 function union(one: Fields, other: Fields): Fields {
   const merged = Object.keys(other).map((key) => {
     const first = below(one, key);

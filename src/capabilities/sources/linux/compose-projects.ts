@@ -17,9 +17,9 @@ import {
   tooLarge,
 } from "./manifest-tree.ts";
 
-/** Where the source's root is for the converter. No absolute path of a board is below it. */
+/** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
-/** A round ends at the first file that it needs and lacks. */
+/** Maximum number of tries. Each try stops at the first unread file. */
 const roundsMax = 100;
 
 export async function withProjects(
@@ -38,7 +38,7 @@ export async function withProjects(
   const folders = usual.map(posix.dirname);
   const isOfProject = (path: string) => folders.some((folder) => isWithin(folder, path));
   const projects: SourceProject[] = [];
-  // Outer ones first: they may include the others.
+  // Outer Compose files come first, because they may include the others.
   for (const path of [
     ...usual.toSorted((one, other) => one.length - other.length),
     ...candidates.filter((each) => !isOfProject(each)),
@@ -60,7 +60,7 @@ export async function withProjects(
   return { files: files.filter(isManifest), projects };
 }
 
-/** The converter reads synchronously. So it runs again with the files that it has missed, until it misses none. */
+/** The converter reads synchronously, so it is rerun with the files that it missed until none is missing. */
 class LazyFiles {
   /** The files whose content a conversion has read. */
   readonly used = new Set<string>();
@@ -130,5 +130,5 @@ class LazyFiles {
   }
 }
 
-/** Read before the converter asks for it, which saves a round. */
+/** Files up to this size are read in advance, which saves a try. */
 const smallBytes = 8_192;

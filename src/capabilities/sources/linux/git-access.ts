@@ -8,14 +8,14 @@ import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 export interface GitAccess {
   readonly config: Readonly<Record<string, string>>;
   readonly environment: Readonly<Record<string, string>>;
-  /** By path; they must exist while git runs. */
+  /** File contents by path. The files must exist while git runs. */
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** The values reach the shell as variables only. */
+/** The credentials reach the shell only as environment variables. */
 const credentialHelper = String.raw`!f() { test "$1" != get || printf 'username=%s\npassword=%s\n' "$SOURCE_USER" "$SOURCE_PASSWORD"; }; f`;
 
-/** `directory`: for the files. Throws `SourceError` where the Secret cannot be used. */
+/** The files go into `directory`. Throws `SourceError` if the Secret cannot be used. */
 export function gitAccess({ git, secret }: RepositoryRequest, directory: string): GitAccess {
   const fault = (why: string) => new SourceError("AccessDenied", `the Secret ${git.secretName} ${why}`);
   const textOf = (key: string) => {

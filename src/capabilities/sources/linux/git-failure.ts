@@ -1,4 +1,4 @@
-/** Says why git could not reach a repository, and what to do. What the server wrote is not repeated. */
+/** Explains why git could not reach a repository, and what to do. Never repeats the server's own text. */
 
 import { oneLine } from "../../../lib/one-line.ts";
 import { SourceError } from "../leader/ports.ts";
@@ -40,7 +40,7 @@ export function gitFailure(url: string, stderr: string): SourceError {
   const [, reason, words] = known.find(([said]) => said.test(stderr)) ?? [];
   if (reason !== undefined) return new SourceError(reason, `${url} ${words}`);
   const [, line = "git failed"] = /^(?:ssh|fatal|error): (?!remote error)(.*)/m.exec(stderr) ?? [];
-  // Without the time that an attempt took: each new message would be a write.
+  // Strip the attempt's duration, because each new message causes a write.
   const cause = line.replace(/^unable to access '[^']*': /, "").replace(/ after \d+ (ms|milliseconds)/, "");
   return unreachable(url, oneLine(cause.trim(), 200));
 }

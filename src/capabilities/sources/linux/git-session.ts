@@ -1,6 +1,6 @@
 /**
- * One visit to a source's repository. Its local copy is bare and shallow, and has only the files that were needed. It stays
- * between visits, so that a new commit costs only its changes.
+ * One session with a source's repository. The local clone is bare and shallow, and has only the files that were needed.
+ * It is kept between sessions, so that only the changes of a new commit are fetched.
  */
 
 import { chmod, lchown, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
@@ -19,7 +19,7 @@ import { sourceContent } from "./source-content.ts";
 
 const askTimeoutMs = 60_000;
 const fetchTimeoutMs = 600_000;
-/** How many commits are fetched, step by step, in search of the one that was applied last. */
+/** The history depths that are fetched in turn to find the last applied commit. */
 const depths = [10, 100, 1_000];
 const entryTypes: Readonly<Record<string, EntryType>> = {
   "04": "folder",
@@ -60,7 +60,7 @@ export class GitSession {
     }
   }
 
-  /** What the branch or tag points to now. This is all that an unchanged repository is asked. */
+  /** The commit that the branch or tag points to. This is the only request made to an unchanged repository. */
   async tip(): Promise<string> {
     const { git } = this.#request;
     const ref = refOf(git);
@@ -136,7 +136,7 @@ export class GitSession {
     await this.#fetch([`--depth=${depth}`, "origin", `+${refOf(this.#request.git)}:${localRef}`]);
   }
 
-  /** A server that does not know the filter sends all files of the commit. */
+  /** A server that does not support the filter sends all files of the commit. */
   async #fetch(args: readonly string[], input?: string): Promise<void> {
     const options = ["--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--filter=blob:none"];
     // Otherwise the server would conclude from our commits that we have their files.

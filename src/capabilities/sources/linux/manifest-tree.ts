@@ -1,4 +1,4 @@
-/** Finds the manifests in a tree of files, be it a commit or a folder. Links are followed only within the tree. */
+/** Finds the manifests in a commit or a folder. Links are followed only within that tree. */
 
 import { posix } from "node:path";
 import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
@@ -7,9 +7,9 @@ import { SourceError, type SourceProject } from "../leader/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
 
-/** Paths are relative to the root, which is ".", and lead through no link. */
+/** Paths are relative to the root, which is ".", and contain no symbolic links. */
 export interface FileTree {
-  /** What the root is, for messages: "the repository". */
+  /** The root's name in messages, such as "the repository". */
   readonly name: string;
   /** Undefined if nothing is there. */
   typeOf(path: string): Promise<EntryType | undefined>;
@@ -23,7 +23,7 @@ export interface FileTree {
 export interface SourceContent {
   /** The manifests. */
   readonly files: readonly ManifestFile[];
-  /** Of the Compose files. */
+  /** The projects of the tree's Compose files. */
   readonly projects?: readonly SourceProject[];
 }
 

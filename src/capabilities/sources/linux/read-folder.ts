@@ -11,7 +11,7 @@ import { checkSizes, type FileTree, type SourceContent } from "./manifest-tree.t
 import { sourceContent } from "./source-content.ts";
 
 export interface FolderContent extends SourceContent {
-  /** Of the files' names and content. */
+  /** A digest of the files' names and contents. */
   readonly digest: string;
   /** The last change of a manifest or of a folder. */
   readonly changedMs: number;
@@ -63,7 +63,7 @@ async function contentOf(root: string, name: string, namespace: string): Promise
     },
   };
   const content = await sourceContent(tree, ".", namespace);
-  // These also depend on which files there are.
+  // A project's objects also depend on which files exist.
   for (const { object } of content.projects?.flatMap(({ objects }) => objects) ?? [])
     hash.update(JSON.stringify(object));
   return { ...content, digest: hash.digest("hex"), changedMs };

@@ -1,11 +1,11 @@
-/** Runs git without the board's settings, with limits, and as a user without rights. */
+/** Runs git without the board's settings, with resource limits, and as an unprivileged user. */
 
 import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { searchPath } from "../../../platform/host/run-command.ts";
 import type { GitAccess } from "./git-access.ts";
 import { limits } from "./manifest-tree.ts";
 
-/** `nobody`: ssh does not run for a user that the system does not know. */
+/** The user `nobody`, because ssh refuses to run for a uid without an account. */
 export const gitUser = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 const outputBytesMax = 8_000_000;
@@ -14,7 +14,7 @@ const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
 const config = {
   "protocol.version": "2",
   "core.hooksPath": "/dev/null",
-  // A download stays one file, so that the limit for files is one for downloads.
+  // Keeps each download in one pack file, so that the file size limit also limits downloads.
   "fetch.unpackLimit": "1",
   "pack.threads": "1",
   "gc.auto": "0",

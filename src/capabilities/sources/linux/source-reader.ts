@@ -1,4 +1,4 @@
-/** Reads the manifests of one ManifestSource. What a commit or a folder holds is fetched and parsed only once. */
+/** Reads the manifests of one ManifestSource. Each commit or folder state is fetched and parsed only once. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setImmediate as otherWork } from "node:timers/promises";
@@ -14,23 +14,23 @@ import { limits, type SourceContent, tooLarge } from "./manifest-tree.ts";
 import { type FolderContent, readFolder } from "./read-folder.ts";
 
 export interface SourceReaderOptions {
-  /** In memory; the reader makes a directory of its own in it. */
+  /** An in-memory directory, in which the reader creates its own subdirectory. */
   readonly directory: string;
   readonly uid: string;
-  /** The source's. */
+  /** The source's namespace. */
   readonly namespace: string;
   /** The name of this board. */
   readonly board: string;
   readonly clock: Clock;
 }
 
-/** A folder counts once it has not changed for this long, so that a half-copied one prunes nothing. */
+/** A folder is used only after it is unchanged for this long, so that a half-copied one prunes nothing. */
 const settleMs = 2_000;
 const settleTriesMax = 30;
 
 export function sourceReader({ directory, uid, namespace, board, clock }: SourceReaderOptions): SourceReader {
   const home = join(directory, uid);
-  /** The last reading, or its mistake. `after`: the commit that was asked for among its ancestors. */
+  /** The last result or error. `after` is the commit that was searched for among the ancestors. */
   let known:
     | { readonly key: string; readonly after?: string | undefined; readonly result: Snapshot | SourceError }
     | undefined;
@@ -70,7 +70,10 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
       if (known?.key !== keyOf()) {
         content = await settledFolder(folder, content, signal);
         const base = { revision: content.digest, origin: `${board}:${folder}` };
-        known = { key: keyOf(), result: await parse(content).then((parsed) => ({ ...base, ...parsed }), lasting) };
+        known = {
+          key: keyOf(),
+          result: await parse(content).then((parsed) => ({ ...base, ...parsed }), permanentError),
+        };
       }
       return { ...resultOf(known.result), changedMs: content.changedMs };
     },
@@ -79,7 +82,7 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
   };
 }
 
-/** Returns the mistakes that the commit itself has, and throws those that another try may not have. */
+/** Returns errors in the commit itself, and throws errors that a retry may fix. */
 async function readCommit(
   session: GitSession,
   { git, after }: RepositoryRequest,
@@ -93,26 +96,26 @@ async function readCommit(
     const isRewritten = after !== undefined && !(await descends(session, revision, after));
     return { revision, origin: placeOfRepository(git), ...parsed, isRewritten };
   } catch (thrown) {
-    // A git that was stopped leaves locks and parts of downloads.
+    // An interrupted git leaves lock files and partial downloads.
     if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();
-    const { reason, message } = lasting(thrown);
+    const { reason, message } = permanentError(thrown);
     return new SourceError(reason, prefix + message);
   }
 }
 
-/** A history that is too large to search does not show the earlier commit either. */
+/** A history that is too large to search is treated as lacking the earlier commit. */
 async function descends(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
   try {
     return await session.descends(commit, ancestor);
   } catch (thrown) {
-    lasting(thrown);
+    permanentError(thrown);
     await session.discard();
     return false;
   }
 }
 
-/** Throws again what may pass without a change of the manifests. */
-function lasting(thrown: unknown): SourceError {
+/** Returns a permanent error. Rethrows errors that may clear without a change of the manifests. */
+function permanentError(thrown: unknown): SourceError {
   const isLasting = thrown instanceof SourceError && ["InvalidManifest", "TooLarge", "Empty"].includes(thrown.reason);
   if (!isLasting) throw thrown;
   return thrown;
@@ -127,7 +130,7 @@ async function parse({ files, projects }: SourceContent): Promise<Pick<Snapshot,
       await otherWork();
       for (const object of objectsOfFile(file)) {
         if (objects.push(object) > limits.objects) throw tooMany();
-        // The leader's heartbeats must not wait for all of it.
+        // Yield, so that parsing does not delay the leader's heartbeats.
         await otherWork();
       }
     }

@@ -1,4 +1,4 @@
-/** Gives the controller of ManifestSources git, the leader's folders, and the API with an account's rights. */
+/** Connects the ManifestSource controller to git, the leader's folders, and the API with an account's rights. */
 
 import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";

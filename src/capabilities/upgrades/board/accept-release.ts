@@ -1,4 +1,4 @@
-/** Whether a board accepts the release of an order. It relies on nothing in the order that is not signed. */
+/** Decides whether a board accepts an order's release. It trusts only the signed parts of the order. */
 
 import { compareVersions } from "../../../api/release-version.ts";
 import { type BoardModel, fileFor, type UpgradeOrder } from "../contract/orders.ts";

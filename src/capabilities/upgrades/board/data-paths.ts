@@ -9,7 +9,7 @@ export interface DataPath {
   readonly isReadOnly: boolean;
 }
 
-/** Without volumes that have a relative path: those lie in the board's data directory. */
+/** Omits volumes with a relative path, because they lie in the board's data directory. */
 export function dataPathsOf(pods: Iterable<Pod>, volumes: readonly PersistentVolume[]): readonly DataPath[] {
   const ofVolumes = volumes.flatMap(({ metadata, spec }) => {
     const path = (spec.local ?? spec.hostPath)?.path;

@@ -1,4 +1,4 @@
-/** Which keys a board trusts after the fleet's changes. A voter alone can give a board its first keys, and no others. */
+/** Applies the fleet's key changes to a board's trusted keys. Only the first key list is accepted unsigned. */
 import { Buffer } from "node:buffer";
 import { type KeyList, readKeyList } from "../contract/key-list.ts";
 import type { TrustOrder } from "../contract/orders.ts";

@@ -1,4 +1,4 @@
-/** One pass over all that the fleet asks of this board: keys, upgrades and a reboot. It ends with the board's report. */
+/** Carries out the fleet's orders for this board (keys, upgrades, reboot) in one pass, which ends with a report. */
 import type { z } from "zod";
 import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
@@ -9,7 +9,7 @@ import type { UpgradeReport } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, readKeyList } from "../contract/key-list.ts";
 import { rebootOrderSchema, trustOrderSchema, upgradeOrderSchema } from "../contract/orders.ts";
 import { followKeys } from "./follow-keys.ts";
-import { type Move, Upgrader, type UpgraderOptions } from "./upgrader.ts";
+import { type PlannedStep, Upgrader, type UpgraderOptions } from "./upgrader.ts";
 
 export interface FollowedOrdersOptions extends UpgraderOptions {
   readonly bootId: string;
@@ -22,9 +22,9 @@ export interface FollowedOrdersOptions extends UpgraderOptions {
   reboot(): Promise<void>;
 }
 
-/** For a trial, a download, or a board that is about to reach its fleet. */
+/** Recheck interval during a trial or a download, or while the board is connecting to its fleet. */
 const soonMs = 500;
-/** For what a person or apt changes on the board: its keys, its free space, the need of a reboot. */
+/** Recheck interval for changes by a user or by apt: keys, free space, the need for a reboot. */
 const laterMs = 60_000;
 
 const keysDiffer: Fault = {
@@ -38,7 +38,7 @@ export class FollowedOrders {
   readonly #options: FollowedOrdersOptions;
   readonly #upgrader: Upgrader;
   #seen = "";
-  /** Of the reboot that is ordered now. */
+  /** The state of the currently ordered reboot. */
   #reboot: { readonly obstacle?: string } | undefined;
 
   constructor(options: FollowedOrdersOptions) {
@@ -57,7 +57,7 @@ export class FollowedOrders {
     const orders = this.#specs("Upgrade", upgradeOrderSchema);
     const isTrying = await this.#upgrader.judge(orders);
     const { keys, faults } = await this.#followKeys();
-    const moves: Move[] = [];
+    const moves: PlannedStep[] = [];
     for (const order of orders) moves.push(await this.#upgrader.moveFor(order, keys, isTrying));
     const { reboot, againMs } = await this.#followReboot(isTrying);
     const answers = moves.map(({ answer }) => answer);

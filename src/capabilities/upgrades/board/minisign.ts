@@ -33,11 +33,11 @@ const trusted = "trusted comment: ";
 const publicKeyBytes = 42;
 const secretKeyBytes = 158;
 const signatureBytes = 74;
-/** What stands before a raw Ed25519 key in DER (RFC 8410). */
+/** The DER prefix of a raw Ed25519 public key (RFC 8410). */
 const publicDer = Buffer.from("302a300506032b6570032100", "hex");
 const secretDer = Buffer.from("302e020100300506032b657004220420", "hex");
 
-/** `text` is a public key's file, or its second line alone. Throws `UsageError` with what it is instead. */
+/** Parses a public key file, or its second line alone. Throws `UsageError` that names what the text is instead. */
 export function parsePublicKey(text: string): PublicKey {
   const bytes = keyBytesOf(text);
   if (bytes?.length === secretKeyBytes)
@@ -47,7 +47,7 @@ export function parsePublicKey(text: string): PublicKey {
   return publicKeyOf(bytes.subarray(2, 10), bytes.subarray(10));
 }
 
-/** Throws `UsageError` with what it is instead, also for a key with a password. */
+/** Throws `UsageError` if the text is no secret key, or if the key has a password. */
 export function parseSecretKey(text: string): SecretKey {
   const bytes = keyBytesOf(text);
   if (bytes?.length === publicKeyBytes)
@@ -60,7 +60,7 @@ export function parseSecretKey(text: string): SecretKey {
   return secret;
 }
 
-/** The texts of both files of a new key. The secret one has no password, as that of `minisign -G -W`. */
+/** Returns the texts of a new key's two files. The secret key has no password, as with `minisign -G -W`. */
 export function generateKey(): {
   readonly publicKey: PublicKey;
   readonly publicFile: string;
@@ -78,7 +78,7 @@ export function generateKey(): {
   };
 }
 
-/** The text of a signature's file. `trustedComment` is one line. */
+/** Returns the text of a signature file. `trustedComment` must be one line. */
 export function signContent(content: Uint8Array, { publicKey, key }: SecretKey, trustedComment: string): string {
   const ofContent = sign(null, prehash(content), key);
   const ofComment = sign(null, Buffer.concat([ofContent, Buffer.from(trustedComment)]), key);
@@ -116,7 +116,7 @@ export function isSignedBy(content: Uint8Array, signature: Signature, { key }: P
   );
 }
 
-/** The lines that count. Spaces at their ends stay, because those of a trusted comment are signed. */
+/** The non-blank lines. Trailing spaces stay, because those of a trusted comment are signed. */
 function linesOf(text: string): readonly string[] {
   return text
     .split(/\r\n?|\n/)

@@ -1,40 +1,40 @@
-/** What a board can replace, its program or its system, as the part `upgrade` sees it. */
+/** The port through which the `upgrade` part replaces a board's program or system. */
 
 import type { ReleaseFile } from "../contract/release-list.ts";
 import type { DataPath } from "./data-paths.ts";
 
-/** All of it is read from the disk, so it is the same after a restart or a power cut. */
+/** The installed versions. Read from disk, so they are the same after a restart or a power cut. */
 export interface Installed {
   readonly running: string;
-  /** What the board can go back to without a download. */
+  /** The version that the board can roll back to without a download. */
   readonly previous?: string;
-  /** Complete in the other slot, and not yet started. */
+  /** The version that is complete in the other slot, and not yet started. */
   readonly staged?: string;
-  /** `running` has not been confirmed. If nothing confirms it in time, `previous` runs again. */
+  /** Set while `running` is unconfirmed. Without a confirmation in time, `previous` runs again. */
   readonly trial?: {
     readonly note: string;
-    /** Since the program's start or the system's boot, and when the board returns by itself. */
+    /** Time since the program started or the system booted, and the limit after which the board rolls back. */
     readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
   };
-  /** The last trial failed. Stays until the next `start`. */
+  /** Set if the last trial failed, until the next `start`. */
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }
 
-/** Two slots, one of which runs. Every method is safe against a power cut at any moment, and may be repeated. */
+/** Two slots, one of which is running. Every method is idempotent, and safe against a power cut at any moment. */
 export interface Slots {
   read(): Promise<Installed>;
-  /** Bytes that `stage` needs for this file, and bytes that there are. */
+  /** The bytes that `stage` needs for this file, and the bytes that are free. */
   space(file: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }>;
-  /** Why a new version would not see the data at one of these paths, with the remedy. A new program sees all. */
+  /** Why a new system would not see the data at one of these paths, with the remedy. Not needed for a program. */
   obstacle?(paths: readonly DataPath[]): Promise<string | undefined>;
   /** Fills the other slot from `path`. The caller has checked the signature of `file`; this checks the bytes against it. */
   stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void>;
-  /** Begins the trial of the staged or the previous version, and restarts the program or the board. `note` is the caller's. */
+  /** Starts a trial of the staged or previous version by a restart or reboot. `note` is stored for the caller. */
   start(version: string, note: string): Promise<void>;
   confirm(): Promise<void>;
   /** Ends the trial, and restarts with the previous version. */
   giveUp(cause: string): Promise<void>;
 }
 
-/** `unavailable` has cause and remedy, such as "runs from a checkout" or "the card has one slot". */
+/** `unavailable` gives cause and remedy, such as "runs from a checkout" or "the card has one slot". */
 export type FoundSlots = { readonly slots: Slots; readonly compatible?: string } | { readonly unavailable: string };

@@ -1,4 +1,4 @@
-/** Judges a new program or system on its board, by comparing the board with how it was before. Pure. */
+/** Evaluates a new program or system by comparing the board's health before and after the switch. Pure. */
 import { z } from "zod";
 import { jsonAs } from "../../../lib/json-of.ts";
 import type { HealthRow } from "../../../lib/parts/fault.ts";
@@ -6,16 +6,16 @@ import type { UpgradeTarget } from "../contract/orders.ts";
 import type { Installed } from "./ports.ts";
 
 export interface BoardCondition {
-  /** It is in step with a voter; a voter also knows its leader. */
+  /** Whether the board is in sync with a voter. A voter must also have a leader. */
   readonly reachesFleet: boolean;
   readonly hasEngine: boolean;
   readonly faults: readonly HealthRow[];
   readonly pods: readonly { readonly uid: string; readonly name: string; readonly isReady: boolean }[];
-  /** Of this process. */
+  /** The uptime of this process. */
   readonly uptimeMs: number;
 }
 
-/** One release writes it and another one reads it, in both directions: add only optional fields. */
+/** Older and newer releases read each other's notes, so add only optional fields. */
 const noteSchema = z.object({
   round: z.string().default(""),
   faults: z.array(z.string()).default([]),
@@ -25,11 +25,11 @@ export type TrialNote = z.infer<typeof noteSchema>;
 
 export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly type: "giveUp"; readonly cause: string };
 
-/** Longer than a program that crashes after a minute lives. */
+/** Long enough to catch a program that crashes after a minute. */
 const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
-/** They come and go with the site's uplink, power and weather, whichever version runs. */
+/** These faults depend on the site's uplink, power and weather, not on the version. */
 const faultsOfSite = ["ResolverSilent", "UnderVoltage", "Hot"];
 
 const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;
@@ -43,21 +43,21 @@ export function readNote(text: string): TrialNote {
   return jsonAs(noteSchema, text) ?? noteSchema.parse({});
 }
 
-/** Gives up shortly before the slots would, because only this process can name the cause. */
+/** Gives up shortly before the slots' own timeout, because only this process can record the cause. */
 export function judgeTrial(
   target: UpgradeTarget,
   trial: NonNullable<Installed["trial"]>,
   board: BoardCondition,
 ): TrialVerdict {
   const { elapsedMs, limitMs } = trial.time ?? { elapsedMs: board.uptimeMs, limitMs: defaultLimitMs };
-  const cause = flawOf(target, readNote(trial.note), board);
+  const cause = trialProblem(target, readNote(trial.note), board);
   if (cause !== undefined) return elapsedMs >= (limitMs * 15) / 16 ? { type: "giveUp", cause } : { type: "wait" };
   const hasLasted = elapsedMs >= (limitMs * 7) / 8 || (target === "system" && board.uptimeMs >= steadyMs);
   return { type: hasLasted ? "confirm" : "wait" };
 }
 
-/** A board starts a trial only on a voter's word, so the version before it has always reached one. */
-function flawOf(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
+/** A board starts a trial only on a voter's order, so the previous version is known to have reached a voter. */
+function trialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
   const fault = board.faults.find(
     (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),
   );

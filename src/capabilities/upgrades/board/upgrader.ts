@@ -19,28 +19,28 @@ export interface UpgraderOptions {
   readonly log: Logger;
   condition(): BoardCondition;
   dataPaths(): readonly DataPath[];
-  /** Of the disk on which files arrive, after the board's trash has made way for the `needed` bytes. */
+  /** Free bytes on the download disk, after emptying the board's trash to make space for `needed` bytes. */
   freeBytes(needed: number): Promise<number>;
-  /** The path of a blob that has arrived whole. */
+  /** The path of a completely downloaded blob. */
   findBlob(digest: string): Promise<string | undefined>;
   /** Unpacks a blob into a temporary file of at most `size` bytes. */
   unpack(path: string, size: number, signal: AbortSignal): Promise<{ readonly path: string } & AsyncDisposable>;
 }
 
-/** The answer to an order, and what the board does once it has given that answer. */
-export interface Move {
+/** The answer to an order, and the action that follows once the answer is reported. */
+export interface PlannedStep {
   readonly answer: UpgradeAnswer;
   readonly act?: (signal: AbortSignal) => Promise<void>;
 }
 
-type Verdict = Omit<UpgradeAnswer, "order"> & Pick<Move, "act">;
+type Verdict = Omit<UpgradeAnswer, "order"> & Pick<PlannedStep, "act">;
 
-/** For the fleet's state and the pods' logs. */
+/** Space kept free for the fleet's state and the pods' logs. */
 const reserveBytes = 32 * 2 ** 20;
 
 export class Upgrader {
   readonly #options: UpgraderOptions;
-  /** The hash of the file that this process has staged. The slots know only its version, which two builds may share. */
+  /** The hash of the file that this process staged. The slots record only its version, which two builds may share. */
   #staged: string | undefined;
   #failure: { readonly round: string; readonly message: string } | undefined;
   #isRestarting = false;
@@ -49,7 +49,7 @@ export class Upgrader {
     this.#options = options;
   }
 
-  /** Confirms or gives up what is due. Returns whether a trial goes on, or a restart is near. It needs no order. */
+  /** Confirms or ends the trials that are due, even without an order. Returns whether a trial or restart is pending. */
   async judge(orders: readonly UpgradeOrder[]): Promise<boolean> {
     const { log, condition } = this.#options;
     for (const target of upgradeTargets) {
@@ -73,8 +73,8 @@ export class Upgrader {
     return this.#isRestarting;
   }
 
-  /** Changes nothing. `isTrying` is what `judge` has returned. */
-  async moveFor(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<Move> {
+  /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `judge`. */
+  async moveFor(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<PlannedStep> {
     const { act, message, ...verdict } = await this.#verdictOn(order, keys, isTrying);
     const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: oneLine(message, 500) }) };
     return { answer, ...(act && { act: (signal) => this.#attempt(order, act, signal) }) };
@@ -101,7 +101,7 @@ export class Upgrader {
     return { running, file: accepted.file.name, ...(await this.#goOn(order, found.slots, installed, accepted.file)) };
   }
 
-  /** Only to the version in the other slot, so an order cannot choose among older releases. */
+  /** Rolls back only to the version in the other slot, so an order cannot choose an arbitrary older release. */
   #goBack(order: UpgradeOrder, slots: Slots, { running, previous }: Installed): Verdict {
     if (previous === undefined || compareVersions(previous, running) > 0)
       return { state: "unfit", message: `it has no version before ${running} to go back to` };
@@ -110,7 +110,7 @@ export class Upgrader {
 
   async #goOn(order: UpgradeOrder, slots: Slots, { staged }: Installed, file: ReleaseFile): Promise<Verdict> {
     const { step, version, blobs } = order;
-    // At every step: a pod may have come to the board since the check.
+    // Checked at every step, because a pod may have been added to the board since the last check.
     const obstacle = await slots.obstacle?.(this.#options.dataPaths());
     if (obstacle !== undefined) return { state: "refused", message: obstacle };
     const digest = blobs.find(({ name }) => name === file.name)?.digest;
@@ -135,7 +135,7 @@ export class Upgrader {
     return { state: "staging", act };
   }
 
-  /** An order from the board's own disk may have been withdrawn since, so a voter must have confirmed it. */
+  /** A voter must confirm the order first: an order read from the board's own disk may have been withdrawn. */
   #startOf(version: string, { step, round, target }: UpgradeOrder, slots: Slots): Verdict {
     const condition = this.#options.condition();
     if (step !== "start" || !condition.reachesFleet) return { state: "staged" };
@@ -146,7 +146,7 @@ export class Upgrader {
     return { state: "trying", act };
   }
 
-  /** A program takes its packed form and an unpacked copy besides its slot, which is mostly on the same disk. */
+  /** A program needs space for its packed file, its unpacked file and its slot, which is usually on the same disk. */
   async #shortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
     const before = await slots.space(file);
     const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);
@@ -161,7 +161,11 @@ export class Upgrader {
     this.#isRestarting = true;
   }
 
-  async #attempt({ round, version }: UpgradeOrder, act: NonNullable<Move["act"]>, signal: AbortSignal): Promise<void> {
+  async #attempt(
+    { round, version }: UpgradeOrder,
+    act: NonNullable<PlannedStep["act"]>,
+    signal: AbortSignal,
+  ): Promise<void> {
     try {
       await act(signal);
     } catch (thrown) {

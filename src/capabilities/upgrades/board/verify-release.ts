@@ -1,4 +1,4 @@
-/** Whether a release comes from the holder of a trusted key. Its expiry and its files' bytes are for the caller to check. */
+/** Verifies that a trusted key has signed a release. The caller checks the expiry and the files' contents. */
 import { Buffer } from "node:buffer";
 import { isVersion } from "../../../api/release-version.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
@@ -17,7 +17,7 @@ export type VerifiedRelease =
   | { readonly list: ReleaseList; readonly keyId: string }
   | { readonly refusal: ReleaseRefusal; readonly message: string };
 
-/** A release without a signature's file has the signature `""`. */
+/** For a release without a signature file, the signature is `""`. */
 export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[]): VerifiedRelease {
   if (signed.signature.trim() === "")
     return refused("Unsigned", "the release is not signed: sign it with 'bramble release sign DIRECTORY --key FILE'");

@@ -1,4 +1,4 @@
-/** A connection for commands that go on while voters restart. */
+/** A fleet connection for commands that must survive voter restarts. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
@@ -29,7 +29,7 @@ export class FleetSession {
     return new FleetSession(await connect(), connect, io);
   }
 
-  /** Tells a voter that lacks the kind from a fleet without such an object. */
+  /** Distinguishes a voter that does not know the kind from an object that does not exist. */
   async find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
     const { items } = await this.client.list(resource).catch((cause: unknown) => {
       if (!isNotFound(cause)) throw cause;
@@ -41,7 +41,7 @@ export class FleetSession {
     return items.find(({ metadata }) => metadata.name === name);
   }
 
-  /** Of two commands that replace the same object, one fails. */
+  /** If two commands replace the same object at once, one of them fails. */
   async replace<T extends ApiObject>(resource: Resource<T>, before: T | undefined, next: T): Promise<T> {
     if (before !== undefined) await this.client.remove(resource, before);
     return this.client.create(resource, next).catch((cause: unknown) => {
@@ -57,7 +57,7 @@ export class FleetSession {
       throw new UsageError(`there is no RolloutPolicy ${name}: see \`bramble get rolloutpolicies\``);
   }
 
-  /** Calls `isOver` with each reading of the object, until it returns true. */
+  /** Reads the object repeatedly until `isOver` returns true. */
   async follow<T extends ApiObject>(
     resource: Resource<T>,
     { metadata }: T,
@@ -86,7 +86,7 @@ export class FleetSession {
   }
 }
 
-/** Returns a function that prints a line for a subject whenever it is another one than before. */
+/** Returns a function that prints a subject's line whenever that line changes. */
 export function changePrinter(io: CliContext): (subject: string, text: string) => void {
   const printed = new Map<string, string>();
   return (subject, text) => {

@@ -64,7 +64,7 @@ function rebootOf(name: string, nodeNames: readonly string[], flags: RebootFlags
   return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
 }
 
-/** An empty text, as from a variable that is not set, must not reboot the whole fleet. */
+/** An empty selector, as from an unset variable, must not reboot the whole fleet. */
 function selectorOf(text: string) {
   const parsed = parseLabelSelector(text);
   if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };

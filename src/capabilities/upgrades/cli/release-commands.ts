@@ -1,4 +1,4 @@
-/** `bramble release`: makes a key, and signs releases with it. Neither needs a fleet. */
+/** `bramble release`: creates a key, and signs releases with it. Neither command needs a fleet. */
 
 import type { Command } from "commander";
 import type { CliContext } from "../../../cli/cli-actions.ts";

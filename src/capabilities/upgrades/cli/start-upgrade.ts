@@ -26,9 +26,9 @@ export interface StartFlags extends AdministratorFiles {
   readonly skip?: readonly string[];
 }
 
-/** Before the first signed release. */
+/** A date before the first signed release. */
 const earliestMs = Date.UTC(2026, 0, 1);
-/** The leader gives the boards half of this. */
+/** Timeout for the checks. The leader gives the boards half of this time. */
 const checkMsMax = 60_000;
 
 /** Undefined if there is nothing to follow. */
@@ -84,7 +84,7 @@ export function requireBoards(names: readonly string[] | undefined, nodes: reado
   if (unknown !== undefined) throw new UsageError(`there is no board ${unknown}: see \`bramble get nodes\``);
 }
 
-/** The fleet's last upgrade. Throws if that is still under way. */
+/** The fleet's last upgrade. Throws if it is still in progress. */
 async function endedUpgrade(session: FleetSession): Promise<Upgrade | undefined> {
   const last = await session.find(upgradeResource, upgradeName);
   if (last === undefined || !isUnderWay(last.status)) return last;
@@ -93,7 +93,7 @@ async function endedUpgrade(session: FleetSession): Promise<Upgrade | undefined>
   );
 }
 
-/** Only for an early refusal: each board checks with its own. */
+/** The fleet's trusted keys, used only to fail early: each board verifies with its own keys. */
 async function fleetKeys(session: FleetSession, nodes: readonly Node[]): Promise<readonly string[]> {
   const trust = await session.find(releaseTrustResource, upgradeName);
   const keys = trust ? trustedKeysOf(trust) : [...new Set(nodes.flatMap((node) => upgradeReportOf(node).keys ?? []))];

@@ -1,11 +1,11 @@
-/** `bramble upgrade trust`: tells the fleet, or this board alone, whose releases it may install. */
+/** `bramble upgrade trust`: sets the keys whose releases the fleet, or this board alone, may install. */
 
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, keysMax, readKeyList } from "../contract/key-list.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { type ReleaseTrust, releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
@@ -39,7 +39,7 @@ export async function trustKeys(
   const before = await session.find(releaseTrustResource, upgradeName);
   if (before === undefined || !areSameKeys(trustedKeysOf(before), keys)) {
     const last = readKeyList(before?.spec.changes.at(-1)?.list ?? "");
-    // By the time, so that the lists of a fleet that was restored or begun anew still rise.
+    // Based on the time, so that serials still increase after a fleet is restored or recreated.
     const serial = Math.max(Math.floor(io.nowMs() / 1_000), (last?.serial ?? 0) + 1);
     const list = JSON.stringify({ serial, keys } satisfies KeyList);
     await writeChange(session, before, { list, signature: await signatureOf(list, last, flags, actions) });
@@ -77,11 +77,11 @@ async function reportBoards({ client, io }: FleetSession, keys: readonly string[
   await poll(io, { everyMs: askEveryMs, timeoutMs: waitMsMax }, async (isLate) => {
     const { items } = await client.list(nodeResource);
     const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
-    const awaited = lacking.filter((node) => isNodeReady(node) && whyTakesNoOrders(node) === undefined);
+    const awaited = lacking.filter((node) => isNodeReady(node) && whyOrdersUnsupported(node) === undefined);
     if (awaited.length > 0 && !isLate()) return false;
     io.out(`${items.length - lacking.length} of ${items.length} boards have stored that.\n`);
     for (const node of lacking.filter((each) => !awaited.includes(each)))
-      io.err(`${node.metadata.name}: ${whyTakesNoOrders(node) ?? "it follows when it is back"}\n`);
+      io.err(`${node.metadata.name}: ${whyOrdersUnsupported(node) ?? "it follows when it is back"}\n`);
     if (awaited.length === 0) return true;
     throw new UsageError(
       `${names(awaited)} did not take the keys: a board that has others needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,

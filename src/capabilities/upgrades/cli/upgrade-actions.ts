@@ -1,19 +1,19 @@
-/** The actions behind `bramble upgrade` and `bramble release`. Each throws `UsageError` for a problem that a person can solve. */
+/** The actions behind `bramble upgrade` and `bramble release`. Each throws `UsageError` for a user's problem. */
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { ReleaseFile, ReleaseList, SignedRelease } from "../contract/release-list.ts";
 import type { UpgradeFile } from "../contract/upgrade.ts";
 
 export type OnProgress = (what: string, bytes: number, totalBytes: number) => void;
 
-/** Disposing of it removes its temporary files. */
+/** An opened release. Disposing of it removes its temporary files. */
 export interface OpenedRelease extends SignedRelease, AsyncDisposable {
-  /** Its files have to be downloaded. */
+  /** Whether the release's files must be downloaded. */
   readonly isRemote: boolean;
-  /** The list, if one of the keys has signed it. */
+  /** Returns the release list if one of the keys has signed it. */
   verify(keys: readonly string[]): ReleaseList;
   /** Gets the file, and compares it with the list. */
   check(file: ReleaseFile, onProgress: OnProgress): Promise<void>;
-  /** After `check`. Resolves when the board has all of the file; goes on where an earlier call was interrupted. */
+  /** Call after `check`. Resolves when the board has the whole file. Resumes an interrupted upload. */
   send(file: ReleaseFile, board: string, onProgress: OnProgress): Promise<UpgradeFile & { readonly sentBytes: number }>;
 }
 
@@ -37,7 +37,7 @@ export interface UpgradeActions {
   openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
   /** `text` is the key on one line. */
   readPublicKey(path: string): Promise<{ readonly id: string; readonly text: string }>;
-  /** `signer` is the public key of the secret one in `keyPath`. */
+  /** `signer` is the public key that belongs to the secret key in `keyPath`. */
   signKeyList(list: string, keyPath: string): Promise<{ readonly signature: string; readonly signer: string }>;
   /** Replaces the keys that the board on this machine trusts. */
   keepKeys(dataDir: string, keys: readonly string[]): Promise<void>;

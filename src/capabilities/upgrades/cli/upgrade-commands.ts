@@ -1,4 +1,4 @@
-/** `bramble upgrade`: starts the fleet's upgrade, shows it, and steers it. */
+/** `bramble upgrade`: starts, shows and controls the fleet's upgrade. */
 
 import { type Command, Option } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";

@@ -1,4 +1,4 @@
-/** Shows how far an upgrade is: once, or as it goes on. */
+/** Shows an upgrade's progress, once or continuously. */
 
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -32,12 +32,12 @@ export function boardTable(
   return textTable([["BOARD", "STAGE", "FROM", head, "NOTE"], ...rows]);
 }
 
-/** Whether the leader has seen the last change of the spec, and nothing more happens without a person or an absent board. */
+/** Whether the leader has seen the latest spec, and further progress needs a user or an offline board. */
 export function hasSettled({ metadata, status: { phase = "Checking", observedGeneration } }: Upgrade): boolean {
   return observedGeneration === metadata.generation && !["Checking", "Running", "GoingBack"].includes(phase);
 }
 
-/** Throws `UsageError` if the upgrade is refused or stopped, or a board that is there cannot follow. */
+/** Throws `UsageError` if the upgrade is refused or stopped, or if a connected board cannot upgrade. */
 export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
   const print = changePrinter(session.io);
   const ended = await session.follow(upgradeResource, upgrade, (now) => {

@@ -16,16 +16,16 @@ const answerSchema = z.object({
   state: z.enum([
     /** The board can never replace this target. */
     "unfit",
-    /** It does not accept this release, or not now. */
+    /** The board does not accept this release, or not yet. */
     "refused",
     "checked",
     "fetching",
     "fetched",
     "staging",
     "staged",
-    /** It is about to restart, or has not confirmed what it runs. */
+    /** The board is about to restart, or has not confirmed its running version. */
     "trying",
-    /** It runs what the order asks for. */
+    /** The board runs the ordered version. */
     "done",
     "failed",
     "returned",
@@ -37,12 +37,12 @@ const answerSchema = z.object({
 export type UpgradeAnswer = z.infer<typeof answerSchema>;
 
 const reportSchema = z.object({
-  /** Those that the board trusts. */
+  /** The keys that the board trusts. */
   keys: z.array(z.string()).optional(),
-  /** Of a board image with two slots. */
+  /** RAUC's `compatible` string, for a board image with two slots. */
   compatible: z.string().optional(),
   answers: z.array(answerSchema).optional(),
-  /** About one boot, so that it says nothing after the next reboot. */
+  /** Tied to one boot ID, so it becomes invalid with the next reboot. */
   reboot: z.object({ bootID: z.string(), isRequired: z.boolean(), obstacle: z.string().optional() }).optional(),
 });
 export type UpgradeReport = z.infer<typeof reportSchema>;
@@ -58,7 +58,7 @@ export function mayBeTrying(node: Node): boolean {
 }
 
 /** Why the board takes no orders; undefined if it does. */
-export function whyTakesNoOrders(node: Node): string | undefined {
+export function whyOrdersUnsupported(node: Node): string | undefined {
   const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
   if (version === undefined || compareVersions(version, firstVersion) >= 0) return undefined;
   return `it runs ${version}, which can neither upgrade nor reboot itself: install ${firstVersion} or later on it by hand, once`;

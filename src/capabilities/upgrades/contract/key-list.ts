@@ -1,13 +1,13 @@
-/** The keys whose releases a board installs, as the fleet announces them and as the board keeps them. */
+/** The keys whose releases a board installs, as the fleet announces them and the board stores them. */
 import { z } from "zod";
 import { jsonAs } from "../../../lib/json-of.ts";
 
 export const keysMax = 16;
 
 const keyListSchema = z.object({
-  /** Rises with each change, so that an earlier list cannot be played again. */
+  /** Increases with each change, to prevent the replay of an earlier list. */
   serial: z.int().nonnegative(),
-  /** Each is the line of base64 of a minisign public key. */
+  /** Each key is the base64 line of a minisign public key. */
   keys: z
     .array(z.string().regex(/^RW[A-Za-z0-9+/]{54}$/))
     .min(1)

@@ -1,18 +1,18 @@
-/** What the leader asks of a board about upgrades, keys and reboots: the `spec` of these kinds in the board's slice. */
+/** The leader's orders to a board about upgrades, keys and reboots: the `spec` of these kinds in the board's slice. */
 import { z } from "zod";
 import { digestSchema } from "../../../api/rules/images/image-build.ts";
 import type { ReleaseFile, ReleaseList } from "./release-list.ts";
 
-/** Of the fleet's only Upgrade and ReleaseTrust. */
+/** The name of the fleet's only Upgrade and only ReleaseTrust. */
 export const upgradeName = "fleet";
-/** Of an Upgrade that ends after its checks. */
+/** The name of an Upgrade that only runs the checks. */
 export const checkName = "check";
 export const signedTextBytesMax = 32_768;
 
 export const upgradeTargets = ["program", "system"] as const;
 export type UpgradeTarget = (typeof upgradeTargets)[number];
 
-/** Each includes those before it. */
+/** Each step includes the earlier steps. */
 export const upgradeSteps = ["check", "fetch", "stage", "start"] as const;
 export type UpgradeStep = (typeof upgradeSteps)[number];
 
@@ -22,13 +22,13 @@ export const upgradeOrderSchema = z.object({
   /** A board tries a release once in each round. */
   round: z.string(),
   step: z.enum(upgradeSteps),
-  /** The board is to leave `version` for its previous one. */
+  /** Whether the board must roll back from `version` to its previous version. */
   isBack: z.boolean(),
   target: z.enum(upgradeTargets),
   version: z.string(),
   list: z.string(),
   signature: z.string(),
-  /** By the name of each file that the fleet has, the blob with it: packed with gzip unless it has the file's digest. */
+  /** The blob for each release file that the fleet has. A blob is gzipped unless its digest equals the file's. */
   blobs: z.array(z.object({ name: z.string(), digest: digestSchema })),
 });
 export type UpgradeOrder = z.infer<typeof upgradeOrderSchema>;
@@ -39,9 +39,9 @@ export const trustOrderSchema = z.object({
 export type TrustOrder = z.infer<typeof trustOrderSchema>;
 
 export const rebootOrderSchema = z.object({
-  /** The board is to tell when it requires a reboot. */
+  /** Whether the board must report when it requires a reboot. */
   isWatched: z.boolean(),
-  /** The board is to reboot if this is still its boot. */
+  /** The board must reboot if this is still its boot ID. */
   bootID: z.string().optional(),
 });
 export type RebootOrder = z.infer<typeof rebootOrderSchema>;
@@ -52,7 +52,7 @@ export function orderId(uid: string | undefined, order: number): string {
 
 export interface BoardModel {
   readonly architecture: string;
-  /** Of a board image with two slots. */
+  /** RAUC's `compatible` string, for a board image with two slots. */
   readonly compatible?: string | undefined;
 }
 
@@ -66,7 +66,7 @@ export function fileFor({ files }: ReleaseList, target: UpgradeTarget, board: Bo
 
 const imageRepository = "bramble.invalid/release";
 
-/** The name of the LoadedImage that carries a file. No registry can have it. */
+/** The name of the LoadedImage that carries a release file. No registry image can have this name. */
 export function releaseImageOf({ digest }: { readonly digest: string }): string {
   return `${imageRepository}:${digest.slice(-16)}`;
 }

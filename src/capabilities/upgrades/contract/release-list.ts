@@ -1,4 +1,4 @@
-/** The list of a release's files, `release.json`. Its signature, `release.json.minisig`, vouches for all of them. */
+/** The list of a release's files, `release.json`. Its signature, `release.json.minisig`, covers all of them. */
 import { z } from "zod";
 
 export const releaseListName = "release.json";
@@ -6,13 +6,13 @@ export const signatureName = "release.json.minisig";
 
 export const releaseFile = z.looseObject({
   name: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._+~-]*$/),
-  /** `program`: the single executable. `system`: a RAUC bundle for board images. Others are for people. */
+  /** `program`: the single executable. `system`: a RAUC bundle for board images. Other kinds are for manual use. */
   kind: z.string(),
   /** As in the label `kubernetes.io/arch`. */
   architecture: z.string().optional(),
-  /** Of a system: the boards that it is for, as RAUC's `compatible` names them. */
+  /** For a system: the RAUC `compatible` string of the boards that it runs on. */
   compatible: z.string().optional(),
-  /** Of a program: the oldest package whose starter and systemd units it can run under. */
+  /** For a program: the oldest package version whose starter and systemd units can run it. */
   packageMin: z.string().optional(),
   size: z.number().int().nonnegative(),
   sha256: z.string().regex(/^[0-9a-f]{64}$/),
@@ -27,7 +27,7 @@ export const releaseList = z.looseObject({
 });
 export type ReleaseList = z.infer<typeof releaseList>;
 
-/** The texts of both files, byte for byte. */
+/** The exact texts of the release list and its signature. */
 export interface SignedRelease {
   readonly list: string;
   readonly signature: string;

@@ -1,7 +1,7 @@
-/** How the command line and the dashboard steer an Upgrade. */
+/** The patches with which the command line and the dashboard control an Upgrade. */
 import type { Upgrade } from "./upgrade.ts";
 
-/** As much of it as the dashboard reads. */
+/** The fields of an Upgrade that are needed here; the dashboard reads no more. */
 interface Steered {
   readonly metadata: Pick<Upgrade["metadata"], "uid">;
   readonly spec: Pick<Upgrade["spec"], "paused" | "attempt" | "skip" | "approved" | "back">;
@@ -14,7 +14,7 @@ interface Steered {
 
 export type Steering = "pause" | "resume" | "approve" | "back";
 
-/** A merge patch for this very object, or why there is nothing to do. `skip` adds boards that stay as they are. */
+/** A merge patch for exactly this object, or why there is nothing to do. `skip` adds boards to leave unchanged. */
 export function steeringPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
   const change = changeOf(upgrade, how, skip);
   return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };

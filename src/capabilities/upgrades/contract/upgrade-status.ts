@@ -74,7 +74,7 @@ export const upgradeStatusSchema = define(
 );
 export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;
 
-/** Whether the upgrade would go on by itself, or after `resume`, so that another one must wait. */
+/** Whether the upgrade can still continue, by itself or after `resume`. Another upgrade must then wait. */
 export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
   const hasEnded = ["Refused", "Stopped", "Complete", "Undone"].includes(phase);
   return !hasEnded || boards.some(({ state }) => state === "Switching");
@@ -91,7 +91,7 @@ export function boardsDoneText(status: UpgradeStatus): string {
   return `${done} of ${total}`;
 }
 
-/** What a person can do about an upgrade that does not go on by itself. */
+/** What the user can do about an upgrade that does not continue by itself. */
 export function upgradeRemedy({ phase, back }: UpgradeStatus): string | undefined {
   if (phase === "Refused") return "Nothing has changed. Remove the cause, then run: bramble upgrade resume";
   if (phase !== "Stopped") return undefined;

@@ -1,4 +1,4 @@
-/** The fleet's Upgrade, as far as the page shows and steers it. */
+/** The fields of the fleet's Upgrade that the dashboard shows and controls. */
 import { z } from "zod";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { UsageError } from "../../../lib/errors.ts";

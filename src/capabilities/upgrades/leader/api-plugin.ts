@@ -14,7 +14,7 @@ export const upgradesApiPlugin: ApiPlugin = {
     },
   ],
   clusterRoles: [
-    // The first keys decide whose programs the boards run as root, so `releasetrusts` are written by administrators only.
+    // The first keys decide which programs the boards run as root, so only administrators may write `releasetrusts`.
     clusterRole("bramble:upgrader", [
       rule([...readVerbs, ...writeVerbs], "bramble.io", "upgrades"),
       rule(readVerbs, "bramble.io", "releasetrusts rolloutpolicies"),

@@ -1,4 +1,4 @@
-/** The objects by which a board learns what the leader asks of it about upgrades, keys and reboots. Pure. */
+/** Builds the slice objects that carry the leader's orders about upgrades, keys and reboots. Pure. */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
@@ -26,13 +26,13 @@ export function ordersFor(node: Node, { upgrades, trusts, reboots }: OrderSource
   ];
 }
 
-/** The file that the board is to fetch, or to go on keeping. */
+/** The release file that the board must fetch or keep. */
 export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undefined {
   const { step = "check", file } = boardsOf(upgrade).get(board) ?? {};
   return step === "check" || upgrade.spec.back ? undefined : upgrade.spec.files?.find(({ name }) => name === file);
 }
 
-/** Follows the status: a board must not act on a change of the spec before the leader has. */
+/** Built from the status, so that a board never acts on a spec change before the leader has processed it. */
 function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
   const { metadata, spec, status } = upgrade;
   const { step, order = 0 } = boardsOf(upgrade).get(board) ?? {};

@@ -1,4 +1,4 @@
-/** The fleet as upgrades and reboots see it, and the rules by which voters take turns. Pure. */
+/** The fleet's state for planning upgrades and reboots, and the rules for restarting voters in turn. Pure. */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
@@ -9,7 +9,7 @@ import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
 export interface Voter {
   readonly node: string;
   readonly isLeader: boolean;
-  /** It answers the leader, and has nearly all of its log. */
+  /** Whether the voter answers the leader, and has nearly all of the leader's log. */
   readonly isCaughtUp: boolean;
 }
 
@@ -17,7 +17,7 @@ export interface FleetState {
   /** By name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly voters: readonly Voter[];
-  /** For how long this leader has seen the board's `presenceOf` and its boot unchanged. */
+  /** How long this leader has seen the board's `presenceOf` and boot ID unchanged. */
   presenceMs(board: string): number;
   policy(name: string): RolloutPolicy | undefined;
   /** Undefined while the clock may be wrong. */
@@ -34,23 +34,23 @@ export function voterOn({ voters }: FleetState, board: string): Voter | undefine
   return voters.find(({ node }) => node === board);
 }
 
-export function unwellVoters({ voters, nodes }: FleetState): readonly string[] {
+export function unhealthyVoters({ voters, nodes }: FleetState): readonly string[] {
   return voters
     .filter(({ node, isCaughtUp }) => !isCaughtUp || (nodes.has(node) && presenceOf(nodes.get(node)) !== "ready"))
     .map(({ node }) => node);
 }
 
-/** Whether a board may restart now, as far as the voters' majority goes. */
+/** Whether a board may restart now without endangering the voters' majority. */
 export type Turn =
   | { readonly type: "go" }
   | { readonly type: "wait"; readonly why: string }
   | { readonly type: "handOver"; readonly to: string };
 
-/** `isDone` marks the voters that need not hand over again later. */
+/** `isDone` marks the voters that will not need to hand over the leadership again. */
 export function turnOf(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
   const own = voterOn(fleet, board);
   if (own === undefined) return { type: "go" };
-  const unwell = unwellVoters(fleet).filter((voter) => voter !== board);
+  const unwell = unhealthyVoters(fleet).filter((voter) => voter !== board);
   if (unwell.length > 0)
     return { type: "wait", why: `the other voters must be Ready and caught up first: ${namesText(unwell)}` };
   const others = fleet.voters.map(({ node }) => node).filter((node) => node !== board && fleet.nodes.has(node));
@@ -58,7 +58,7 @@ export function turnOf(board: string, fleet: FleetState, isDone: (voter: string)
   return to === undefined ? { type: "go" } : { type: "handOver", to };
 }
 
-/** Plain boards, then voters, then the leader. */
+/** The restart order: plain boards, then voters, then the leader. */
 export function rankOf(board: string, fleet: FleetState): number {
   const voter = voterOn(fleet, board);
   return voter === undefined ? 0 : voter.isLeader ? 2 : 1;

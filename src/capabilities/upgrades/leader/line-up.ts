@@ -1,18 +1,18 @@
-/** Puts the boards of a new upgrade into their stages and their order. Pure. */
+/** Assigns the boards of a new upgrade to stages, and orders them. Pure. */
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import type { Member } from "../../rollouts/contract/stages/member.ts";
 import { membersOf } from "../../rollouts/contract/stages/stages.ts";
 import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
 import { type FleetState, presenceOf, rankOf } from "./fleet-state.ts";
 
-export interface LineUp {
+export interface StageAssignment {
   readonly stages: readonly UpgradeStage[];
   readonly boards: readonly UpgradeBoard[];
 }
 
 const withoutPods = { pod: undefined, old: undefined, isMissing: false, isLeft: false };
 
-export function lineUp(policyStages: readonly RolloutStage[], fleet: FleetState): LineUp {
+export function assignStages(policyStages: readonly RolloutStage[], fleet: FleetState): StageAssignment {
   const names = [...fleet.nodes.keys()].sort().sort((one, other) => rankOf(one, fleet) - rankOf(other, fleet));
   const plain = names.filter((name) => rankOf(name, fleet) === 0);
   let free = plain.map((name): Member => {

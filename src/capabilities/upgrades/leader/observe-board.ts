@@ -1,8 +1,8 @@
-/** Works out one board's state from the state before, its presence and its answer. Pure. */
+/** Computes a board's upgrade state from its previous state, its presence and its answer. Pure. */
 
 import type { Node } from "../../../api/kinds/node.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { type UpgradeAnswer, upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard } from "../contract/upgrade-status.ts";
@@ -10,18 +10,18 @@ import { presenceOf } from "./fleet-state.ts";
 
 export interface ObservedBoard extends UpgradeBoard {
   readonly node: Node;
-  /** To its current order. */
+  /** The board's answer to its current order. */
   readonly answer: UpgradeAnswer["state"] | undefined;
 }
 
 type Verdict = Pick<UpgradeBoard, "state" | "message">;
 
-/** Well beyond a failed trial and the restart after it. */
+/** Timeout for a switch: much longer than a failed trial and the restart after it. */
 const switchMsMax: Readonly<Record<UpgradeTarget, number>> = { program: 300_000, system: 2_400_000 };
-/** For a board that is back, and says that its trial goes on: the owner of a slow board may have made trials longer. */
+/** Timeout for a board that is back and still reports a trial: a slow board's owner may have extended trials. */
 const trialMsMax = 2_400_000;
 
-/** The board may be restarting, for all that the leader knows. */
+/** Whether the leader must assume that the board is restarting. */
 export function isSwitching({ state }: Pick<UpgradeBoard, "state">): boolean {
   return state === "Switching" || state === "Missing";
 }
@@ -32,14 +32,14 @@ export function hasFailed({ state }: Pick<UpgradeBoard, "state">): boolean {
 
 /** Whether a person has asked for another attempt, or for going back, since the status was written. */
 export function isNewRound({ spec, status }: Upgrade): boolean {
-  return spec.attempt !== status.attempt || isTurning({ spec, status });
+  return spec.attempt !== status.attempt || isChangingDirection({ spec, status });
 }
 
-function isTurning({ spec, status }: Pick<Upgrade, "spec" | "status">): boolean {
+function isChangingDirection({ spec, status }: Pick<Upgrade, "spec" | "status">): boolean {
   return (spec.back ?? false) !== (status.back ?? false);
 }
 
-/** `stateMs`: for how long the board has had its state. */
+/** `stateMs` is how long the board has been in its state. */
 export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node, stateMs: number): ObservedBoard {
   const id = orderId(upgrade.metadata.uid, before.order);
   const answer = isNewRound(upgrade) ? undefined : upgradeReportOf(node).answers?.find(({ order }) => order === id);
@@ -64,7 +64,7 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
   const { name, state, message, step } = before;
   const isAway = presenceOf(node) === "away";
   const same = { state, ...(message !== undefined && { message }) };
-  if (state === "Skipped" || (state === "Done" && !isTurning(upgrade))) return same;
+  if (state === "Skipped" || (state === "Done" && !isChangingDirection(upgrade))) return same;
   const isSkipped = upgrade.spec.skip?.includes(name) === true;
   const isGivenUp = state === "Missing" && isAway && (isNewRound(upgrade) || isSkipped);
   const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);
@@ -72,7 +72,7 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
   if (answer?.state === "done") return { state: "Done" };
   if (isSkipped) return { state: "Skipped", message: "it is left out on request" };
   if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
-  const obstacle = whyTakesNoOrders(node);
+  const obstacle = whyOrdersUnsupported(node);
   if (obstacle !== undefined) return { state: "Refused", message: obstacle };
   const verdict = answer && verdictOf(answer, upgrade);
   if (verdict !== undefined && (hasFailed(verdict) || verdict.state === "Skipped")) return verdict;
@@ -83,7 +83,7 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
 }
 
 function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
-  // The board was fit when it got its turn. So this is the new version, which cannot confirm, and will be undone.
+  // The board was fit when its turn began. So the new version is answering; it cannot confirm, and will be undone.
   if (state === "unfit") return isSwitching(before);
   return (
     state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))
@@ -94,7 +94,7 @@ function verdictOf({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdic
   const why = message === undefined ? {} : { message };
   switch (state) {
     case "unfit":
-      // Most fleets have boards without a system of two slots, but a program that is left behind must be a choice.
+      // Many boards have no two-slot system, so they are skipped. Skipping a program upgrade must be the user's choice.
       return { state: spec.target === "system" || spec.back ? "Skipped" : "Refused", ...why };
     case "refused":
       return { state: "Refused", ...why };

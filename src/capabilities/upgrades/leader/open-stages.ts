@@ -1,4 +1,4 @@
-/** Finds the stages whose boards may have the release by now. Pure. */
+/** Finds the stages whose boards may get the release now. Pure. */
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import { waitSecondsOf } from "../../rollouts/contract/stages/stages.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
@@ -8,31 +8,31 @@ import { hasFailed, type ObservedBoard } from "./observe-board.ts";
 export interface StageFacts {
   readonly stages: readonly UpgradeStage[];
   readonly boards: readonly ObservedBoard[];
-  /** Those of the policy; none without one. */
+  /** The policy's stages; empty without a policy. */
   readonly rules: readonly RolloutStage[];
   readonly approved: readonly string[];
-  /** The boards that a person has left out. */
+  /** The boards that the user has excluded. */
   readonly skip: readonly string[];
   stateMs(board: string): number;
 }
 
 export interface OpenStages {
   readonly stages: readonly UpgradeStage[];
-  /** Of stages that have not begun. */
+  /** The names of the stages that have not begun. */
   readonly closed: ReadonlySet<string | undefined>;
-  /** Why the current stage has not passed, if it is not for boards that still need the release. */
+  /** Why the current stage has not passed, unless its boards simply still need the release. */
   readonly wait?: string;
   readonly approval?: string;
 }
 
-/** The board is there, and has the release ahead of it. Boards that are away or refuse follow later. */
+/** Whether the board is connected and still needs the release. Offline or refusing boards upgrade later. */
 export function isPending({ state }: ObservedBoard): boolean {
   return ["Checking", "Waiting", "Fetching", "Staging", "Switching"].includes(state);
 }
 
 /**
- * Boards that have the release and are not Ready: it may have killed them. They count until all stages have passed and the
- * voters have the release. Later, only boards that were away follow, and one lost board need not hold them up.
+ * Upgraded boards that are not Ready, perhaps because of the release. They count until all stages have passed and the
+ * voters are upgraded. After that only boards that were offline remain, and one lost board need not block them.
  */
 export function lostBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
   const isVoterPending = boards.some((board) => isPending(board) && voterOn(fleet, board.name) !== undefined);
@@ -42,7 +42,7 @@ export function lostBoards({ stages, boards, skip }: StageFacts, fleet: FleetSta
     .map(({ name }) => name);
 }
 
-/** A stage with a wait passes only when a member has been Ready with the release for all of it, or if all are skipped. */
+/** A stage with a wait passes only if a member stays Ready with the release for that time, or all are skipped. */
 export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
   const closedFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));

@@ -1,8 +1,8 @@
-/** Computes a Reboot's next status, which is also the boards' orders. Pure. */
+/** Computes a Reboot's next status, from which the boards' orders are derived. Pure. */
 
 import type { Node } from "../../../api/kinds/node.ts";
-import { closedBy } from "../../rollouts/contract/stages/switch-hours.ts";
-import { upgradeReportOf, whyTakesNoOrders } from "../contract/board-report.ts";
+import { switchHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
+import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { choosesBoard } from "../contract/chooses-board.ts";
 import type { Reboot, RebootBoard } from "../contract/reboot.ts";
 import { type FleetState, missingPolicyText, namesText, presenceOf, rankOf, turnOf } from "./fleet-state.ts";
@@ -10,7 +10,7 @@ import { type FleetState, missingPolicyText, namesText, presenceOf, rankOf, turn
 export interface RebootFacts {
   /** For how long this leader has seen the board's state unchanged. */
   stateMs(board: string): number;
-  /** A board that an upgrade or another Reboot restarts. */
+  /** A board that an upgrade or another Reboot is restarting. */
   readonly busy: string | undefined;
 }
 
@@ -20,11 +20,11 @@ export interface RebootPlan {
 }
 
 const rebootMsMax = 600_000;
-/** For the pods of a board to start, before those of the next one end. */
+/** Time for a board's pods to start before the next board reboots. */
 const settleMs = 30_000;
 
 export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
-  const boards = listed(reboot, fleet).flatMap((board) => {
+  const boards = boardsToReboot(reboot, fleet).flatMap((board) => {
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observe(board, node, fleet, facts)];
   });
@@ -56,8 +56,8 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
 
 const bootOf = (node: Node | undefined) => node?.status.nodeInfo.bootID;
 
-/** A single reboot is for the boards that were there at first. A standing one lists those that require it now. */
-function listed(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
+/** A one-time Reboot covers the boards that existed at its start. A standing one covers those that need it now. */
+function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
   const { spec, status } = reboot;
   if (!spec.whenRequired && status.boards !== undefined) return status.boards;
   const known = new Map(status.boards?.map((board) => [board.name, board]));
@@ -88,7 +88,7 @@ function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }
   const presence = presenceOf(node);
   const hasRebooted = bootOf(node) !== bootID;
   const own = upgradeReportOf(node).reboot;
-  const obstacle = whyTakesNoOrders(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
+  const obstacle = whyOrdersUnsupported(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
   if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
   if (state === "Waiting")
     return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
@@ -104,7 +104,7 @@ function hoursOf({ spec }: Reboot, fleet: FleetState): (board: string) => string
   const { policy: name } = spec;
   const policy = name === undefined ? undefined : fleet.policy(name);
   if (name !== undefined && policy === undefined) return () => missingPolicyText(name);
-  const closedFor = closedBy(policy?.spec.hours, fleet.timeMs, fleet.zones);
+  const closedFor = switchHoursCheck(policy?.spec.hours, fleet.timeMs, fleet.zones);
   return (board) => closedFor(fleet.nodes.get(board));
 }
 

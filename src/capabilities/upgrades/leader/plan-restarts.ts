@@ -16,8 +16,8 @@ export interface RestartsPlan extends Restarts {
 }
 
 /**
- * Returns the objects with their next statuses. Each takes a turn only if no other one had it before either, so the statuses
- * may be written in any order, or only some of them.
+ * Returns the objects with their next statuses. An object gets the turn only if no other had it in the previous state
+ * either, so the statuses may be written in any order, or only in part.
  */
 export function planRestarts(
   before: Restarts,

@@ -1,36 +1,36 @@
-/** Computes an Upgrade's next status, which is also the boards' orders. Pure. */
+/** Computes an Upgrade's next status, from which the boards' orders are derived. Pure. */
 
-import { closedBy } from "../../rollouts/contract/stages/switch-hours.ts";
+import { switchHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
 import { oneStage } from "../../rollouts/contract/stages/terms.ts";
-import { whyTakesNoOrders } from "../contract/board-report.ts";
+import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard, UpgradeStatus } from "../contract/upgrade-status.ts";
-import { type FleetState, missingPolicyText, namesText, presenceOf, unwellVoters } from "./fleet-state.ts";
-import { lineUp } from "./line-up.ts";
+import { type FleetState, missingPolicyText, namesText, presenceOf, unhealthyVoters } from "./fleet-state.ts";
+import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
 import { isPending, lostBoards, openStages, skipCommand } from "./open-stages.ts";
-import { holdingStep, type Turns, takeTurns } from "./take-turns.ts";
+import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
 
 export interface UpgradeFacts {
   /** For how long this leader has seen the board's state unchanged. */
   stateMs(board: string): number;
-  /** The same of the attempt. */
+  /** How long this leader has seen the current attempt. */
   readonly attemptMs: number;
-  /** A board that reboots. */
+  /** A board that is rebooting. */
   readonly rebooting: string | undefined;
 }
 
 export interface UpgradePlan {
   readonly status: UpgradeStatus;
-  /** The voter that is to lead, so that this one can restart. */
+  /** The voter that must take over as leader, so that this one can restart. */
   readonly handOverTo: string | undefined;
 }
 
 type Course = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
 
 const checkMsMax = 30_000;
-/** A board that is lost after its switch holds the others back at once, and stops the upgrade after this time. */
+/** A board that is lost after its switch blocks the others at once, and stops the upgrade after this time. */
 const lostMsMax = 300_000;
 
 export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeFacts): UpgradePlan {
@@ -42,7 +42,9 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
     return { status: { phase: "Refused", message, observedGeneration }, handOverTo: undefined };
   }
   const { stages = [], boards: before = [] } =
-    status.boards === undefined ? lineUp(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet) : status;
+    status.boards === undefined
+      ? assignStages(policy?.spec.stages?.length ? policy.spec.stages : oneStage, fleet)
+      : status;
   const boards = before.flatMap((board) => {
     const node = fleet.nodes.get(board.name);
     return node === undefined ? [] : [observeBoard(upgrade, board, node, facts.stateMs(board.name))];
@@ -63,7 +65,7 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
   };
 }
 
-/** Undefined once the checks have passed. A refusal lasts, so that nothing begins when nobody expects it any more. */
+/** Undefined once the checks have passed. A refusal is final, so that no upgrade starts unexpectedly later. */
 function checksOf(
   upgrade: Upgrade,
   boards: readonly ObservedBoard[],
@@ -76,10 +78,10 @@ function checksOf(
   if (phase !== "Checking" && !isNewRound(upgrade)) return { phase, message };
   const obstacle = obstacleOf(boards, fleet, !isNewRound(upgrade) && facts.attemptMs >= checkMsMax);
   if (obstacle !== undefined || !onlyChecks) return obstacle;
-  return { phase: "Complete", message: ["the checks have passed", ...byHandText(fleet)].join("; ") };
+  return { phase: "Complete", message: ["the checks have passed", ...manualUpgradeText(fleet)].join("; ") };
 }
 
-/** Until it `isLate`, the checks wait for what may pass by itself. */
+/** Until `isLate`, the checks wait for problems that may resolve themselves. */
 function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Course | undefined {
   const refused = (message: string): Course => ({ phase: "Refused", message });
   const silent = namesText(
@@ -88,7 +90,7 @@ function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate:
   if (silent !== "" && !isLate) return { phase: "Checking", message: `asking ${silent}` };
   for (const { node } of fleet.voters) {
     const own = fleet.nodes.get(node);
-    const why = own && whyTakesNoOrders(own);
+    const why = own && whyOrdersUnsupported(own);
     if (why !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${why}`);
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
@@ -96,7 +98,7 @@ function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate:
   const onTrial = namesText(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));
   if (onTrial !== "") return refused(`an earlier upgrade is still on trial on ${onTrial}: try again in a few minutes`);
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
-  const unwell = unwellVoters(fleet);
+  const unwell = unhealthyVoters(fleet);
   if (unwell.length === 0) return undefined;
   const message = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
   const mayCatchUp = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
@@ -129,15 +131,15 @@ function courseOf(
     return {
       phase: spec.back ? "Undone" : "Complete",
       stages,
-      message: [...endText(boards, spec), ...byHandText(fleet)].join("; "),
+      message: [...endText(boards, spec), ...manualUpgradeText(fleet)].join("; "),
     };
   if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
   const phase = spec.back ? "GoingBack" : "Running";
   if (!spec.back && spec.policy !== undefined && policy === undefined)
     return { phase, message: missingPolicyText(spec.policy) };
-  // Going back does not wait for hours.
+  // A rollback ignores the rollout hours.
   const hours = spec.back ? undefined : policy?.hours;
-  const closedFor = (purpose: "fetch" | "switch") => closedBy(hours, fleet.timeMs, fleet.zones, purpose);
+  const closedFor = (purpose: "fetch" | "switch") => switchHoursCheck(hours, fleet.timeMs, fleet.zones, purpose);
   const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
   const opened = spec.back ? { stages, closed: new Set<string>() } : open;
   const turnFacts = {
@@ -151,12 +153,12 @@ function courseOf(
   return {
     phase,
     stages,
-    ...takeTurns(turnFacts, fleet),
+    ...planTurns(turnFacts, fleet),
     ...(!spec.back && open.approval && { approval: open.approval }),
   };
 }
 
-/** No further board begins. The stop lasts under a new leader, whose times begin anew. */
+/** No further board starts. The stop persists under a new leader, whose timers start from zero. */
 function courseWithLost(
   lost: readonly string[],
   { spec, status }: Pick<Upgrade, "spec" | "status">,
@@ -171,7 +173,7 @@ function courseWithLost(
 function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
   const { node: _node, answer: _answer, step: before, ...board } = observed;
   if (board.state === "Done" || board.state === "Skipped") return board;
-  const step = given ?? (upgrade.spec.back ? "check" : holdingStep(observed));
+  const step = given ?? (upgrade.spec.back ? "check" : stepWhileWaiting(observed));
   const order = board.order + Number(step !== before || isNewRound(upgrade));
   return { ...board, step, order, ...(step === "start" && { state: "Switching" }) };
 }
@@ -198,7 +200,7 @@ function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["sp
   ];
 }
 
-function byHandText({ voters, nodes }: FleetState): readonly string[] {
+function manualUpgradeText({ voters, nodes }: FleetState): readonly string[] {
   const names = voters.map(({ node }) => node).filter((node) => !nodes.has(node));
   return names.length === 0 ? [] : [`voters without pods get a release by hand: ${namesText(names)}`];
 }

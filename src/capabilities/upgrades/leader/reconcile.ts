@@ -1,4 +1,4 @@
-/** Lets boards upgrade and reboot in turn. All of its state is in the objects' statuses, so any leader can go on. */
+/** Upgrades and reboots boards in turn. All state is in the objects' statuses, so any leader can continue. */
 
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
@@ -21,9 +21,9 @@ export interface UpgradePorts {
   handOver(board: string, signal: AbortSignal): Promise<void>;
 }
 
-/** Nothing announces that a voter has caught up, or that the clock was set. */
+/** Polling interval: no event signals that a voter has caught up, or that the clock was set. */
 const recheckMs = 1_000;
-/** One write covers the answers of many boards. */
+/** Batching delay, so that one write covers the answers of many boards. */
 const gatherMs = 100;
 const key = "all";
 

@@ -1,4 +1,4 @@
-/** For how long values have been as they are, by a leader's monotonic clock. A new leader counts from zero. */
+/** Measures how long values have been unchanged, by the leader's monotonic clock. A new leader starts at zero. */
 export class Stopwatches {
   #since = new Map<string, { readonly value: string; readonly atMs: number }>();
 

@@ -14,27 +14,27 @@ export interface TurnFacts {
   readonly closedForSwitching: ClosedFor;
   /** Undefined if the policy has no hours for fetching. */
   readonly closedForFetching: ClosedFor | undefined;
-  /** A board that reboots. */
+  /** A board that is rebooting. */
   readonly rebooting: string | undefined;
 }
 
 export interface Turns {
-  /** Boards without one hold what they have. */
+  /** The next step by board. Boards without an entry stay where they are. */
   readonly steps: ReadonlyMap<string, UpgradeStep>;
   readonly handOverTo: string | undefined;
   readonly message: string;
 }
 
-/** The share of the plain boards that restarts together. Only with a system do their pods stop. */
+/** The fraction of plain boards that restart together. Only a system upgrade stops their pods. */
 const shareAtOnce = { program: 1 / 4, system: 1 / 10 };
 
-/** The step of a board that is to go no further. It keeps a file that it has. */
-export function holdingStep({ step, state, answer }: ObservedBoard): UpgradeStep {
+/** The step for a board that must not advance. The board keeps a file that it has fetched. */
+export function stepWhileWaiting({ step, state, answer }: ObservedBoard): UpgradeStep {
   if (step === undefined || step === "check") return "check";
   return state === "Fetching" && answer === "fetching" ? "check" : "fetch";
 }
 
-export function takeTurns(facts: TurnFacts, fleet: FleetState): Turns {
+export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
   const { spec, boards, closedForSwitching } = facts;
   const due = dueBoards(facts, fleet);
   const steps = new Map<string, UpgradeStep>();
@@ -49,7 +49,7 @@ export function takeTurns(facts: TurnFacts, fleet: FleetState): Turns {
   let handOverTo: string | undefined;
   for (const board of due.filter((each) => isPrepared(each, spec))) {
     const { name, node, answer, step } = board;
-    if (!taken.includes(board) && !fitsBeside(board, taken, facts, fleet)) continue;
+    if (!taken.includes(board) && !mayRestartTogether(board, taken, facts, fleet)) continue;
     const turn = turnOf(name, fleet, isDone);
     const reboot = facts.rebooting && `it waits for the reboot of ${facts.rebooting}`;
     const wait = closedForSwitching(node) ?? (turn.type === "wait" ? turn.why : reboot);
@@ -60,7 +60,7 @@ export function takeTurns(facts: TurnFacts, fleet: FleetState): Turns {
     if (!taken.includes(board)) taken.push(board);
     const isStaged = step === "start" || answer === "staged";
     if (isStaged && turn.type === "handOver") handOverTo = turn.to;
-    // A board whose start was called off is not asked again before it has answered.
+    // If a board's start was cancelled, wait for its answer before ordering another start.
     if (!isSwitching(board) || step === "start") steps.set(name, isStaged && turn.type === "go" ? "start" : "stage");
   }
   return { steps, handOverTo, message: describe(taken, due, waits[0] ?? facts.open.wait) };
@@ -81,7 +81,7 @@ function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readon
   );
 }
 
-/** A release that no board has confirmed is not worth the other boards' uplinks, unless hours make them fetch ahead. */
+/** Other boards fetch only after one board has confirmed the release, unless the hours require fetching ahead. */
 function fetchers({ spec, boards, closedForFetching, closedForSwitching }: TurnFacts, due: readonly ObservedBoard[]) {
   if (spec.back) return [];
   if (closedForFetching !== undefined || boards.some(provesRelease)) return boards.filter(isPending);
@@ -99,7 +99,12 @@ function isPrepared({ step, answer, state }: ObservedBoard, { back }: Upgrade["s
 }
 
 /** A voter restarts alone, and so does the first board that gets a file. */
-function fitsBeside(board: ObservedBoard, taken: readonly ObservedBoard[], facts: TurnFacts, fleet: FleetState) {
+function mayRestartTogether(
+  board: ObservedBoard,
+  taken: readonly ObservedBoard[],
+  facts: TurnFacts,
+  fleet: FleetState,
+) {
   const { boards, spec } = facts;
   if (taken.length === 0) return true;
   const goesAlone = ({ name, file }: ObservedBoard) =>

@@ -29,7 +29,7 @@ export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
       trusts: [...trusts.cache.values()],
       reboots: [...reboots.cache.values()],
     };
-    // A board fetches its file by keeping the image that carries it.
+    // A board fetches its release file by storing the image that carries the file.
     const kept = sources.upgrades
       .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
       .flatMap((file) => images.cache.get(loadedImageName(releaseImageOf(file))) ?? []);

@@ -44,7 +44,7 @@ export function upgradeTrouble({ kind, metadata: { name }, spec, status }: Upgra
   return { severity: "warning", title: `${subject} waits for ${refusing.name}`, advice, kind, name };
 }
 
-/** A single reboot that was refused has ended, and its command has said why. */
+/** A refused one-time Reboot has ended, and its command has already printed the reason. */
 export function rebootTrouble({ kind, metadata: { name }, spec, status }: Reboot): Trouble | undefined {
   const board = status.boards?.find(({ state }) => state === "Missing" || (state === "Failed" && spec.whenRequired));
   if (board === undefined) return undefined;

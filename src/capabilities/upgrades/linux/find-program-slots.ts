@@ -1,4 +1,4 @@
-/** The slots of this process's program, from what the starter has put into its environment. */
+/** Finds this program's slots from the environment variables that the starter sets. */
 
 import { runCommand } from "../../../platform/host/run-command.ts";
 import type { FoundSlots } from "../board/ports.ts";
@@ -17,7 +17,7 @@ export function findProgramSlots(env: NodeJS.ProcessEnv = process.env): FoundSlo
         "nothing would start the program again: run it as the service bramble, or set BRAMBLE_SUPERVISOR=other under another supervisor",
     };
   const restart = async () => {
-    // Not by exiting, after which systemd pauses for up to two minutes.
+    // Restart through systemctl: after a plain exit, systemd may wait for up to two minutes.
     if (supervisor === "systemd") await runCommand(["systemctl", "restart", "--no-block", "bramble.service"]);
     else process.kill(process.pid, "SIGTERM");
   };

@@ -17,7 +17,7 @@ export async function writeNewKey(secretPath: string, publicPath: string): Promi
   return publicKey.id;
 }
 
-/** Throws `UsageError`, as the next one does. */
+/** This function and `readPublicKey` throw `UsageError`. */
 export async function readSecretKey(path: string): Promise<SecretKey> {
   try {
     return parseSecretKey(await keyText(path));

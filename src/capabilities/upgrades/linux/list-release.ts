@@ -21,17 +21,17 @@ const checksumsName = "SHA256SUMS";
 const yearMs = 365 * 86_400_000;
 
 export interface ListOptions {
-  /** Makes a new list. Without it, the version is that of the present list, whose files must be unchanged. */
+  /** If set, a new list is made. Otherwise the existing list's version is used, and its files must be unchanged. */
   readonly version?: string | undefined;
-  /** Of the programs; by default that of the present list. */
+  /** The programs' `packageMin`; by default that of the existing list. */
   readonly packageMin?: string;
-  /** Without one, the release is unsigned afterwards. */
+  /** Without a key, the release is left unsigned. */
   readonly key?: SecretKey | undefined;
-  /** For how long an upgrade to it can be started; a year by default. */
+  /** How long upgrades to this release can be started; a year by default. */
   readonly validMs?: number | undefined;
 }
 
-/** Throws `UsageError`, having changed nothing, if the directory is no release. */
+/** Throws `UsageError`, and changes nothing, if the directory is not a release. */
 export async function listRelease(directory: string, options: ListOptions): Promise<ReleaseList> {
   const path = (name: string) => join(directory, name);
   const names = await namesIn(directory);
@@ -71,7 +71,7 @@ export async function listRelease(directory: string, options: ListOptions): Prom
   return list;
 }
 
-/** Without the lists themselves, and without hidden files, which file managers leave. */
+/** The release's file names, without the lists themselves and the hidden files that file managers leave. */
 async function namesIn(directory: string): Promise<readonly string[]> {
   const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
     throw new UsageError(`cannot read the release's directory: ${messageOf(cause)}`, { cause });
@@ -105,7 +105,7 @@ async function measure(path: string): Promise<Pick<ReleaseFile, "size" | "sha256
   return { size: (await stat(path)).size, sha256: hash.digest("hex") };
 }
 
-/** A signature must not vouch for a file that was damaged on its way to the machine with the key. */
+/** Prevents signing a file that was damaged on its way to the signing machine. */
 function requireUnchanged(listed: readonly ReleaseFile[], found: readonly ReleaseFile[]): void {
   const changed = found.find(({ name, sha256 }) => listed.some((each) => each.name === name && each.sha256 !== sha256));
   if (changed !== undefined)

@@ -5,7 +5,7 @@ import { TerminalError } from "../../../lib/errors.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 
-/** Throws `TerminalError` if they differ. `onChunk` gets the bytes that are compared, before the result is known. */
+/** Throws `TerminalError` on a mismatch. `onChunk` receives the bytes before they are verified. */
 export async function requireListedFile(
   path: string,
   file: ReleaseFile,

@@ -69,7 +69,7 @@ async function readSmall(source: ReleaseSource, name: string, signal: AbortSigna
   };
   if (chunks === undefined) return undefined;
   const parts: Buffer[] = [];
-  // A source may use its buffers again.
+  // Copy each chunk, because the source may reuse its buffers.
   for await (const chunk of counted(chunks, refuse)) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);
 }

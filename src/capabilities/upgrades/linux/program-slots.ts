@@ -1,6 +1,6 @@
 /**
- * The program's versions on a board, in the files that `packaging/starter` reads (docs/design/program-versions.md).
- * Whatever changes the starter's choice is a single rename, made after all that it points to is on the disk.
+ * Manages the program's versions in the files that `packaging/starter` reads (docs/design/program-versions.md). The
+ * starter's choice changes only through a single rename, made after all files that it points to are flushed.
  */
 import { existsSync } from "node:fs";
 import { chmod, open, readdir, readFile, readlink, rename, rm, stat, statfs, symlink } from "node:fs/promises";
@@ -18,11 +18,11 @@ import { requireListedFile } from "./listed-file.ts";
 
 export interface ProgramSlotsOptions {
   readonly directory: string;
-  /** Has the executable that the package or `install.sh` placed, and its version. It is never written. */
+  /** The directory with the executable and version that the package or `install.sh` installed. Only read here. */
   readonly packageDirectory: string;
   /** The version that the starter chose for this process. */
   readonly running: string;
-  /** How long the starter lets a trial last. */
+  /** The starter's timeout for a trial. */
   readonly trialMs: number;
   readonly restart: () => Promise<void>;
 }
@@ -42,7 +42,7 @@ export class ProgramSlots implements Slots {
       const trial = { note: await this.#text("trial/note"), time: { elapsedMs, limitMs: trialMs } };
       return { running, previous: await this.#text("trial/fallback"), trial };
     }
-    // `current` is another version if a newer package has taken its place.
+    // `current` names another version if a newer package has overridden it.
     const previous = (await this.#otherVersion("current")) ?? (await this.#otherVersion("previous"));
     const staged = await this.#otherVersion("staged");
     const returned = await this.#returned();
@@ -58,7 +58,7 @@ export class ProgramSlots implements Slots {
     return { needed: size, free };
   }
 
-  /** Throws `TerminalError` if these bytes will never run here. */
+  /** Throws `TerminalError` if this file can never run on this board. */
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     assert(isVersion(version) && version !== this.#options.running, "another version is staged");
     await this.#requireNoTrial();
@@ -90,7 +90,7 @@ export class ProgramSlots implements Slots {
     await this.#requireNoTrial();
     if (!(await this.#has(version))) throw new OperationalError(`version ${version} is not on this board`);
     await this.#linkRunning();
-    // A package that is here already does not overrule this choice, even if it is newer.
+    // An already installed package does not override this choice, even if it is newer.
     if (existsSync(this.#path(version))) {
       await writeDurably(this.#path(version, "package"), await this.#packaged());
       await chmod(this.#path(version, "package"), 0o644);
@@ -135,7 +135,7 @@ export class ProgramSlots implements Slots {
     return { from, cause, note: await this.#text("returned/note") };
   }
 
-  /** Makes `current` name the running version, so that nothing done to another version changes the starter's choice. */
+  /** Points `current` at the running version, so that changes to other versions cannot affect the starter's choice. */
   async #linkRunning(): Promise<void> {
     const { directory, running } = this.#options;
     await makeDirectory(directory);
@@ -174,7 +174,7 @@ export class ProgramSlots implements Slots {
     await syncDirectory(this.#options.directory);
   }
 
-  /** Renames first, so that nobody finds half of a directory. */
+  /** Renames before deleting, so that a half-deleted directory is never visible. */
   async #discard(name: string): Promise<void> {
     if (!existsSync(this.#path(name))) return;
     const discarded = this.#path("discarded");
@@ -194,7 +194,7 @@ export class ProgramSlots implements Slots {
   }
 }
 
-/** Open to every user in spite of the service's umask: all of them run the current version. */
+/** World-readable despite the service's umask, because all users run the current version. */
 async function makeDirectory(path: string): Promise<void> {
   await makeDirectories(path);
   await chmod(path, 0o755);
@@ -207,7 +207,7 @@ async function copyExecutable(from: string, to: string, file: ReleaseFile, signa
   await copy.sync();
 }
 
-/** Finds another architecture, a missing library and `noexec` while the old version still runs. */
+/** Runs the new executable once, to detect a wrong architecture, a missing library or `noexec` before the switch. */
 async function requireVersion(executable: string, version: string): Promise<void> {
   const said = await runCommand([executable, "version"]).catch((cause: unknown) => {
     throw new TerminalError(`version ${version} does not run on this board: ${messageOf(cause).slice(0, 300)}`, {

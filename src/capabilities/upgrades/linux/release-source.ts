@@ -7,17 +7,17 @@ import { download, downloadFailure } from "../../../platform/http/download.ts";
 import { releaseListName, signatureName } from "../contract/release-list.ts";
 
 export interface ReleaseSource {
-  /** For messages; without a URL's password or query. */
+  /** The file's location for messages, without a URL's password or query. */
   placeOf(name: string): string;
   /** Undefined for a web server. */
   readonly directory: string | undefined;
-  /** Undefined if there is no such file. Both it and its chunks throw `UsageError`. */
+  /** Undefined if there is no such file. The call and its chunks throw `UsageError`. */
   read(name: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | undefined>;
 }
 
 const silenceMsMax = 60_000;
 
-/** A file stands for the directory that it is in. Throws `UsageError`. */
+/** If `text` names a file, its directory is used. Throws `UsageError`. */
 export async function findReleaseSource(text: string): Promise<ReleaseSource> {
   if (/^[a-z][a-z0-9+.-]+:\/\//i.test(text)) return webSource(text);
   const found = await stat(text).catch((cause: unknown) => {
@@ -33,7 +33,7 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
     placeOf,
     async read(name, signal) {
       const isFile = (await stat(placeOf(name)).catch(() => undefined))?.isFile();
-      return isFile ? explained(readLargeFile(placeOf(name), signal), placeOf(name)) : undefined;
+      return isFile ? withExplainedErrors(readLargeFile(placeOf(name), signal), placeOf(name)) : undefined;
     },
   };
 }
@@ -57,12 +57,12 @@ function webSource(text: string): ReleaseSource {
       if (status === 404) return undefined;
       if (body === undefined)
         throw unreadable(placeOf(name), new Error(`the server answers with the status ${status}`));
-      return explained(freeingBuffers(body), placeOf(name));
+      return withExplainedErrors(freeingBuffers(body), placeOf(name));
     },
   };
 }
 
-async function* explained(chunks: AsyncIterable<Uint8Array>, place: string) {
+async function* withExplainedErrors(chunks: AsyncIterable<Uint8Array>, place: string) {
   try {
     yield* chunks;
   } catch (cause) {

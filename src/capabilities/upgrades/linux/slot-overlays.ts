@@ -4,9 +4,9 @@ import { join, matchesGlob, resolve } from "node:path";
 import { ignoreMissingPath, messageOf } from "../../../lib/errors.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
-import { otherThan, type SlotName } from "./system-state.ts";
+import { otherSlot, type SlotName } from "./system-state.ts";
 
-/** A pod that mounts one of these, or something in the second list, looks at the system and keeps no data there. */
+/** A pod that mounts one of these, or a path in the next list, only inspects the system and stores no data there. */
 const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib"];
 const passingDirectories = ["/tmp", "/var/tmp", "/var/log", "/var/cache"];
 /** Only apt writes to these, and they make up nearly all of an overlay's size. */
@@ -22,7 +22,7 @@ const copiedLists = ["/usr/lib/bramble-image/copied-paths", "/etc/bramble/copied
 
 export class SlotOverlays {
   readonly #booted: SlotName;
-  /** Empty, except in tests. */
+  /** A path prefix; empty except in tests. */
   readonly #root: string;
 
   constructor(booted: SlotName, root = "") {
@@ -30,7 +30,7 @@ export class SlotOverlays {
     this.#root = root;
   }
 
-  /** Names data that the next system would not see, and the remedy. An overlay that cannot be read may have some. */
+  /** Names data that the next system would not see, and the remedy. An unreadable overlay may hold such data. */
   async obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
     for (const data of paths) {
       try {
@@ -48,13 +48,13 @@ export class SlotOverlays {
    * files move to `/data/slots/left-behind/<number>`: they may belong to a workload that has no pod at present.
    */
   async clearOther(): Promise<void> {
-    const other = otherThan(this.#booted);
+    const other = otherSlot(this.#booted);
     const slots = `${this.#root}/data/slots`;
     const changes = `${this.#root}${overlayOf(other)}`;
     if ((await lstat(changes).catch(ignoreMissingPath)) !== undefined) {
       for (const directory of packageDirectories) {
         const path = `${changes}${directory}`;
-        // A link in the overlay may lead anywhere.
+        // A symbolic link in the overlay may point anywhere.
         if ((await realpath(path).catch(ignoreMissingPath)) === path) await rm(path, { recursive: true });
       }
       const kept = join(slots, "left-behind");
@@ -77,20 +77,20 @@ export class SlotOverlays {
       if (isReadOnly && (await this.#isOfSystem(path))) continue;
       if (await this.#hasFile(this.#booted, path, copied))
         return `${path}, which ${user} uses, would stay behind in the present system: move it to a shared directory such as /srv and change the path, or list settings in /etc/bramble/copied-paths`;
-      const other = otherThan(this.#booted);
+      const other = otherSlot(this.#booted);
       if (await this.#hasFile(other, path, copied))
         return `${path}, which ${user} uses, has stayed behind in the previous system: move ${overlayOf(other)}${path} to a shared directory such as /srv, and change the path`;
     }
     return undefined;
   }
 
-  /** Whether the overlay has a file at or below `path` that the other slot does not get. Devices mark deleted files. */
+  /** Whether the overlay has a file at or below `path` that the other slot will lack. Device nodes mark deletions. */
   async #hasFile(slot: SlotName, path: string, copied: readonly string[]): Promise<boolean> {
     if (copied.some((pattern) => ancestryOf(path).some((each) => matchesGlob(each, pattern)))) return false;
     const place = `${this.#root}${overlayOf(slot)}${path}`;
     const found = await lstat(place).catch(ignoreMissingPath);
     if (found === undefined) return false;
-    // The next boot shares a new directory in one of these.
+    // A new directory directly under /, /var or /var/lib is shared between the slots from the next boot on.
     const [, top] = /^(\/var\/lib\/[^/]+|\/var\/[^/]+|\/[^/]+)/.exec(path) ?? [];
     if (top !== undefined && (top !== path || found.isDirectory()) && !(await this.#isOfSystem(top))) return false;
     if (!found.isDirectory()) return found.isFile() || found.isSymbolicLink();
@@ -102,7 +102,7 @@ export class SlotOverlays {
     return (await lstat(`${this.#root}/system${path}`).catch(ignoreMissingPath)) !== undefined;
   }
 
-  /** As the script `copy-settings` reads them. */
+  /** The path patterns that the script `copy-settings` copies. */
   async #copiedPatterns(): Promise<readonly string[]> {
     const texts = await Promise.all(copiedLists.map((list) => this.#text(list)));
     const lines = texts.flatMap((text) => text.replace(/[\r\0]/g, "").split("\n"));

@@ -1,4 +1,4 @@
-/** Installs a RAUC bundle that the owner's signed list vouches for. */
+/** Installs a RAUC bundle that is named in the owner's signed release list. */
 import { open, rm, writeFile } from "node:fs/promises";
 import { OperationalError, TerminalError } from "../../../lib/errors.ts";
 import { CommandError, runCommand, runLongCommand } from "../../../platform/host/run-command.ts";
@@ -10,8 +10,8 @@ import { keyringPath, type SystemDescription } from "./system-files.ts";
 const signatureBytesMax = 65_536;
 
 /**
- * Returns the certificate that the bundle was signed with, which may be trusted because the bundle is the listed one.
- * Throws `TerminalError` if it is not, or if it is no bundle of the wanted system.
+ * Returns the bundle's signing certificate, which can be trusted because the bundle matches the signed list. Throws
+ * `TerminalError` if the bundle does not match, or is not for the requested system.
  */
 export async function checkBundle(
   path: string,

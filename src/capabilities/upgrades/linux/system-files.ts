@@ -1,4 +1,4 @@
-/** The files by which a board image with two slots and Bramble know of each other (docs/design/system-slots.md). */
+/** The files through which Bramble and a two-slot board image communicate (docs/design/system-slots.md). */
 import { z } from "zod";
 
 export const descriptionPath = "/usr/lib/bramble-image/system.json";

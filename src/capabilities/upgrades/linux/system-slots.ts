@@ -16,7 +16,7 @@ import { descriptionPath, type SystemDescription, systemDescription } from "./sy
 import {
   bootCounter,
   installedOf,
-  otherThan,
+  otherSlot,
   type SlotName,
   type SlotRecord,
   slotName,
@@ -31,7 +31,7 @@ const causePath = `${directory}/cause`;
 /** Made by the initramfs. */
 const bootedLink = "/dev/bramble/booted";
 const deadlinePath = "/dev/bramble/deadline";
-/** For the settings that are copied, and what a first boot writes. */
+/** Space for the copied settings, and for the files that a first boot writes. */
 const overlayBytes = 32 * 1024 * 1024;
 
 export function findSystemSlots(): FoundSlots {
@@ -52,13 +52,13 @@ class SystemSlots implements Slots {
   readonly #booted: SlotName;
   readonly #other: SlotName;
   readonly #overlays: SlotOverlays;
-  /** `read` is called twice a second during an upgrade, and the script that prints the counter starts a dozen processes. */
+  /** Cached: `read` runs twice a second during an upgrade, and the counter's script starts a dozen processes. */
   #shown: string | undefined;
 
   constructor(system: SystemDescription, booted: SlotName) {
     this.#system = system;
     this.#booted = booted;
-    this.#other = otherThan(booted);
+    this.#other = otherSlot(booted);
     this.#overlays = new SlotOverlays(booted);
   }
 
@@ -76,7 +76,7 @@ class SystemSlots implements Slots {
     });
   }
 
-  /** The system itself goes to its partition. */
+  /** Counts only the overlay, because the system itself has its own partition. */
   async space(): Promise<{ readonly needed: number; readonly free: number }> {
     const { bavail, bsize } = await statfs(directory);
     return { needed: overlayBytes, free: bavail * bsize };
@@ -86,11 +86,11 @@ class SystemSlots implements Slots {
     return this.#overlays.obstacle(paths);
   }
 
-  /** Throws `TerminalError` if these bytes will never run here. */
+  /** Throws `TerminalError` if this file can never run on this board. */
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     const { returned } = await this.#readOutsideTrial();
     const certificate = await checkBundle(path, file, { compatible: this.#system.compatible, version }, signal);
-    // An earlier process may have left it installing.
+    // An earlier process may have left a RAUC installation running.
     await stopRauc();
     await writeRecord({ returned });
     await this.#changeCounter(slotsScript, "set-state", this.#other, "bad");
@@ -113,7 +113,7 @@ class SystemSlots implements Slots {
     await reboot();
   }
 
-  /** Through RAUC, so that a system in which it is broken does not stay: no later upgrade could replace it. */
+  /** Confirms through RAUC, so that a system with a broken RAUC is rolled back: no upgrade could replace it. */
   async confirm(): Promise<void> {
     if ((await this.read()).trial === undefined) return;
     await this.#changeCounter("rauc", "status", "mark-good");
@@ -146,7 +146,7 @@ async function reboot(): Promise<void> {
   await runLongCommand(["systemctl", "reboot"]);
 }
 
-/** A damaged record counts as none: the other slot is then filled again before it is used. */
+/** A damaged record is treated as missing; the other slot is then rewritten before it is used. */
 async function readRecord(): Promise<SlotRecord> {
   return jsonAs(slotRecord, await textOf(recordPath)) ?? {};
 }

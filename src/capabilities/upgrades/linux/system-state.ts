@@ -1,4 +1,4 @@
-/** What the two slots of a card hold, from the boot counter and Bramble's own record. Pure. */
+/** Derives the contents of a card's two slots from the boot counter and Bramble's own record. Pure. */
 import { z } from "zod";
 import type { Installed } from "../board/ports.ts";
 
@@ -7,12 +7,12 @@ export type SlotName = z.infer<typeof slotName>;
 
 const slotVersion = z.object({ slot: slotName, version: z.string() });
 
-/** The systems in both slots read and write it, so fields may be added but never changed. */
+/** The systems in both slots read and write this record, so fields may be added but never changed. */
 export const slotRecord = z.object({
   staged: slotVersion.optional(),
   /** The last `start`: written before the counter, in the boot `bootId` of the system `previous`. */
   started: slotVersion.extend({ note: z.string(), previous: z.string(), bootId: z.string() }).optional(),
-  /** Keeps the last failure while its slot is filled again. */
+  /** The last failure, kept while its slot is rewritten. */
   returned: z.object({ from: z.string(), cause: z.string(), note: z.string() }).optional(),
 });
 export type SlotRecord = z.infer<typeof slotRecord>;
@@ -24,15 +24,15 @@ export interface SlotFacts {
   readonly running: string;
   readonly booted: SlotName;
   readonly bootId: string;
-  /** If U-Boot started this boot as a try. */
+  /** Set if U-Boot started this boot as a trial. */
   readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
   readonly counter: z.infer<typeof bootCounter>;
   readonly record: SlotRecord;
-  /** Why the last trial was given up; empty if the system could not tell. */
+  /** Why the last trial failed; empty if the system could not record the cause. */
   readonly cause: string;
 }
 
-export function otherThan(slot: SlotName): SlotName {
+export function otherSlot(slot: SlotName): SlotName {
   return slot === "A" ? "B" : "A";
 }
 
@@ -46,12 +46,12 @@ export function installedOf(facts: SlotFacts): Installed {
   if (started === undefined) {
     return {
       running,
-      ...(staged?.slot === otherThan(booted) && { staged: staged.version }),
+      ...(staged?.slot === otherSlot(booted) && { staged: staged.version }),
       ...(returned && { returned }),
     };
   }
   if (started.slot === booted) return { running, previous: started.previous };
-  // `start` was cut off before it wrote the counter, or its reboot has yet to come.
+  // `start` was interrupted before it wrote the counter, or its reboot is still pending.
   if (confirmed === booted && (trial === "none" || started.bootId === bootId))
     return { running, staged: started.version };
   return { running, returned: { from: started.version, cause: causeOf(facts), note: started.note } };

@@ -9,7 +9,7 @@ export async function signKeyList(list: string, keyPath: string) {
   return { signature: signContent(Buffer.from(list), key, "keys of a Bramble fleet"), signer: key.publicKey.text };
 }
 
-/** The serial stays, so that the fleet's earlier lists stay without effect. */
+/** Keeps the serial, so that the fleet's earlier key lists are still ignored. */
 export async function keepKeys(dataDir: string, keys: readonly string[]): Promise<void> {
   const { serial = 0 } = (await readKeptKeys(dataDir).catch(() => undefined)) ?? {};
   await writeKeptKeys(dataDir, { serial, keys: [...keys] }).catch((cause: unknown) => {

@@ -1,4 +1,4 @@
-/** Starts the board's work on upgrades and reboots once it has keys, as any board in a trial has, or an order. */
+/** Starts the board's upgrade and reboot code once the board has an order or keys. A board in a trial has keys. */
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";

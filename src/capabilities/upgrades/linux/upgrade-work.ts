@@ -81,7 +81,7 @@ function conditionOf({ desired, lacksLeader, health, reporter }: BoardPartContex
   };
 }
 
-/** The service lacks CAP_SYS_BOOT. A process that systemd has not started may be in a container, or on somebody's desk. */
+/** The service lacks CAP_SYS_BOOT. A process that systemd did not start may run in a container or on a workstation. */
 async function reboot(): Promise<void> {
   if (!process.env["NOTIFY_SOCKET"])
     throw new Error("bramble does not run as a service of systemd there: reboot it by hand");

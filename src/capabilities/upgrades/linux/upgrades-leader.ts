@@ -5,7 +5,7 @@ import type { Leader } from "../../../platform/board/leader.ts";
 import { mayBeTrying } from "../contract/board-report.ts";
 import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";
 
-/** Entries that may be on their way to a voter while clients write. */
+/** How many log entries a caught-up voter may lag, since entries are in flight while clients write. */
 const lagMax = 100;
 
 export function upgradesLeader(leader: Leader): ControllerExtension {

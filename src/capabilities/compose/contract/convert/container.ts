@@ -5,7 +5,7 @@ import { devicePath, devicePathAnnotation, deviceResourceName } from "../../../d
 import { lastName, resolvePath } from "../project-files.ts";
 import { bytesOf, secondsOf } from "../units.ts";
 import type { Value } from "../value.ts";
-import { byteQuantity, type Conversion, type Fields, filled, kubernetesName } from "./conversion.ts";
+import { byteQuantity, type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { base64 } from "./file-volumes.ts";
 import { imageOf } from "./image.ts";
@@ -20,11 +20,11 @@ export function containerOf(service: Value, pod: DraftPod, conversion: Conversio
     ...commandOf(service, conversion),
     workingDir: service.get("working_dir")?.text() || undefined,
     ...environmentOf(service, pod, conversion),
-    volumeMounts: filled(mountsOf(service, pod, conversion)),
+    volumeMounts: unlessEmpty(mountsOf(service, pod, conversion)),
     readinessProbe: probeOf(service.get("healthcheck")),
     resources: resourcesOf(service, pod, conversion),
     securityContext: containerSecurity(service, pod, conversion),
-    lifecycle: filled({
+    lifecycle: unlessEmpty({
       postStart: hookOf(service.all("post_start")),
       preStop: hookOf(service.all("pre_stop")),
       stopSignal: stopSignal && signalName(stopSignal),
@@ -47,8 +47,8 @@ function signalName(signal: string): string {
   return `SIG${numbered[signal] ?? signal.replace(/^SIG/, "")}`;
 }
 
-/** Kubernetes would expand `$(NAME)`, and read `$$` as `$`. */
-function literal(text: string): string {
+/** Escapes `$`, because Kubernetes would expand `$(NAME)` and read `$$` as `$`. */
+function escapeDollars(text: string): string {
   return text.replaceAll(/\$(?=[$(])/g, "$$$$");
 }
 
@@ -56,7 +56,7 @@ function commandOf(service: Value, conversion: Conversion): Fields {
   const entrypoint = service.get("entrypoint");
   const command = service.get("command");
   const [program, args] = [entrypoint, command].map((words) =>
-    filled(words?.items().map((word) => literal(word.text()))),
+    unlessEmpty(words?.items().map((word) => escapeDollars(word.text()))),
   );
   const isCleared = entrypoint !== undefined && (program ?? []).join("") === "";
   if (!isCleared) return { command: program, args };
@@ -79,9 +79,9 @@ function environmentOf(service: Value, pod: DraftPod, conversion: Conversion): F
     if (name === "" || envVarName(name) !== undefined)
       conversion.note(value, `the variable ${JSON.stringify(name)} is left out: use only ASCII in its name`);
     else if (isCredential(name, value.text()) && configKey(name) === undefined) hidden.set(name, value.text());
-    else env.push({ name, value: literal(value.text()) });
+    else env.push({ name, value: escapeDollars(value.text()) });
   }
-  if (hidden.size === 0) return { env: filled(env) };
+  if (hidden.size === 0) return { env: unlessEmpty(env) };
   const name = `${kubernetesName(service.key)}-environment`;
   const data = Object.fromEntries(hidden);
   const origin = `the service ${service.key}`;
@@ -90,10 +90,10 @@ function environmentOf(service: Value, pod: DraftPod, conversion: Conversion): F
     { data: encoded(data) },
   );
   pod.contents.push(data);
-  return { env: filled(env), envFrom: [{ secretRef: { name } }] };
+  return { env: unlessEmpty(env), envFrom: [{ secretRef: { name } }] };
 }
 
-/** Not `stringData`: an apply would keep the keys that have left it. */
+/** Uses `data`, not `stringData`, with which an apply would not remove deleted keys. */
 function encoded(texts: Readonly<Record<string, string>>): Fields {
   return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, base64(new TextEncoder().encode(text))]));
 }
@@ -106,7 +106,7 @@ function probeOf(check: Value | undefined): Fields | undefined {
   if (kind === undefined) return undefined;
   if ((kind !== "CMD" && kind !== "CMD-SHELL") || words.length === 0)
     throw check.need("test").error("test must be CMD or CMD-SHELL and a command, or NONE");
-  // A pod is not ready before its first success anyway.
+  // Needs no equivalent: a pod is not ready before its first successful probe anyway.
   check.get("start_period");
   const [interval, timeout] = ["interval", "timeout"]
     .map((key) => check.get(key))
@@ -144,14 +144,14 @@ function resourcesOf(service: Value, pod: DraftPod, conversion: Conversion): Fie
   );
   const cpu = Math.min(milli(read("reservations", "cpus")), cpuMax || Number.POSITIVE_INFINITY);
   const devices = service.all("devices").flatMap((device) => deviceOf(device, pod, conversion) ?? []);
-  return filled({
-    limits: filled({
+  return unlessEmpty({
+    limits: unlessEmpty({
       cpu: cpuMax > 0 ? `${cpuMax}m` : undefined,
       memory: memoryMax > 0 ? byteQuantity(memoryMax) : undefined,
       ...Object.fromEntries(devices.map((name) => [deviceResourceName(name), 1])),
     }),
     // Kubernetes would reserve the whole limit, which Compose does not.
-    requests: filled({
+    requests: unlessEmpty({
       cpu: cpu + cpuMax > 0 ? `${cpu}m` : undefined,
       memory: memory + memoryMax > 0 ? byteQuantity(memory) : undefined,
     }),

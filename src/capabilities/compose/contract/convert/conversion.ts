@@ -1,4 +1,4 @@
-/** What the steps of a conversion share: the project, its settings, and the objects so far. */
+/** The state that the steps of a conversion share: the project, its settings, and the objects created so far. */
 
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
@@ -30,10 +30,10 @@ interface NewObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly name: string;
-  /** What it is made of, such as `the service my_db`. Only the same origin may make the same object again. */
+  /** The object's source, such as `the service my_db`. Only the same origin may add the same object again. */
   readonly origin: string;
   readonly at: Place;
-  /** The workload that it belongs to. */
+  /** The workload that the object belongs to. */
   readonly app?: string;
   readonly annotations?: Fields | undefined;
 }
@@ -42,11 +42,11 @@ export class Conversion {
   readonly project: Project;
   readonly options: ConvertOptions;
   readonly namespace: string;
-  /** The value of `projectLabel`. It has the namespace too, because Devices are in none. */
+  /** The value of `projectLabel`. It includes the namespace, because Devices are not namespaced. */
   readonly projectKey: string;
   /** The volumes that other projects may use, by the names of their claims. */
   readonly shared = new Map<string, SharedVolume>();
-  /** The paths of boards that services write to, each with one of its mounts. */
+  /** The host paths that services write to, each with one of its mounts. */
   readonly writtenPaths = new Map<string, Value>();
   readonly #objects = new Map<string, ConvertedObject & { readonly origin: string }>();
 
@@ -72,7 +72,7 @@ export class Conversion {
       );
     const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
     const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
-    const metadata = { name, namespace, labels, annotations: filled(annotations) };
+    const metadata = { name, namespace, labels, annotations: unlessEmpty(annotations) };
     const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
     this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });
   }
@@ -99,7 +99,7 @@ function shortened(name: string, lengthMax: number): string {
 }
 
 /** Undefined for a list or mapping with nothing in it, which would only clutter a manifest. */
-export function filled<T extends object>(value: T | undefined): T | undefined {
+export function unlessEmpty<T extends object>(value: T | undefined): T | undefined {
   return value !== undefined && Object.values(value).some((item) => item !== undefined) ? value : undefined;
 }
 

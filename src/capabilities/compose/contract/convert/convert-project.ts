@@ -6,26 +6,26 @@ import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import { containerOf } from "./container.ts";
-import { Conversion, type ConvertedObject, type ConvertOptions, filled, kubernetesName } from "./conversion.ts";
+import { Conversion, type ConvertedObject, type ConvertOptions, kubernetesName, unlessEmpty } from "./conversion.ts";
 import { type DraftPod, draftPods } from "./draft-pod.ts";
 import { noteWrittenPaths } from "./mounts.ts";
 import { addNames, noteNetworks, portsOf, publishPorts } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { addIngresses, isReplacedProxy } from "./traefik.ts";
 import { noteUnreadKeys } from "./without-effect.ts";
-import { addWorkload, refuseWaitingInCircle } from "./workload.ts";
+import { addWorkload, refuseDependencyCycle } from "./workload.ts";
 
 export interface Converted {
   readonly namespace: string;
-  /** The value of its objects' `projectLabel`. */
+  /** The value of `projectLabel` on the project's objects. */
   readonly key: string;
-  /** Where the project begins. */
+  /** The file and line where the project begins. */
   readonly at: Place;
   /** The volumes that other projects may use, by the names of their claims. */
   readonly shared: ReadonlyMap<string, SharedVolume>;
   /** The services of other profiles. */
   readonly inactive: readonly string[];
-  /** Each after those that it needs. */
+  /** In dependency order. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
   /** Selects the objects that an apply removes unless they are among `objects`. Services of other profiles stay. */
@@ -58,12 +58,15 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     containers: [main, ...others],
   } of drafts) {
     const placement = placements.get(pod) ?? { rules: [], isFixed: false };
-    const containers = [{ ...main, ports: filled(publishPorts(ports, placement.isFixed, pod, conversion)) }, ...others];
+    const containers = [
+      { ...main, ports: unlessEmpty(publishPorts(ports, placement.isFixed, pod, conversion)) },
+      ...others,
+    ];
     for (const service of pod.services) addIngresses(service, pod, conversion);
     addWorkload(pod, { containers, placement: placementFields(pod, placement, conversion) }, pods, conversion);
   }
-  refuseEqualNames(pods);
-  refuseWaitingInCircle(pods);
+  refuseDuplicateNames(pods);
+  refuseDependencyCycle(pods);
   noteNetworks(conversion);
   noteWrittenPaths(conversion);
   noteUnreadKeys(conversion);
@@ -93,8 +96,8 @@ function runningServices(conversion: Conversion) {
   });
 }
 
-/** Of the containers in a pod; equal pods have been refused with their Services. */
-function refuseEqualNames(pods: readonly DraftPod[]): void {
+/** Refuses duplicate container names in a pod. Duplicate pod names were already refused with their Services. */
+function refuseDuplicateNames(pods: readonly DraftPod[]): void {
   for (const { services } of pods)
     for (const [name, [first, second]] of Map.groupBy(services, ({ key }) => kubernetesName(key)))
       if (second !== undefined)

@@ -1,4 +1,4 @@
-/** Where a service's bind mounts are depends on where its file is applied. A second apply must not change that by accident. */
+/** The location of a service's bind mounts depends on where the file is applied. A later apply must not move them. */
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import type { Conversion } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
@@ -14,11 +14,11 @@ export function dataPlaceOf(pod: DraftPod, { options, project }: Conversion): st
   return pod.hasFolderClaim ? "claims" : undefined;
 }
 
-/** With the remedy; undefined if applying `next` leaves the data where `live` has it. */
+/** Why applying `next` would move the data of `live`, with the remedy; undefined if the data stays in place. */
 export function whyDataWouldMove(live: PlainObject, next: PlainObject): string | undefined {
   const [before, after] = [live, next].map(({ metadata }) => metadata.annotations?.[dataPlaceAnnotation]);
   if (before === undefined || after === undefined || before === after) return undefined;
-  // A first relative path beside absolute ones moves nothing.
+  // Adding the first relative path to absolute ones moves no data.
   if (after.startsWith(`${before}:`) || before.startsWith(`${after}:`)) return undefined;
   const words = (place: string) => {
     const [board, ...folder] = place.split(":");

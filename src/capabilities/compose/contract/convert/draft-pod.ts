@@ -1,4 +1,4 @@
-/** A pod while it is put together: one service, and those that share its network. */
+/** A pod under construction: one service, and the services that share its network. */
 import type { Value } from "../value.ts";
 import { type Fields, kubernetesName } from "./conversion.ts";
 
@@ -10,13 +10,13 @@ export class DraftPod {
   /** By their names. */
   readonly volumes = new Map<string, Fields>();
   readonly claims = new Set<string>();
-  /** Paths of a board that hold data, each with the mount that names it. */
+  /** Host paths that hold data, each with the mount that names it. */
   readonly dataPaths = new Map<string, Value>();
   /** The contents of its ConfigMaps and Secrets, whose change must replace the pod. */
   readonly contents: unknown[] = [];
-  /** A service on the board's network looks for the published ports of others at localhost, so all of these share a board. */
+  /** Whether a host-network service reaches other services at localhost, so that their pods must share a board. */
   meetsAtLocalhost = false;
-  /** Whether it names an address or a device that means something on one board only. */
+  /** Whether the pod names an address or a device that exists on only one board. */
   namesBoardsOwn = false;
   /** Whether a claim stands for a folder of the project. */
   hasFolderClaim = false;
@@ -41,7 +41,7 @@ export class DraftPod {
     return (replicas ?? scale)?.count() ?? 1;
   }
 
-  /** Returns the volume's name, which is another one if a different volume has the wanted one. */
+  /** Returns the volume's name, which differs from `wanted` if another volume already has that name. */
   addVolume(wanted: string, source: Fields): string {
     const same = this.volumes.entries().find(([, other]) => JSON.stringify(other) === JSON.stringify(source));
     let name = same?.[0] ?? kubernetesName(wanted);
@@ -61,7 +61,7 @@ export class DraftPod {
   }
 }
 
-/** In the order of the services. One with `network_mode: service:vpn` joins the pod of `vpn`. */
+/** One pod per service, in order. A service with `network_mode: service:vpn` joins the pod of `vpn`. */
 export function draftPods(services: readonly Value[]): DraftPod[] {
   const ownerOf = (service: Value, seen: readonly Value[]): Value => {
     const mode = service.get("network_mode");

@@ -4,18 +4,18 @@ import { hashName } from "../../../../lib/hash-name.ts";
 import { fileBytesMax } from "../load/read-file.ts";
 import { lastName, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, filled, kubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface ProjectFile {
-  /** Within its volume. */
+  /** The file's path within its volume. */
   readonly path: string;
   readonly bytes: Uint8Array;
   readonly mode?: number | undefined;
 }
 
 const entriesMax = 500;
-/** Left by programs of the laptop. */
+/** Files that tools on the user's computer leave behind. */
 const ignoredNames = [".git", ".gitkeep", ".gitignore", ".DS_Store", "Thumbs.db"];
 
 /** All files below a folder; undefined if they do not fit into a ConfigMap. */
@@ -43,7 +43,7 @@ export function smallFolder(
   return found.map((path) => projectFile(path, reader.bytes(`${folder}/${path}`, mount.at)));
 }
 
-/** Scripts and programs can be run. Their own modes would differ between git, Windows and a browser. */
+/** Marks scripts and programs as executable by content: file modes differ between git, Windows and a browser. */
 export function projectFile(path: string, bytes: Uint8Array): ProjectFile {
   const start = new TextDecoder().decode(bytes.subarray(0, 4));
   return {
@@ -55,14 +55,14 @@ export function projectFile(path: string, bytes: Uint8Array): ProjectFile {
 
 interface FileVolume {
   readonly kind: "ConfigMap" | "Secret";
-  /** Its path in the project, or its name under `configs` or `secrets`. */
+  /** The path in the project, or the name under `configs` or `secrets`. */
   readonly source: string;
   readonly files: readonly ProjectFile[];
-  /** The folder of the volume that has them. */
+  /** The volume's subfolder that holds the files. */
   readonly below?: string | undefined;
 }
 
-/** Returns the name of the pod's volume. Keys make it a Secret. */
+/** Returns the name of the pod's volume. Files that contain keys go into a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
   const { source, files, below } = volume;
   const texts = files.map(({ bytes }) => textOf(bytes));
@@ -81,7 +81,7 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
     return { isBinary: kind === "ConfigMap" && text === undefined, entry: [keyOf(path), text ?? base64(bytes)] };
   });
   const dataOf = (isBinary: boolean) =>
-    filled(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
+    unlessEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
   const content = { data: dataOf(false), binaryData: dataOf(true) };
   const name = kubernetesName(`${pod.name}-${source}`);
   conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
@@ -101,7 +101,7 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
 }
 
 /** The mount of an item of a service's `secrets` or `configs`. */
-export function grantedFile(
+export function secretOrConfigMount(
   section: "secrets" | "configs",
   grant: Value,
   pod: DraftPod,

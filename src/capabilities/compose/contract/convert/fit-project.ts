@@ -1,7 +1,7 @@
-/** Fits a converted project into its namespace as that is now, for the command and the dashboard. */
+/** Adapts a converted project to the current objects of its namespace, for the command line and the dashboard. */
 
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
-import { leftData } from "../left-data.ts";
+import { findAbandonedData } from "../left-data.ts";
 import { ComposeError, type Note } from "../notes.ts";
 import { clashOf, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
 import { workloadsAmong } from "../workload-data.ts";
@@ -11,15 +11,15 @@ import { whyDataWouldMove } from "./data-place.ts";
 export interface FitOptions {
   /** The claims and workloads of the project's namespace. */
   readonly live: readonly PlainObject[];
-  /** What the same command applies before. */
+  /** The objects that the same command applies first. */
   readonly earlier: readonly PlainObject[];
-  /** The user accepts that services change their project, or the place of their data. */
+  /** Whether the user accepts that services move to another project, or that their data location changes. */
   readonly isForced: boolean;
-  /** How the user says so: `--force-conflicts`. Undefined if that is not possible. */
+  /** The flag that sets `isForced`, such as `--force-conflicts`; undefined if there is none. */
   readonly force: string | undefined;
 }
 
-/** Throws `ComposeError` if the project would replace another one's services, or take its own away from their data. */
+/** Throws `ComposeError` if the project would replace another project's services, or detach its own from data. */
 export function fitProject(converted: Converted, { live, earlier, isForced, force }: FitOptions): Converted {
   const { namespace, key, shared, inactive } = converted;
   const project: ProjectObjects = { namespace, key, shared, objects: converted.objects.map(({ object }) => object) };
@@ -46,10 +46,12 @@ export function fitProject(converted: Converted, { live, earlier, isForced, forc
   const notes: Note[] = [
     ...converted.notes.map((note) => ({ ...note, text: withClaimNames(note.text, separated.renamed) })),
     ...separated.findings.map(({ object, text }) => ({ ...placeOf(object), text })),
-    ...leftData({ key, objects: [...separated.objects.values()], inactive, live }).map(({ service, text }) => ({
-      ...placeOf(workloads.find((each) => each.service === service)?.object),
-      text,
-    })),
+    ...findAbandonedData({ key, objects: [...separated.objects.values()], inactive, live }).map(
+      ({ service, text }) => ({
+        ...placeOf(workloads.find((each) => each.service === service)?.object),
+        text,
+      }),
+    ),
   ];
   const objects = converted.objects.flatMap(({ object: given, at }) => {
     const object = separated.objects.get(given);

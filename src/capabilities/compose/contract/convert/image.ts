@@ -12,7 +12,7 @@ export interface Build {
   readonly image: string;
   /** `linux/arm64`, if the file names one. */
   readonly platform: string | undefined;
-  /** For `docker build`, without tag and platform. The context is the last one. */
+  /** Arguments for `docker build`, without tag and platform. The last one is the build context. */
   readonly args: readonly string[];
   /** The Dockerfile, if `args` ask for it on standard input. */
   readonly input: string | undefined;

@@ -5,7 +5,7 @@ import { bytesOf } from "../units.ts";
 import type { Value } from "../value.ts";
 import { byteQuantity, type Conversion, type Fields, kubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { addFileVolume, externalName, grantedFile, projectFile, smallFolder } from "./file-volumes.ts";
+import { addFileVolume, externalName, projectFile, secretOrConfigMount, smallFolder } from "./file-volumes.ts";
 
 interface Mount {
   readonly value: Value;
@@ -43,7 +43,7 @@ export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion):
     }),
     ...(shm === undefined ? [] : [inMemory("/dev/shm", bytesOf(shm), pod)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
-      service.all(key).map((grant) => grantedFile(key, grant, pod, conversion)),
+      service.all(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
     ),
   ];
   return [...new Map(mounts.map((mount) => [mount["mountPath"], mount])).values()];
@@ -55,10 +55,10 @@ interface ServiceVolume {
   readonly isReadOnly: boolean;
 }
 
-/** By service: a chain of `volumes_from` may reach one in many ways. */
+/** Cache by service, because chains of `volumes_from` may reach a service in many ways. */
 const knownVolumes = new WeakMap<Value, readonly ServiceVolume[]>();
 
-/** With those of `volumes_from`. */
+/** The service's volumes, including those from `volumes_from`. */
 function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolume[] {
   const known = knownVolumes.get(service);
   if (known !== undefined) return known;
@@ -82,7 +82,7 @@ function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolu
 function mountOf(mount: Mount, owner: Value): Fields {
   const { value, mountPath, pod } = mount;
   const type = value.need("type").text();
-  // Both concern only other systems than the boards'.
+  // Ignored: both options matter only on other operating systems.
   value.get("consistency");
   value.get("bind", "selinux");
   if (type === "bind") return bindMount(mount, value.need("source").text());
@@ -143,7 +143,7 @@ function volumeMount(mount: Mount, owner: Value): Fields {
   return { name, mountPath, subPath, readOnly };
 }
 
-/** A volume that `driver_opts` place elsewhere than in a folder of its own. */
+/** A volume whose `driver_opts` place it somewhere other than its own folder. */
 function driverVolume(mount: Mount, declared: Value): Fields | undefined {
   const { mountPath, readOnly, pod, conversion } = mount;
   const driver = declared.get("driver");
@@ -176,7 +176,7 @@ function driverVolume(mount: Mount, declared: Value): Fields | undefined {
   return { name: pod.addVolume(declared.key, { nfs }), mountPath, readOnly };
 }
 
-/** People who move to Bramble on the same board would otherwise wonder where their data is. */
+/** Tells users who migrate from Docker on the same board where their old data is. */
 function noteDockerVolume(declared: Value, claim: string, conversion: Conversion): void {
   const { project, options, namespace } = conversion;
   if (options.isOnBoard !== true) return;
@@ -186,7 +186,7 @@ function noteDockerVolume(declared: Value, claim: string, conversion: Conversion
   try {
     if (project.reader.files.stat(folder) === undefined) return;
   } catch {
-    // Only root can look there.
+    // Only root can read Docker's volume directory.
     return;
   }
   conversion.note(
@@ -203,7 +203,7 @@ export function addClaim(name: string, origin: string, { at }: Value, conversion
   conversion.add({ apiVersion: "v1", kind: "PersistentVolumeClaim", name, origin, at }, { spec: composeClaimSpec });
 }
 
-/** A claim is on one board, and a global service on all. */
+/** Uses a folder on each board, because a claim is on one board and a global service runs on all. */
 function onEachBoard({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
   const path = eachBoardFolder(conversion.namespace, name);
   if (!readOnly) conversion.writtenPaths.set(path, value);
@@ -220,7 +220,7 @@ function bindMount(mount: Mount, written: string): Fields {
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
   if (isInPlace || !isOfProject) return boardPath(mount, source);
   const isOfHome = !isWithin(resolvePath(folder, ".."), source) && isWithin(home, source);
-  // With the whole folder mounted, all that is below it must be in the same claim.
+  // If the whole project folder is mounted, everything below it must be in the same claim.
   const isWhole = conversion.project.services.some((service) =>
     service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
   );
@@ -262,7 +262,7 @@ function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path:
   return { name: pod.addVolume(lastName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
 }
 
-/** One note for all: a project may have dozens. */
+/** Adds a single note for all paths, because a project may have dozens. */
 export function noteWrittenPaths(conversion: Conversion): void {
   const paths = [...conversion.writtenPaths.keys()];
   const [first] = conversion.writtenPaths.values();
@@ -274,7 +274,7 @@ export function noteWrittenPaths(conversion: Conversion): void {
   );
 }
 
-/** A path of a machine that is not the pod's board: files travel as a ConfigMap, and data lives in a claim. */
+/** Mounts a path from another machine than the pod's board: files become a ConfigMap, and data goes in a claim. */
 function projectPath(mount: Mount, source: string, shown: string): Fields {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const { reader } = conversion.project;
@@ -293,7 +293,7 @@ function projectPath(mount: Mount, source: string, shown: string): Fields {
     ? [projectFile(lastName(source), reader.bytes(source, value.at))]
     : smallFolder(source, value, conversion);
   const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
-  // Nothing can be mounted within a read-only folder that lacks the place.
+  // A mount inside a read-only folder fails unless its mount point exists.
   const hasInner = pod.services.some((service) =>
     service.all("volumes").some((other) => other.need("target").text().startsWith(`${mountPath}/`)),
   );

@@ -3,7 +3,7 @@
 import { dnsLabel, dnsSubdomain } from "../../../../api/validation/names.ts";
 import { aliasesAnnotation, appNameLabel } from "../annotations.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, filled } from "./conversion.ts";
+import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface Port {
@@ -32,7 +32,7 @@ export function portsOf(pod: DraftPod, conversion: Conversion): Port[] {
         ?.text()
         .replace(/^(0\.0\.0\.0|::)$/, "") || undefined;
     const isHostMode = value.get("mode")?.text() === "host";
-    // Both only describe the port.
+    // Ignored: both keys only describe the port.
     for (const key of ["name", "app_protocol"]) value.get(key);
     if (target === 0) throw value.error("the port in the container is 0: write one from 1 to 65535");
     if (pod.isOnHostNetwork)
@@ -56,8 +56,8 @@ export function portsOf(pod: DraftPod, conversion: Conversion): Port[] {
 }
 
 /**
- * Adds the Services of the ports, and returns the ports of the container. `isOnOwnBoard`: they are published as by
- * Docker, on the pod's board and not on all.
+ * Adds Services for the ports, and returns the container's ports. `isOnOwnBoard`: the ports are published only on the
+ * pod's board, as with Docker, and not on all boards.
  */
 export function publishPorts(
   ports: readonly Port[],
@@ -83,7 +83,7 @@ export function publishPorts(
     addService(pod, isOwn ? "-ports" : "-any-ports", conversion, {
       type,
       allocateLoadBalancerNodePorts: isOwn ? false : undefined,
-      // Docker also forwards to an unhealthy container. Of several, the healthy ones are the better choice.
+      // Docker also forwards to an unhealthy container. With several replicas, prefer the healthy ones.
       publishNotReadyAddresses: pod.replicas <= 1 || undefined,
       ports: entries,
     });
@@ -97,12 +97,12 @@ export function publishPorts(
         `the port is published only if the pod's board has the address ${address}: choose that board with --board`,
       );
   }
-  // Whoever applies the file on a board will try localhost, where a Service does not answer.
+  // A user who applies the file on a board will try localhost, where a Service does not answer.
   const local = conversion.options.isOnBoard && pod.replicas <= 1 ? (groups.get("LoadBalancer") ?? []) : [];
   return hostPorts(groups.get("host") ?? [], local, conversion);
 }
 
-/** An apply tells a container's ports apart by number and protocol, so each can be published only once. */
+/** Server-side apply identifies a container's ports by number and protocol, so each can be published only once. */
 function hostPorts(ports: readonly Port[], local: readonly Port[], conversion: Conversion): Fields[] {
   const taken = new Map<string, Fields>();
   for (const port of [...ports, ...local]) {
@@ -148,7 +148,7 @@ export function addNames(pod: DraftPod, conversion: Conversion): void {
       ...["container_name", "hostname"].flatMap((key) => service.get(key)?.text() ?? []),
       ...networks.flatMap(([, network]) => network.all("aliases").map((alias) => alias.text())),
       ...links.flatMap(([name, alias]) => (name === service.key && alias) || []),
-      // Docker's own name for the container; only where a file uses it, so that manifests stay short.
+      // Docker's own container name. Added only if a file uses it, to keep manifests short.
       ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) => isMentioned(name, services)),
     ];
   });
@@ -194,7 +194,7 @@ export function podNetwork(pod: DraftPod, conversion: Conversion): Fields {
     conversion.note(mode, `network_mode ${mode.text()} has no effect, because all pods share one network: remove it`);
   const servers = main.all("dns").filter((server) => isAddress(server.text()));
   const isAlone = conversion.project.services.length === pod.services.length || pod.isOnHostNetwork;
-  const nameservers = isAlone ? filled(servers.slice(0, 3).map((server) => server.text())) : undefined;
+  const nameservers = isAlone ? unlessEmpty(servers.slice(0, 3).map((server) => server.text())) : undefined;
   for (const server of main.all("dns"))
     if (!nameservers?.includes(server.text()))
       conversion.note(
@@ -206,17 +206,17 @@ export function podNetwork(pod: DraftPod, conversion: Conversion): Fields {
     hostNetwork: pod.isOnHostNetwork || undefined,
     hostname: hostnameOf(pod, conversion),
     dnsPolicy: nameservers ? "None" : pod.isOnHostNetwork ? "ClusterFirstWithHostNet" : undefined,
-    dnsConfig: filled({
+    dnsConfig: unlessEmpty({
       nameservers,
-      searches: filled(
+      searches: unlessEmpty(
         main
           .all("dns_search")
           .map((domain) => domain.text())
           .filter((domain) => domain !== "."),
       ),
-      options: filled(options.map(([name, value]) => ({ name, value }))),
+      options: unlessEmpty(options.map(([name, value]) => ({ name, value }))),
     }),
-    hostAliases: filled(hostAliases(pod, conversion)),
+    hostAliases: unlessEmpty(hostAliases(pod, conversion)),
   };
 }
 

@@ -7,7 +7,7 @@ import { hostnameLabel } from "../../../rollouts/contract/values/variant.ts";
 import { appNameLabel } from "../annotations.ts";
 import { isWithin } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, filled } from "./conversion.ts";
+import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addClaim } from "./mounts.ts";
 
@@ -20,7 +20,7 @@ interface Rule {
 
 export interface Placement {
   readonly rules: readonly Rule[];
-  /** Whether its board is named, or holds a service that looks for it at localhost. */
+  /** Whether the pod's board is named, or runs a service that reaches the pod at localhost. */
   readonly isFixed: boolean;
 }
 
@@ -59,7 +59,7 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
       );
       addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
       claims.add(claim);
-      // It is empty, and a path is the same for all projects.
+      // The claim is empty, and a host path is the same for all projects.
       conversion.shared.set(claim, { name: claim, isExternal: true });
       if (first !== undefined)
         conversion.note(
@@ -156,7 +156,7 @@ function rulesOf(service: Value, conversion: Conversion): Rule[] {
 
 /** The fields of a pod's spec that choose its board. */
 export function placementFields(pod: DraftPod, { rules }: Placement, conversion: Conversion): Fields {
-  const matchExpressions = filled(
+  const matchExpressions = unlessEmpty(
     rules.filter(({ operator }) => operator !== "In").map(({ from: _, ...rule }) => rule),
   );
   const placement = pod.main.get("deploy", "placement");
@@ -174,10 +174,10 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
       .replace(/^node\.labels\./, ""),
   );
   return {
-    nodeSelector: filled(
+    nodeSelector: unlessEmpty(
       Object.fromEntries(rules.flatMap(({ key, operator, values }) => (operator === "In" ? [[key, values?.[0]]] : []))),
     ),
-    affinity: filled({
+    affinity: unlessEmpty({
       nodeAffinity: matchExpressions && {
         requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
       },
@@ -186,7 +186,7 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
           ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostnameLabel, labelSelector }] }
           : undefined,
     }),
-    topologySpreadConstraints: filled(
+    topologySpreadConstraints: unlessEmpty(
       spread.map((topologyKey) => ({ maxSkew: 1, topologyKey, whenUnsatisfiable: "ScheduleAnyway", labelSelector })),
     ),
   };

@@ -3,10 +3,10 @@
 import { ownValue } from "../../../../lib/own-value.ts";
 import { userAnnotation } from "../annotations.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, filled, kubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
-/** Groups with the same number on every Debian system, so on the boards whose devices they give access to. */
+/** Groups whose ID is the same on every Debian system, and so on the boards whose devices they give access to. */
 const fixedGroups: Readonly<Record<string, number>> = {
   root: 0,
   tty: 5,
@@ -23,16 +23,16 @@ const fixedGroups: Readonly<Record<string, number>> = {
 
 export function containerSecurity(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const capabilities = (key: string) =>
-    filled(service.all(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
+    unlessEmpty(service.all(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
   const privileged = service.get("privileged")?.flag() || undefined;
   const add = capabilities("cap_add");
   const isAdmin = privileged === true || add?.includes("SYS_ADMIN") === true;
   const options = service.all("security_opt").map((option) => securityOption(option, isAdmin, conversion));
-  return filled({
+  return unlessEmpty({
     ...userOf(service, pod),
     privileged,
     readOnlyRootFilesystem: service.get("read_only")?.flag() || undefined,
-    capabilities: filled({ add, drop: capabilities("cap_drop") }),
+    capabilities: unlessEmpty({ add, drop: capabilities("cap_drop") }),
     ...Object.assign({}, ...options),
   });
 }
@@ -81,9 +81,9 @@ export function podSecurity(pod: DraftPod, conversion: Conversion): Fields | und
       return id ?? [];
     });
   const sysctls = new Map(pod.services.flatMap((service) => service.get("sysctls")?.entries() ?? []));
-  return filled({
-    supplementalGroups: filled([...new Set(groups)]),
-    sysctls: filled(
+  return unlessEmpty({
+    supplementalGroups: unlessEmpty([...new Set(groups)]),
+    sysctls: unlessEmpty(
       [...sysctls].flatMap(([name, value]) => {
         const isOwn =
           /^(kernel\.(shm|msg|sem$)|fs\.mqueue\.)/.test(name) || (name.startsWith("net.") && !pod.isOnHostNetwork);

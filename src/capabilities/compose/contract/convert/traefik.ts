@@ -1,4 +1,4 @@
-/** Traefik's labels as Ingresses, which the boards' own proxy serves. */
+/** Converts Traefik's labels to Ingresses, which the boards' own proxy serves. */
 import { dnsSubdomain } from "../../../../api/validation/names.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, kubernetesName } from "./conversion.ts";
@@ -14,7 +14,7 @@ interface Route {
   readonly pathType: "Prefix" | "Exact";
 }
 
-/** By their names in lower case, without `traefik.`. */
+/** The service's Traefik labels, by lower-case name without `traefik.`. */
 function labelsOf(service: Value): Labels {
   const all = [service.get("labels"), service.get("deploy", "labels")].flatMap((labels) => labels?.entries() ?? []);
   return new Map(all.flatMap(([key, value]) => (/^traefik\./i.test(key) ? [[key.slice(8).toLowerCase(), value]] : [])));
@@ -25,7 +25,7 @@ function routersOf(labels: Labels): string[] {
   return [...labels.keys()].flatMap((key) => /^http\.routers\.([^.]+)\.rule$/.exec(key)?.[1] ?? []);
 }
 
-/** Traefik itself would find no labels, and take the ports of the boards' proxy. */
+/** Whether the service is Traefik itself, which would find no labels and take the ports of the boards' proxy. */
 export function isReplacedProxy(service: Value, services: readonly Value[]): boolean {
   return (
     /(^|\/)traefik([:@]|$)/.test(service.get("image")?.text() ?? "") &&
@@ -43,7 +43,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
   };
   const backends = [...labels.keys()].flatMap((key) => /^http\.services\.([^.]+)\.loadbalancer\./.exec(key)?.[1] ?? []);
   const served = new Set<string>();
-  // Of two routers for one host, that for plain HTTP usually only redirects to the other.
+  // If a host has two routers, the plain HTTP one usually only redirects to the other.
   const isSecure = (router: string) => [...labels.keys()].some((key) => key.startsWith(`http.routers.${router}.tls`));
   for (const router of routersOf(labels).toSorted((one, other) => Number(isSecure(other)) - Number(isSecure(one)))) {
     const [rule, named, middlewares] = ["rule", "service", "middlewares", "entrypoints"].map((key) =>
@@ -71,7 +71,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
         middlewares
           ?.text()
           .split(",")
-          .filter((name) => mayProtect(name.trim().toLowerCase(), labels)) ?? [];
+          .filter((name) => mayRestrictAccess(name.trim().toLowerCase(), labels)) ?? [];
       if (middlewares !== undefined)
         conversion.note(
           middlewares,
@@ -108,8 +108,8 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
   }
 }
 
-/** Unless the same labels define it as one that cannot refuse anybody. */
-function mayProtect(middleware: string, labels: Labels): boolean {
+/** Whether the middleware may restrict access: true unless the labels define it as a harmless type. */
+function mayRestrictAccess(middleware: string, labels: Labels): boolean {
   const prefix = `http.middlewares.${middleware.replace(/@docker$/, "")}.`;
   const kinds = [...labels.keys()].filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
   return (
@@ -125,7 +125,7 @@ function onlyPort(service: Value): number | undefined {
   return ports.length > 0 ? Math.min(...ports) || undefined : undefined;
 }
 
-/** Of ``Host(`a`) && PathPrefix(`/b`) || Host(`c`)``; undefined for a rule that an Ingress cannot express. */
+/** Parses a rule like ``Host(`a`) && PathPrefix(`/b`) || Host(`c`)``; undefined if no Ingress can express it. */
 function routesOf(rule: string): Route[] | undefined {
   const routes: Route[] = [];
   const call = /^\s*(Host|PathPrefix|Path)\(([^()]*)\)\s*$/;

@@ -5,7 +5,7 @@ import { contentVersion } from "../../../../lib/content-version.ts";
 import { appNameLabel, startsAfterAnnotation } from "../annotations.ts";
 import { secondsOf } from "../units.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, filled } from "./conversion.ts";
+import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
 import { dataPlaceAnnotation, dataPlaceOf } from "./data-place.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { podNetwork } from "./network.ts";
@@ -40,7 +40,7 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
   if (retries !== undefined) {
     const count = replicas === 1 ? undefined : replicas;
     const spec = { backoffLimit: retries, completions: count, parallelism: count, template };
-    // A Job cannot be changed, so a changed one is another one.
+    // A Job is immutable, so a changed spec gets a new name.
     const version = contentVersion(JSON.stringify(spec)).slice(0, 6);
     conversion.add({ apiVersion: "batch/v1", kind: "Job", name: `${name}-${version}`, ...object }, { spec });
     return;
@@ -67,7 +67,7 @@ function strategyOf({ main, replicas }: DraftPod): Fields {
     : { type: "RollingUpdate", rollingUpdate: { maxSurge: 0, maxUnavailable: count } };
 }
 
-/** Undefined for a service that always runs; otherwise how often its Job tries again. */
+/** The number of retries for the service's Job; undefined for a service that always runs. */
 function retriesOf(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): number | undefined {
   const { main } = pod;
   const policies = pod.services.map((service) =>
@@ -118,7 +118,7 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
     const other = pods.find(({ services }) => services.some(({ key }) => key === name));
     const service = other?.services.find(({ key }) => key === name);
     const restart = dependency.get("restart");
-    // Those that links imply have the line of the link.
+    // Skip a `restart` that a link implies: it has the link's line number.
     if (restart?.flag() && restart.at.line !== dependency.at.line)
       conversion.note(
         restart,
@@ -144,8 +144,8 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
   for (const [name, condition] of waits) pod.addToAnnotation(startsAfterAnnotation, `${name}=${condition}`);
 }
 
-/** Pods that share a network can wait for one another although their services do not. */
-export function refuseWaitingInCircle(pods: readonly DraftPod[]): void {
+/** Pods that combine several services can form a dependency cycle although the services do not. */
+export function refuseDependencyCycle(pods: readonly DraftPod[]): void {
   const awaited = (pod: DraftPod) =>
     (pod.annotations.get(startsAfterAnnotation) ?? "").split(",").map((item) => item.split("=")[0]);
   const left = new Set(pods);
@@ -180,10 +180,10 @@ function templateOf(
       pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
   };
   return {
-    metadata: { labels: { [appNameLabel]: pod.name }, annotations: filled(annotations) },
+    metadata: { labels: { [appNameLabel]: pod.name }, annotations: unlessEmpty(annotations) },
     spec: {
       containers,
-      volumes: filled([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
+      volumes: unlessEmpty([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
       restartPolicy,
       ...placement,
       ...podNetwork(pod, conversion),
@@ -194,14 +194,14 @@ function templateOf(
       securityContext: podSecurity(pod, conversion),
       os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,
       terminationGracePeriodSeconds: graces.length > 0 ? Math.max(...graces) : 10,
-      // Variables such as REDIS_PORT=tcp://… would be taken for settings.
+      // Applications would mistake variables such as REDIS_PORT=tcp://… for settings.
       enableServiceLinks: false,
       automountServiceAccountToken: false,
     },
   };
 }
 
-/** As annotations. Those for Traefik have become an Ingress. */
+/** Converts labels to annotations, except Traefik's, which have become an Ingress. */
 function labelsOf(labels: Value | undefined, conversion: Conversion): [string, string][] {
   return (labels?.entries() ?? []).flatMap(([key, value]): [string, string][] => {
     if (/^traefik\./i.test(key)) return [];

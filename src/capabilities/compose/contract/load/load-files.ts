@@ -17,7 +17,7 @@ const sections = ["services", "volumes", "networks", "secrets", "configs", "mode
 const topKeys = [...sections, "name", "version", "include"];
 const chainMax = 64;
 
-/** `outer`, and then those of the files; without any, of the folder's `.env` if it has one. */
+/** Adds the variables of the env files to `outer`. Without env files, uses the folder's `.env` if it exists. */
 export function withEnvFiles(
   reader: FileReader,
   outer: Variables,

@@ -9,18 +9,18 @@ import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts"
 
 export interface ProjectRequest {
   readonly files: ProjectFiles;
-  /** Absolute. Later files override earlier ones; the first one's folder is the project's. */
+  /** Absolute paths. Later files override earlier ones; the first file's folder is the project folder. */
   readonly paths: readonly [string, ...string[]];
-  /** Messages show paths from here. */
+  /** Paths in messages are relative to this folder. */
   readonly workingFolder: string;
-  /** Variables that go before those of `.env`. */
+  /** Variables that take precedence over those of `.env`. */
   readonly environment?: Variables | undefined;
-  /** Absolute; instead of `.env`. */
+  /** Absolute paths of env files to use instead of `.env`. */
   readonly envFiles?: readonly string[] | undefined;
   readonly profiles?: readonly string[] | undefined;
-  /** Goes before the name in the files. */
+  /** Overrides the project name in the files. */
   readonly name?: string | undefined;
-  /** For a project that names itself nowhere; by default its folder's name. */
+  /** The name for a project that sets none; by default its folder's name. */
   readonly defaultName?: string | undefined;
 }
 
@@ -28,9 +28,9 @@ export interface Project {
   readonly name: string;
   readonly folder: string;
   readonly home: string;
-  /** With every key in its long form. */
+  /** The project, with every key in its long form. */
   readonly model: Value;
-  /** Those of the active profiles, each after those that it depends on. */
+  /** The services of the active profiles, in dependency order. */
   readonly services: readonly Value[];
   /** The names of the services of other profiles. */
   readonly inactive: readonly string[];
@@ -67,14 +67,14 @@ export function loadProject(request: ProjectRequest): Project {
     notes,
   );
   for (const service of order) complete(service, merged, loading);
-  // Loading has read keys, too, but only the converter gives them an effect.
+  // Reset the read marks: loading has read keys too, but only the converter gives them an effect.
   const model = merged.copy();
   const services = order.map(({ key }) => model.need("services").need(key));
   const inactive = names.filter((each) => !services.some(({ key }) => key === each));
   return { name, folder, home, model, services, inactive, variables, reader, notes };
 }
 
-/** As `docker compose up` in the folder: a single file of the usual name takes its override file along. */
+/** Adds the override file to a single file with a default name, as `docker compose up` does. */
 function withOverride(paths: readonly [string, ...string[]], reader: FileReader, start: Value): readonly string[] {
   const [, stem] = /^(.*\/(?:docker-)?compose)\.ya?ml$/.exec(paths[0]) ?? [];
   if (stem === undefined || paths.length > 1) return paths;
@@ -143,7 +143,7 @@ function complete(service: Value, model: Value, loading: Loading): void {
       );
 }
 
-/** A name without a value takes that of the variable. */
+/** A name without a value gets the value of the variable with that name. */
 function inherit(values: Value | undefined, variables: Variables): void {
   for (const [name, value] of values?.map() ?? []) value.data ??= variables(name) ?? null;
 }

@@ -1,4 +1,4 @@
-/** Gives each key of a service one form, with absolute paths, so that files can be merged and read without cases. */
+/** Normalizes each key of a service to its long form with absolute paths, which simplifies merging and reading. */
 
 import type { Notes } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
@@ -7,7 +7,7 @@ import type { FileReader } from "./read-file.ts";
 import { commandWords, longDevice, longMount, longPorts } from "./short-syntax.ts";
 
 export interface FileContext {
-  /** Relative paths begin here. */
+  /** The base folder for relative paths. */
   readonly folder: string;
   /** What `~` stands for. */
   readonly home: string;
@@ -106,7 +106,7 @@ function mapOf(parent: Value, items: readonly Value[]): Value {
   return new Value(parent.at, parent.key, new Map(items.map((item) => [item.key, item])));
 }
 
-/** Of `NAME=value` items or a mapping; values become text, or null where there is none. */
+/** Normalizes `NAME=value` items or a mapping. Values become text, or null if absent. */
 function keyValues(values: Value): Value {
   if (!values.isList) {
     for (const value of values.map().values()) if (value.data !== null) value.data = value.text();
@@ -132,7 +132,7 @@ function wordsOf(command: Value, notes: Notes): Value {
   return command.with(words);
 }
 
-/** As `name=address`. */
+/** Normalizes the entries to `name=address`. */
 function extraHosts(hosts: Value): Value {
   const pair = (at: Value, name: string, address: string) => at.with(`${name}=${address.replace(/^\[(.*)\]$/, "$1")}`);
   if (!hosts.isList)

@@ -4,7 +4,7 @@ import { Value } from "../value.ts";
 /** Lists that are replaced. Others are appended to. */
 const replaced = ["command", "entrypoint", "test"];
 
-/** Of two items with the same values under these keys, the later one counts. */
+/** If two items have the same values under these keys, the later one wins. */
 const identifyingKeys: ReadonlyMap<string, readonly string[]> = new Map([
   ["ports", ["host_ip", "published", "target", "protocol"]],
   ["volumes", ["target"]],
@@ -25,7 +25,7 @@ const sets = [
   "extra_hosts",
 ];
 
-/** Changes neither. */
+/** Returns the merged value, and modifies neither argument. */
 export function merge(base: Value | undefined, override: Value): Value {
   const kept = override.tag === undefined ? base : undefined;
   if (override.data === null && kept !== undefined && !replaced.includes(override.key) && (kept.isMap || kept.isList))

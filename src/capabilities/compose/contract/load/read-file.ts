@@ -1,4 +1,4 @@
-/** Reads the texts of a project, and a Compose file into values with their places. */
+/** Reads a project's text files, and parses a Compose file into values with their line numbers. */
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
 import { plainValue } from "../../../../api-machinery/yaml/plain-value.ts";
 import { parseYaml, refusingDepth, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
@@ -8,11 +8,11 @@ import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
 
-/** Also the most that a ConfigMap or Secret holds, with space for its names. */
+/** Also the size limit of a ConfigMap or Secret, less space for its key names. */
 export const fileBytesMax = 1_000_000;
-/** A leader parses it without a pause. */
+/** Kept small, because the leader parses the file without yielding. */
 const composeBytesMax = 250_000;
-/** In a whole project, after aliases, ranges, variables, `extends` and `include` have repeated them. */
+/** Limit on a project's values, after expanding aliases, ranges, variables, `extends` and `include`. */
 const valuesMax = 200_000;
 
 export class FileReader {
@@ -48,12 +48,12 @@ export class FileReader {
     return this.#explained(path, from, () => this.files.read(path));
   }
 
-  /** With `\n` between its lines. */
+  /** Reads a text file, with line endings normalized to `\n`. */
   text(path: string, from: Place): string {
     return this.#located(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
   }
 
-  /** Call it for values that are made of others. Throws if the project has too many. */
+  /** Call this for values that are derived from others. Throws if the project has too many. */
   count(values: number, at: Place): void {
     this.#values += values;
     if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
@@ -99,7 +99,7 @@ export class FileReader {
       if (!isScalar(name)) throw new ComposeError(at, "a key must be text: put values with { or [ in quotes");
       const item = this.#value(document, pair.value, name.source ?? "", placeOf(pair.key), open);
       if (item.key !== "<<") entries.set(item.key, item);
-      // A mapping's own keys go before merged ones, wherever they stand.
+      // A mapping's own keys override merged ones, regardless of their position.
       else
         for (const [merged, value] of (item.isList ? item.items() : [item]).flatMap((each) => [...each.map()]))
           if (!entries.has(merged)) entries.set(merged, value);
@@ -125,7 +125,7 @@ export class FileReader {
   }
 }
 
-/** As Docker Compose reads it: `yes` and `22:22` are text, and `0440` is octal. */
+/** Parses a scalar as Docker Compose does: `yes` and `22:22` are text, and `0440` is octal. */
 function scalarOf({ source = "", type, tag }: Scalar): string | number | boolean | null {
   if (type !== Scalar.PLAIN || tag?.endsWith(":str")) return source;
   const value = plainValue(source);

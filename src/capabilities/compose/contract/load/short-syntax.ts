@@ -1,8 +1,8 @@
-/** The short syntax of ports, mounts, devices and commands, each turned into its long one. */
+/** Converts the short syntax of ports, mounts, devices and commands to the long syntax. */
 import { resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 
-/** Each becomes an entry of a Service, and a rule on every board. */
+/** Limited because each port becomes an entry of a Service, and a rule on every board. */
 const portsInRangeMax = 1_024;
 
 export function longPorts(port: Value): Value[] {

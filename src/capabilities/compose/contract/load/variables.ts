@@ -4,7 +4,7 @@ import type { Value } from "../value.ts";
 
 export type Variables = (name: string) => string | undefined;
 
-/** Variables that repeat one another could otherwise fill the memory. */
+/** Without a limit, variables that expand to one another could exhaust the memory. */
 const textLengthMax = 1_000_000;
 const nestingMax = 32;
 
@@ -70,7 +70,7 @@ function closingBrace(text: string, from: number): number | undefined {
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$", '"': '"', "\\": "\\" };
 
-/** Values may use `outer` variables, which go first, and those of earlier lines. `isRaw` takes them as they stand. */
+/** Values may use `outer` variables, which take precedence, and earlier lines. `isRaw` disables interpolation. */
 export function parseEnvFile(
   { text, file, isRaw = false }: { readonly text: string; readonly file: string; readonly isRaw?: boolean },
   outer: Variables,

@@ -1,4 +1,4 @@
-/** Converts a project that a test writes down. */
+/** Converts a project that a test defines inline. */
 import type { ConvertOptions } from "../convert/conversion.ts";
 import { convertProject } from "../convert/convert-project.ts";
 import { loadProject, type ProjectRequest } from "../load/load-project.ts";

@@ -26,7 +26,7 @@ export class ComposeServices {
   readonly workloads: ReadonlyMap<string, Informer<Workload>>;
   readonly #pods: Informer<Pod>;
   readonly #claims: Informer<PersistentVolumeClaim>;
-  /** Pods of one service are created in turn, so that each sees which replicas the others are. */
+  /** Serializes pod creation per service, so that each new pod sees which replica numbers are taken. */
   readonly #turns = new KeyedMutex();
 
   constructor({ informers }: ControllerContext) {
@@ -39,7 +39,7 @@ export class ComposeServices {
     this.#claims = informers.for(persistentVolumeClaimResource);
   }
 
-  /** Undefined for all other pods. */
+  /** Undefined for a pod that belongs to no Compose service. */
   find(pod: Pod): { readonly workload: Workload; readonly service: Service } | undefined {
     if (pod.metadata.labels?.[appNameLabel] === undefined) return undefined;
     const owner = podOwner(pod);
@@ -56,7 +56,7 @@ export class ComposeServices {
     return this.#pods.cache.indexBy(byApp).get(`${namespace}/${name}`);
   }
 
-  /** Calls `create` with the pod as it is to be stored. Throws `ApiError` while other pods have all of the service's claims. */
+  /** Calls `create` with the pod and its claims. Throws `ApiError` while other pods hold all the service's claims. */
   createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod> {
     const service = this.find(pod)?.service;
     if (service === undefined) return create(pod);

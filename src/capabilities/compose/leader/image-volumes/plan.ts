@@ -26,7 +26,7 @@ import {
   uncoveredPaths,
 } from "../../contract/image-volumes.ts";
 
-/** On a pod of a service with such claims: its number, from 1. For a global service, its board. */
+/** On a pod of a service with such claims: its replica number, from 1. For a global service, its board. */
 const replicaAnnotation = "bramble.io/replica";
 
 export type Workload = Deployment | DaemonSet | Job;
@@ -38,7 +38,7 @@ export interface Service {
   readonly name: string;
   /** Undefined for a global service. */
   readonly replicas: number | undefined;
-  /** An update starts the new pod before the old one ends, so it cannot hand a claim over. */
+  /** Whether an update starts the new pod before the old one ends, so that a claim cannot be handed over. */
   readonly overlaps: boolean;
 }
 
@@ -60,7 +60,7 @@ export function modeOf({ overlaps }: Service): "claims" | "pod" {
   return overlaps ? "pod" : "claims";
 }
 
-/** Those of `claims` that keep the service's VOLUMEs. A claim of another project with a service of that name is none. */
+/** The claims that back the service's VOLUMEs. Excludes claims of a same-named service in another project. */
 export function claimsOfService(
   { project, name }: Service,
   claims: readonly PersistentVolumeClaim[],
@@ -72,15 +72,15 @@ export function claimsOfService(
   });
 }
 
-/** The replicas that `pod` may be, as one of `podCount` pods. A service may ask for far more than its quota admits. */
+/** The possible replica IDs for `pod`, one of `podCount` pods. A service may request far more than its quota. */
 function replicasOf({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
   if (replicas === undefined) return [boardOfPod(pod) ?? ""];
   return Array.from({ length: Math.min(replicas, podCount) }, (_, index) => `${index + 1}`);
 }
 
 /**
- * The new `pod` with the claims of a replica that no other pod is; undefined while there is none. It may follow a pod that
- * is still ending: the claims are `ReadWriteOncePod`, so the scheduler lets it wait.
+ * Gives the new `pod` the claims of a free replica; undefined while none is free. The pod may follow one that is still
+ * terminating: the claims are `ReadWriteOncePod`, so the scheduler makes it wait.
  */
 export function withImageVolumes(
   pod: Pod,
@@ -132,7 +132,7 @@ function mountsFor({ spec }: Pod, claims: readonly PersistentVolumeClaim[], repl
   return Array.from(found.values(), (each, index) => ({ ...each, name: `${imageVolumePrefix}${index + 1}` }));
 }
 
-/** The claims that the successor of the waiting `pod` may need, whichever replica it will be, and that do not exist. */
+/** The missing claims that the successor of the waiting `pod` may need, whichever replica it becomes. */
 export function missingClaims(
   pod: Pod,
   service: Service,
@@ -147,7 +147,7 @@ export function missingClaims(
     .map((kept) => claimFor(service, kept));
 }
 
-/** It has no owner: like a named volume, it outlasts the service. */
+/** The claim has no owner reference: like a named volume, it outlives the service. */
 function claimFor({ namespace, project, name, replicas }: Service, kept: Kept): PersistentVolumeClaim {
   const { container, path, replica } = kept;
   const folder = path.slice(path.lastIndexOf("/") + 1);

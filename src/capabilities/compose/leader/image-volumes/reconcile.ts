@@ -38,7 +38,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     await followRenaming(pod, service, signal);
     if (isPodFinished(pod) || isTerminating(pod)) return done;
     if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) {
-      // A pod from an earlier release's leader. It runs on, and its board reports data that no claim has.
+      // An earlier release's leader created this pod. It keeps running, and its board reports data without a claim.
       const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: modeOf(service) } };
       const written = await client.mergePatch(podResource, pod.metadata, { metadata }, signal);
       await pods.caughtUp(written.metadata.resourceVersion, signal);
@@ -48,7 +48,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     for (const claim of missingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
       const known = claims.cache.get(objectKey(claim));
       if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
-      // One that a person has restored under this name may lack its labels.
+      // A claim that a user has restored under this name may lack its labels.
       if (known === undefined) await create(claim, workload, signal);
       else await patchClaim(known, claim.metadata, signal);
     }
@@ -72,7 +72,7 @@ export function imageVolumesController(context: ControllerContext, services: Com
     }
   }
 
-  /** The claims that the pod has stay with its service when the project gets another name. */
+  /** Keeps the pod's claims with its service when the project is renamed. */
   async function followRenaming(pod: Pod, { namespace, project }: Service, signal: AbortSignal): Promise<void> {
     for (const { name, persistentVolumeClaim } of pod.spec.volumes ?? []) {
       const claim = claims.cache.get(`${namespace}/${persistentVolumeClaim?.claimName}`);

@@ -1,4 +1,4 @@
-/** Tells compressed data by their first bytes, and unpacks them. */
+/** Detects a compression format by its magic bytes, and decompresses the data. */
 import { pipeline, Readable, type Transform } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
 import type { UnpackWith } from "../ports.ts";
@@ -15,14 +15,14 @@ export function compressionOf(head: Uint8Array): Compression | undefined {
 }
 
 /** An error of `chunks` is thrown to the reader. */
-export function through(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
+export function pipeThrough(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
   // `pipeline` stops listening when the input has ended. A later error would end the process unless the reader has begun.
   transform.on("error", () => {});
   return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
 }
 
-export const gzipped = (chunks: AsyncIterable<Uint8Array>) => through(chunks, createGzip({ chunkSize }));
-export const gunzipped = (chunks: AsyncIterable<Uint8Array>) => through(chunks, createGunzip({ chunkSize }));
+export const gzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGzip({ chunkSize }));
+export const gunzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
 /** Node's own zstd stops after the first frame, without an error. */
 export function unpacked(

@@ -10,10 +10,10 @@ import { compressionOf, unpacked } from "./compression.ts";
 import { type HashedEntry, scanTar, type TarEntry } from "./scan-tar.ts";
 
 export interface ArchiveSource {
-  /** For messages. */
+  /** The archive's name in error messages. */
   readonly name: string;
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Of a regular file, which need not be copied unless it is compressed. */
+  /** Set for a regular file, which is read in place unless it is compressed. */
   readonly path?: string | undefined;
 }
 
@@ -23,33 +23,39 @@ export interface ArchiveFile extends FileRange {
 
 export interface Archive {
   readonly name: string;
-  /** Follows links. */
+  /** Looks up a file, following links. */
   file(name: string): ArchiveFile | undefined;
 }
 
 const entriesMax = 100_000;
-/** Of headers, long names and padding. */
+/** Allowance for tar headers, long names and padding. */
 const overheadBytes = { whole: 8 * 2 ** 20, entry: 4_096 };
 const linksMax = 8;
 
-/** `copyPath` gets the unpacked archive where one is needed. Throws `UsageError`. */
-export async function openArchive(source: ArchiveSource, copyPath: string, unpackWith: UnpackWith): Promise<Archive> {
+/** If the archive must be unpacked first, it is written to `unpackedPath`. Throws `UsageError`. */
+export async function openArchive(
+  source: ArchiveSource,
+  unpackedPath: string,
+  unpackWith: UnpackWith,
+): Promise<Archive> {
   const { name } = source;
   const entries = new Map<string, HashedEntry>();
   try {
     const { head, chunks } = await peek(source.chunks);
     requireArchive(name, head);
     const compression = compressionOf(head);
-    const path = compression === undefined ? (source.path ?? copyPath) : copyPath;
-    const disk = path === copyPath ? await statfs(dirname(path)) : undefined;
+    const path = compression === undefined ? (source.path ?? unpackedPath) : unpackedPath;
+    const disk = path === unpackedPath ? await statfs(dirname(path)) : undefined;
     const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
     const plain = limits.of(unpacked(chunks, compression, unpackWith));
-    for await (const entry of scanTar(path === copyPath ? copied(plain, path) : plain, (each) => limits.admit(each)))
+    for await (const entry of scanTar(path === unpackedPath ? writeThrough(plain, path) : plain, (each) =>
+      limits.admit(each),
+    ))
       entries.set(posix.normalize(entry.name), entry);
     return { name, file: (wanted) => fileOf(entries, wanted, path) };
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
-    if (hasErrorCode(cause, "ENOSPC")) throw noSpace(name, dirname(copyPath));
+    if (hasErrorCode(cause, "ENOSPC")) throw noSpace(name, dirname(unpackedPath));
     const isCut = /unexpected end|premature end|truncated/i.test(messageOf(cause));
     const what = isCut ? "is cut short" : `is damaged, or no tar archive (${oneLine(messageOf(cause), 200)})`;
     throw new UsageError(`${name} ${what}: save or copy it again`, { cause });
@@ -70,7 +76,7 @@ function noSpace(name: string, directory: string): UsageError {
   );
 }
 
-/** Refuses by the headers, so that nothing large is unpacked first. */
+/** Checks size limits against the tar headers, before anything large is unpacked. */
 class Limits {
   readonly #name: string;
   readonly #freeBytes: number | undefined;
@@ -131,7 +137,7 @@ async function peek(source: AsyncIterable<Uint8Array>) {
   return { head, chunks: chunks() };
 }
 
-async function* copied(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {
+async function* writeThrough(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {
   await using file = await open(path, "w", 0o600);
   for await (const chunk of chunks) {
     await file.writeFile(chunk);
@@ -139,7 +145,7 @@ async function* copied(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIt
   }
 }
 
-/** Docker links layers that an image has twice. */
+/** Follows links: Docker stores a repeated layer as a link. */
 function fileOf(entries: ReadonlyMap<string, HashedEntry>, wanted: string, path: string): ArchiveFile | undefined {
   let entry = entries.get(posix.normalize(wanted));
   for (let links = 0; links < linksMax && (entry?.type === "symlink" || entry?.type === "link"); links += 1) {

@@ -21,7 +21,7 @@ export interface ArchiveLayer {
 
 /** One image for one platform. */
 export interface ArchiveImage {
-  /** None for an image that was saved by its id, and in many OCI archives. */
+  /** Empty for an image that was saved by its ID, and in many OCI archives. */
   readonly names: readonly string[];
   readonly platform: Platform;
   readonly config: Buffer;
@@ -45,10 +45,10 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
     );
   }
   try {
-    const listed = index === undefined ? [] : await ofIndex(archive, index, undefined, { left: imagesMax });
+    const listed = index === undefined ? [] : await imagesOfIndex(archive, index, undefined, { left: imagesMax });
     // Only the index has other architectures, and only Docker's list always has the names.
     const isEnough = listed.length > 0 && listed.every(({ names }) => names.length > 0);
-    const images = isEnough || classic === undefined ? listed : await ofClassic(archive, classic);
+    const images = isEnough || classic === undefined ? listed : await imagesOfDockerManifest(archive, classic);
     const runnable = images.filter(({ platform }) => isForLinux(platform));
     if (runnable.length > 0) return runnable;
     throw new UsageError(
@@ -61,17 +61,17 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
   }
 }
 
-async function ofClassic(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
+async function imagesOfDockerManifest(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
   const images: ArchiveImage[] = [];
   for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await read(file)).toString()))) {
-    const layers = (Layers ?? []).map((name) => required(archive, name));
-    images.push(await imageOf(RepoTags ?? [], required(archive, Config), layers));
+    const layers = (Layers ?? []).map((name) => requireFile(archive, name));
+    images.push(await imageOf(RepoTags ?? [], requireFile(archive, Config), layers));
   }
   return images;
 }
 
 /** An engine's index also lists the architectures that it has never pulled. They are left out. */
-async function ofIndex(
+async function imagesOfIndex(
   archive: Archive,
   file: ArchiveFile,
   name: string | undefined,
@@ -85,7 +85,7 @@ async function ofIndex(
     for (const listed of document.manifests) {
       const inner = blobFile(archive, listed);
       if (inner === undefined || listed.platform?.os === "unknown") continue;
-      images.push(...(await ofIndex(archive, inner, name ?? nameOf(listed), budget)));
+      images.push(...(await imagesOfIndex(archive, inner, name ?? nameOf(listed), budget)));
     }
     return images;
   }
@@ -95,7 +95,7 @@ async function ofIndex(
   return [await imageOf(name === undefined ? [] : [name], config, layers)];
 }
 
-/** The name of the OCI Image Layout is often only a tag. */
+/** In the OCI Image Layout, the name annotation is often only a tag. */
 function nameOf({ annotations = {} }: Descriptor): string | undefined {
   const reference = annotations["org.opencontainers.image.ref.name"];
   return annotations["io.containerd.image.name"] ?? (/[:/]/.test(reference ?? "") ? reference : undefined);
@@ -107,7 +107,7 @@ function blobFile(archive: Archive, { digest }: Descriptor): ArchiveFile | undef
   return file;
 }
 
-function required(archive: Archive, name: string): ArchiveFile {
+function requireFile(archive: Archive, name: string): ArchiveFile {
   const file = archive.file(name);
   if (file !== undefined) return file;
   throw new UsageError(`${archive.name} lacks ${oneLine(name, 100)}: it is cut short; save or copy it again`);

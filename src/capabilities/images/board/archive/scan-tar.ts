@@ -9,7 +9,7 @@ export interface TarEntry {
   /** `file`, `symlink`, `link`, `directory` and others. */
   readonly type: string;
   readonly linkname: string;
-  /** Of its content, within the archive. */
+  /** Offset of the entry's content in the archive. */
   readonly start: number;
   readonly size: number;
 }
@@ -18,7 +18,7 @@ export interface HashedEntry extends TarEntry {
   readonly digest: string;
 }
 
-/** `onHeader` may throw, before the entry's content is read. Chunks must be buffers of their own. */
+/** `onHeader` may throw before the entry's content is read. Chunks must not share a buffer. */
 export async function* scanTar(
   chunks: AsyncIterable<Uint8Array>,
   onHeader: (entry: TarEntry) => void = () => {},

@@ -1,11 +1,11 @@
-/** The board's end of a difference: the layer that it has, unpacked into a file. */
+/** The receiver's side of a layer difference: the old (base) layer, unpacked into a file. */
 import { open } from "node:fs/promises";
 import { constants, createZstdDecompress } from "node:zlib";
-import { through } from "../archive/compression.ts";
+import { pipeThrough } from "../archive/compression.ts";
 import { scanTar } from "../archive/scan-tar.ts";
 import { ByteReader, collect, type FileRange, hexOf, readRange } from "../bytes.ts";
 import { decodeInstruction, instruction, instructionBytes, piecesHeadBytes, windowLog } from "./difference-format.ts";
-import { filesMax, hashBytes, isIndexed, nameHash, pieceBits, piecesMax, piecesOf } from "./pieces.ts";
+import { filesMax, hashBytes, isIndexed, nameHash, pieceBits, piecesMax, splitIntoPieces } from "./pieces.ts";
 
 const readBytesMax = 256 * 1024;
 
@@ -19,7 +19,7 @@ export class BaseLayer {
     this.#path = path;
   }
 
-  /** Returns the hashes of its files, in their order. */
+  /** Unpacks the layer and returns the hashes of its files, in order. */
   async index(chunks: AsyncIterable<Uint8Array>): Promise<Buffer> {
     const hashes = Buffer.allocUnsafe(filesMax * hashBytes);
     for await (const entry of scanTar(chunks)) {
@@ -33,7 +33,7 @@ export class BaseLayer {
     return hashes.subarray(0, this.#starts.length * hashBytes);
   }
 
-  /** For each name, the pieces of that file; none if there is no such file. */
+  /** Returns the piece hashes of each named file; none for a file that does not exist. */
   async pieces(names: readonly number[]): Promise<Buffer> {
     const recordBytes = hashBytes + 2;
     const answer = Buffer.allocUnsafe(names.length * piecesHeadBytes + piecesMax * recordBytes);
@@ -46,7 +46,7 @@ export class BaseLayer {
       if (number === undefined) continue;
       const file = this.#file(number);
       const before = total;
-      for await (const { hash, size } of piecesOf(readRange(file), pieceBits(file.size))) {
+      for await (const { hash, size } of splitIntoPieces(readRange(file), pieceBits(file.size))) {
         if (total === piecesMax) break;
         answer.writeUIntBE(hash, at, hashBytes);
         at = answer.writeUInt16BE(size, at + hashBytes);
@@ -59,10 +59,10 @@ export class BaseLayer {
     return answer.subarray(0, at);
   }
 
-  /** The new layer, which is to have `size` bytes. Throws for instructions that do not fit the base. */
+  /** Yields the new layer of `size` bytes. Throws if an instruction does not fit the base layer. */
   async *apply(difference: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Uint8Array, void, undefined> {
     const params = { [constants.ZSTD_d_windowLogMax]: windowLog };
-    const reader = new ByteReader(through(difference, createZstdDecompress({ params })));
+    const reader = new ByteReader(pipeThrough(difference, createZstdDecompress({ params })));
     await using base = await open(this.#path);
     let written = 0;
     let last = -1;

@@ -4,16 +4,16 @@
  */
 
 export const instruction = {
-  /** So many bytes follow. */
+  /** Literal data: the given number of bytes follows. */
   bytes: 0,
-  /** A whole file of the base, so many files after the one before. */
+  /** A whole file of the base layer, numbered relative to the previous file. */
   file: 1,
-  /** Of the base's file with this number: from this offset, so many bytes. */
+  /** A range of a file in the base layer: file number, offset and length. */
   part: 2,
 } as const;
 
 export const instructionBytes = 13;
-/** The board needs a buffer of 2 to this power bytes. */
+/** The receiving board needs a zstd window of 2^windowLog bytes. */
 export const windowLog = 23;
 
 export function encodeInstruction(type: number, first: number, second = 0, third = 0): Buffer {
@@ -29,5 +29,5 @@ export function decodeInstruction(bytes: Buffer) {
   return { type: bytes[0], first: bytes.readInt32BE(1), second: bytes.readUInt32BE(5), third: bytes.readUInt32BE(9) };
 }
 
-/** Before the pieces of each file: its number, their `pieceBits`, and how many follow. Each has a hash and 16 bits of size. */
+/** Header of a file's pieces: file number, `pieceBits`, count. Each piece has a hash and a 16-bit size. */
 export const piecesHeadBytes = 9;

@@ -1,35 +1,35 @@
 /**
- * The sender's end of a difference. It needs no copy of the old layer: the board lists the hashes of its files, and of the
- * pieces of those that have changed.
+ * The sender's side of a layer difference. The sender does not need the old layer: the board lists the hashes of its
+ * files, and of the pieces of changed files.
  */
 import { open } from "node:fs/promises";
 import { constants, createZstdCompress } from "node:zlib";
-import { through } from "../archive/compression.ts";
+import { pipeThrough } from "../archive/compression.ts";
 import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
 import { type FileRange, hexOf, readRange } from "../bytes.ts";
 import { encodeInstruction, instruction, piecesHeadBytes, windowLog } from "./difference-format.ts";
-import { filesMax, hashBytes, isIndexed, nameHash, piecesOf } from "./pieces.ts";
+import { filesMax, hashBytes, isIndexed, nameHash, splitIntoPieces } from "./pieces.ts";
 
-/** The board that has the base. */
+/** The board that has the base layer. */
 export interface BaseHolder {
   files(): Promise<Buffer>;
   pieces(names: readonly number[]): Promise<Buffer>;
 }
 
-/** Bytes of the new layer that the base has. */
+/** A range of the new layer that also exists in the base layer. */
 interface Match {
   readonly start: number;
   size: number;
   readonly file: number;
-  /** Within that file; undefined for all of it. */
+  /** Offset in the base layer's file; undefined for the whole file. */
   readonly from: number | undefined;
 }
 
 /** Smaller files are sent whole when they have changed. */
 const cutBytesMin = 2_048;
-/** With less in common, the board's work is not worth the saving. */
+/** If the layers share less than this fraction, a difference is not worth the board's work. */
 const sharedShareMin = 0.25;
-/** The best compression manages a few MB a second. */
+/** Size limit for the best compression level, which handles only a few MB per second. */
 const thoroughBytesMax = 32 * 2 ** 20;
 const literalBytesMax = 2 ** 20;
 
@@ -61,7 +61,7 @@ export async function makeDifference(layer: FileRange, base: BaseHolder): Promis
     [constants.ZSTD_c_windowLog]: windowLog,
   };
   matches.sort((one, other) => one.start - other.start);
-  return through(instructionsFor(layer, matches), createZstdCompress({ params }));
+  return pipeThrough(instructionsFor(layer, matches), createZstdCompress({ params }));
 }
 
 async function matchPieces(content: FileRange, start: number, listed: Buffer, matches: Match[]): Promise<void> {
@@ -75,7 +75,7 @@ async function matchPieces(content: FileRange, start: number, listed: Buffer, ma
   if (offsets.size === 0) return;
   let at = start;
   let last = undefined as (Match & { from: number }) | undefined;
-  for await (const { hash, size } of piecesOf(readRange(content), bits)) {
+  for await (const { hash, size } of splitIntoPieces(readRange(content), bits)) {
     const from = offsets.get(hash);
     if (from === undefined) last = undefined;
     else if (last !== undefined && last.from + last.size === from) last.size += size;

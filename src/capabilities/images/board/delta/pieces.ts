@@ -1,16 +1,16 @@
 /**
- * Cuts a file into pieces at places that its content chooses (a gear hash, as in FastCDC). So an insertion changes only the
- * pieces around it. Both ends of an upload must cut alike.
+ * Splits a file into pieces by content-defined chunking (a gear hash, as in FastCDC), so an insertion changes only the
+ * pieces around it. Sender and receiver must split in the same way.
  */
 import { hash } from "node:crypto";
 import { fnv1a } from "../../../../lib/fnv.ts";
 
-/** Of a file's or a piece's SHA-256. A false match gives a wrong digest, and the layer is then sent whole. */
+/** SHA-256 hashes are cut to this length. A false match gives a wrong digest; the layer is then sent whole. */
 export const hashBytes = 6;
-/** Smaller files cost less than their hashes, and offsets in larger ones do not fit the format. */
+/** Tiny files are cheaper to send than their hashes, and offsets in huge files do not fit the format. */
 export const isIndexed = ({ type, size }: { type: string; size: number }) =>
   type === "file" && size >= 64 && size < 2 ** 32;
-/** Of one layer. Bounds the board's memory, as the next one does. */
+/** Maximum number of files per layer. This limit and the next bound the board's memory use. */
 export const filesMax = 200_000;
 export const piecesMax = 500_000;
 
@@ -23,12 +23,12 @@ export interface Piece {
 
 const gears = Int32Array.from({ length: 256 }, (_, byte) => hash("sha256", `${byte}`, "buffer").readInt32BE());
 
-/** Pieces have about 2 to this power bytes. Small ones find more, and large ones need fewer hashes. */
+/** Log2 of the average piece size. Small pieces find more matches; large ones need fewer hashes. */
 export function pieceBits(fileBytes: number): number {
   return Math.min(13, Math.max(9, Math.round(Math.log2(fileBytes) / 2) - 1));
 }
 
-export async function* piecesOf(
+export async function* splitIntoPieces(
   chunks: AsyncIterable<Uint8Array>,
   bits: number,
 ): AsyncGenerator<Piece, void, undefined> {

@@ -1,11 +1,9 @@
 /**
- * Hands an image to the engine while its layers arrive, in several archives. Each is an image of the lowest layers, and leaves
- * out those of the archives before it.
- *
- * An engine copies a whole archive before it unpacks any of it. So it gets the bytes as they come, but the archive's end only
- * when their digests are right and the archive before is loaded.
- *
- * The image gets its real names when it is on the disk. One that a power cut has damaged is known by its name, and removed.
+ * Loads an image into the engine during the download, as several archives. Each archive is an image of the lowest
+ * layers, and omits the layers of earlier archives. An engine buffers a whole archive before unpacking it. So bytes are
+ * passed on as they arrive, but the end marker is sent only after their digests are verified and the previous archive
+ * is loaded. The image gets its real names only after it is flushed to disk. An image that a power cut interrupted
+ * still has its temporary name, and is removed.
  */
 
 import { ImageRefusedError } from "../../../../agent/ports/images.ts";
@@ -26,9 +24,9 @@ export interface PlatformImage {
   readonly configBytes: Uint8Array;
 }
 
-/** Fewer bytes are not worth a request of their own. */
+/** Minimum size of an archive; a smaller one is not worth a separate request. */
 const batchBytesMin = 8 * 2 ** 20;
-/** For a layer that has not begun, and for one whose download pauses. */
+/** Polling intervals while waiting for a layer's bytes: at offset 0, and later. */
 const firstCheckMs = 50;
 const checkMs = 250;
 
@@ -36,7 +34,7 @@ export async function removeUnfinished(engine: ImageStore): Promise<void> {
   for (const name of await engine.names()) if (isUnfinished(name)) await engine.untag(name);
 }
 
-/** How many of the lowest layers the engine has. It can use a layer only on top of the same others. */
+/** Counts the lowest layers that the engine has. The engine reuses a layer only on top of the same parent layers. */
 export async function layersPresent(engine: ImageStore, { rootfs }: ImageConfig): Promise<number> {
   const shared = (chain: readonly string[]) => {
     const first = rootfs.diff_ids.findIndex((id, at) => chain[at] !== id);
@@ -45,7 +43,7 @@ export async function layersPresent(engine: ImageStore, { rootfs }: ImageConfig)
   return Math.max(0, ...(await engine.layerChains()).map(shared));
 }
 
-/** `arrivals` stand for the last layers, which the engine lacks. Throws `ImageRefusedError` if another attempt may succeed. */
+/** `arrivals` has one promise per missing layer. Throws `ImageRefusedError` if another attempt may succeed. */
 export async function feedEngine(
   board: BoardBlobs,
   image: PlatformImage,
@@ -62,9 +60,9 @@ export async function feedEngine(
   const ends = batchEnds(layers, present);
   const loads: Promise<void>[] = [];
   const removals = new Map<number, Promise<void>>();
-  // What a failure leaves is removed when the process next starts.
+  // Temporary images left by a failure are removed when the process next starts.
   const remove = (end: number) => removals.set(end, removals.get(end) ?? engine.untag(nameOf(end)).catch(() => {}));
-  /** While later layers arrive, so that less is left to do in the end. */
+  /** Flushes and untags during the download, to shorten the final step. */
   const tidyAfter = (at: number) => {
     if (at < ends.length - 1) engine.flush().catch(() => {});
     for (const end of ends.slice(0, at)) remove(end);
@@ -72,13 +70,13 @@ export async function feedEngine(
   try {
     for (const [at, end] of ends.entries()) {
       const start = ends[at - 1] ?? present;
-      // The engine holds copies of two archives at most, and waits with none for a layer that has not begun.
+      // The engine buffers at most two archives, and an archive is sent only once its download has begun.
       await Promise.all([loads[at - 2], untilAborted(Promise.resolve(arrivals[start - present - 1]), signal)]);
       const files = layers
         .slice(start, end)
         .map((layer, each) => layerFile(board, layer, arrivals[start - present + each], signal));
       const load = engine.load(
-        endingAfter(loads[at - 1], writeTar(archiveOf(lowestOf(image, end), nameOf(end), files))),
+        delayEndMark(loads[at - 1], writeTar(archiveOf(imageOfLowestLayers(image, end), nameOf(end), files))),
         signal,
       );
       load.then(
@@ -100,7 +98,7 @@ export async function feedEngine(
   }
 }
 
-/** After how many of the layers each archive ends. */
+/** The number of layers after which each archive ends. */
 function batchEnds(layers: readonly Blob[], present: number): readonly number[] {
   const ends: number[] = [];
   let bytes = 0;
@@ -114,8 +112,8 @@ function batchEnds(layers: readonly Blob[], present: number): readonly number[] 
   return [...ends, layers.length];
 }
 
-/** Holds back the last chunk, which is the mark at the archive's end. */
-async function* endingAfter(before: Promise<void> | undefined, archive: Chunks): Chunks {
+/** Delays the archive's end marker (the last chunk) until `before` resolves. */
+async function* delayEndMark(before: Promise<void> | undefined, archive: Chunks): Chunks {
   for await (const chunk of archive) {
     if (chunk === endMark) await before;
     yield chunk;
@@ -124,7 +122,7 @@ async function* endingAfter(before: Promise<void> | undefined, archive: Chunks):
 
 const pathOf = ({ digest }: Blob) => `blobs/sha256/${hexOf(digest)}`;
 
-/** Ends when the layer has arrived, and throws if the bytes that it has given were not the right ones. */
+/** Streams a layer during its download. Throws at the end if the streamed bytes were wrong. */
 function layerFile(
   { store, clock }: BoardBlobs,
   layer: Blob,
@@ -157,7 +155,7 @@ function layerFile(
 }
 
 /** An image of the lowest `count` layers. */
-function lowestOf(image: PlatformImage, count: number): PlatformImage {
+function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage {
   if (count === image.manifest.layers.length) return image;
   const config = {
     ...image.config,

@@ -1,11 +1,11 @@
-/** Hands one image of an archive to the engine, in the form that all engines read. */
+/** Loads one image of an archive into the engine, in a format that all engines read. */
 import { unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
 import type { ArchiveImage } from "../archive/read-images.ts";
 import { hexOf, readRange } from "../bytes.ts";
 import type { ImageStore } from "../ports.ts";
 import { textFile, writeTar } from "./write-tar.ts";
 
-/** As in `feed-engine.ts`, the image gets its name when it is on the disk. */
+/** As in `feed-engine.ts`, the image gets its real name only after it is flushed to disk. */
 export async function loadArchiveImage(
   engine: ImageStore,
   { config, layers }: ArchiveImage,

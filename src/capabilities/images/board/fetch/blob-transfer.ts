@@ -1,10 +1,10 @@
-/** Fills the spool of one blob: from a neighbour if one has more, and otherwise from its origin, for the whole site. */
+/** Downloads one blob: from a neighbour that has more of it, or else from its origin, on behalf of the whole site. */
 
 import { FetchError, trickleBytes } from "../../../../agent/ports/images.ts";
 import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
-import type { BoardBlobs, Counterpart } from "../board-blobs.ts";
+import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
 import { type BlobQuestion, type Chunks, isFailure, type Peer, type Repository } from "../ports.ts";
 import type { Step } from "../site/plan.ts";
 import { proofOf } from "../store/access.ts";
@@ -15,31 +15,31 @@ export type Origin =
   | { readonly type: "registry"; readonly name: string; readonly repository: Repository; readonly keys: string[] }
   | { readonly type: "holders"; readonly names: () => readonly string[] };
 
-/** Shared by the transfers of one build. */
-export interface Tally {
-  /** On the monotonic clock; undefined until a byte has come. */
+/** Download statistics that the transfers of one build share. */
+export interface TransferStats {
+  /** Monotonic time of the last received byte; undefined before the first. */
   readonly movedAtMs: number | undefined;
   moved(bytes: number, source: string): void;
   interrupted(problem: string): void;
 }
 
-/** An uplink that is away for longer ends the attempt. The pod then shows why, and tries again. */
+/** A longer uplink outage ends the attempt. The pod then shows the error and retries. */
 const retryTimeoutMs = 90_000;
-/** A board that fetches gives up its claim much sooner when no bytes come. One that holds it for this long stalls. */
-const claimMsMax = 45_000;
+/** A board that reserves a download this long without progress has stalled: normally it gives up much sooner. */
+const reservationMsMax = 45_000;
 const retries = { delayMsMin: 1_000, delayMsMax: 4_000 };
 
 export class BlobTransfer {
   readonly #board: BoardBlobs;
   readonly #spool: Spool;
   readonly #origin: Origin;
-  readonly #tally: Tally;
+  readonly #tally: TransferStats;
   readonly #signal: AbortSignal;
   readonly #question: BlobQuestion;
   readonly #startMs: number;
-  /** Boards that have lied or stalled. */
+  /** Boards that sent wrong bytes or stalled. */
   readonly #shunned = new Set<string>();
-  /** Boards whose bytes are in the spool, all of them behind `#ownBytes`. */
+  /** Boards that supplied bytes of the spool. All those bytes lie after offset `#ownBytes`. */
   readonly #suppliers = new Set<Peer>();
   #ownBytes = 0;
   /** The spool has bytes of an earlier attempt. */
@@ -47,7 +47,7 @@ export class BlobTransfer {
   #awaited: { readonly name: string; readonly sinceMs: number } | undefined;
   #failures = 0;
 
-  constructor(board: BoardBlobs, spool: Spool, origin: Origin, tally: Tally, signal: AbortSignal) {
+  constructor(board: BoardBlobs, spool: Spool, origin: Origin, tally: TransferStats, signal: AbortSignal) {
     const { digest } = spool.blob;
     const keys = origin.type === "registry" ? origin.keys : [];
     this.#board = board;
@@ -60,7 +60,7 @@ export class BlobTransfer {
     this.#isResumed = spool.bytes > 0;
   }
 
-  /** Resolves when the blob is whole and right. Throws `FetchError`, or the error of the disk. */
+  /** Resolves when the blob is complete and verified. Throws `FetchError` or a disk error. */
   async run(): Promise<void> {
     const spool = this.#spool;
     for (;;) {
@@ -77,7 +77,7 @@ export class BlobTransfer {
     const { clock, view } = this.#board;
     const { peer } = step;
     if (this.#awaited?.name !== peer.name) this.#awaited = { name: peer.name, sinceMs: clock.monotonicMs() };
-    const isOverdue = clock.monotonicMs() - this.#awaited.sinceMs > claimMsMax;
+    const isOverdue = clock.monotonicMs() - this.#awaited.sinceMs > reservationMsMax;
     const before = this.#spool.bytes;
     if (step.type === "take" || (isOverdue && step.why === "busy")) {
       await this.#takeFrom(peer).catch((thrown: unknown) => {
@@ -144,7 +144,7 @@ export class BlobTransfer {
     }
   }
 
-  #append(chunks: Chunks, source: string, counterpart: Counterpart): Promise<void> {
+  #append(chunks: Chunks, source: string, counterpart: TransferEndpoint): Promise<void> {
     const { downloadPace, catalogue, onMoved } = this.#board;
     const isCrossing = counterpart !== "site";
     if (isCrossing) catalogue.noteCrossed(this.#question.digest);
@@ -154,7 +154,7 @@ export class BlobTransfer {
     });
   }
 
-  /** The digest is wrong. Bytes that have crossed the uplink are the last to be suspected. */
+  /** Drops bytes after a digest mismatch. Bytes that came over the uplink are dropped last. */
   async #discard(): Promise<void> {
     const { neighbours, log } = this.#board;
     const { digest } = this.#question;

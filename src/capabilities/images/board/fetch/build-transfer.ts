@@ -1,30 +1,30 @@
-/** Brings the blobs of one build to this board, and counts what has come from where. */
+/** Downloads the blobs of one build to this board, and counts the bytes from each source. */
 
 import { FetchError } from "../../../../agent/ports/images.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { documentBytesMax } from "../manifests.ts";
 import type { Blob, FetchProgress } from "../ports.ts";
-import { BlobTransfer, type Origin, type Tally } from "./blob-transfer.ts";
+import { BlobTransfer, type Origin, type TransferStats } from "./blob-transfer.ts";
 
 export interface BuildTransferOptions {
-  /** Of the build. */
+  /** The build's digest. */
   readonly digest: string;
   readonly origin: Origin;
-  /** The board keeps the build for the fleet. */
+  /** Whether the board stores the build for the fleet. */
   readonly isCopy?: boolean;
   readonly onProgress?: (progress: FetchProgress) => void;
 }
 
 /**
- * The next layer begins when so little of the others is left. Small layers thus share their round trips, and large ones
- * arrive one by one, so that the engine unpacks each while the next is on its way.
+ * The next layer starts when this many bytes of the earlier ones remain. So small layers download in parallel, and
+ * large ones in sequence, which lets the engine unpack one layer while the next downloads.
  */
 const overlapBytes = 4 * 2 ** 20;
 const layersAtOnce = 3;
 
-/** Its blobs stay on the disk until it is disposed of, which ends all that is still under way. */
-export class BuildTransfer implements Tally, Disposable {
-  /** By the name of each source. */
+/** The download of one build. Disposing of it cancels all transfers; until then its blobs stay on disk. */
+export class BuildTransfer implements TransferStats, Disposable {
+  /** Bytes received, by source name. */
   readonly bytesFrom = new Map<string, number>();
   movedAtMs: number | undefined;
   readonly #board: BoardBlobs;
@@ -47,7 +47,7 @@ export class BuildTransfer implements Tally, Disposable {
     return this.#progress;
   }
 
-  /** A manifest, an index or a configuration. */
+  /** Fetches a manifest, an index or a configuration. */
   async document(blob: Blob): Promise<Buffer> {
     if (blob.size > documentBytesMax)
       throw new FetchError("unsupported", `a document of the image has more than ${documentBytesMax} bytes`);
@@ -69,7 +69,7 @@ export class BuildTransfer implements Tally, Disposable {
     return missing;
   }
 
-  /** Fetches them in this order. Returns a promise for each, and all that are left reject if one does. */
+  /** Fetches the layers in order and returns a promise for each. If one rejects, all remaining ones reject too. */
   async layers(layers: readonly Blob[]): Promise<readonly Promise<void>[]> {
     const { origin, onProgress } = this.#options;
     await this.#note(layers);
@@ -127,7 +127,7 @@ export class BuildTransfer implements Tally, Disposable {
     this.#board.onChange();
   }
 
-  /** Before their first byte, so that no private one is ever taken for public. */
+  /** Adds the blobs to the catalogue before their download, so that a private blob is never treated as public. */
   async #note(blobs: readonly Blob[]): Promise<void> {
     const { catalogue, store } = this.#board;
     const { digest: build, origin, isCopy } = this.#options;

@@ -1,4 +1,4 @@
-/** A keeper's copy of a loaded build: all its blobs, for every architecture. */
+/** Fetches a loaded build to a storing board: all its blobs, for every architecture. */
 import type { BoardBlobs } from "../board-blobs.ts";
 import { parseManifest } from "../manifests.ts";
 import type { Blob } from "../ports.ts";
@@ -10,7 +10,7 @@ interface BuildBlobs {
   readonly layers: readonly Blob[];
 }
 
-/** As far as `read` has the manifests. */
+/** Lists the build's blobs. The list is incomplete if `read` lacks a manifest. */
 async function blobsOf(root: Blob, read: (blob: Blob) => Promise<Buffer | undefined>): Promise<BuildBlobs> {
   const bytes = await read(root);
   const document = bytes && parseManifest(bytes);
@@ -24,16 +24,16 @@ async function blobsOf(root: Blob, read: (blob: Blob) => Promise<Buffer | undefi
   };
 }
 
-/** The digests of the build's blobs, as far as the board knows them, and whether it has all. Writes nothing. */
-export async function examineCopy({ store }: BoardBlobs, root: Blob) {
+/** Returns the digests of the build's known blobs, and whether the board has all blobs. Writes nothing. */
+export async function checkStoredBuild({ store }: BoardBlobs, root: Blob) {
   const { documents, layers } = await blobsOf(root, ({ digest }) => store.document(digest));
   const digests = [...documents, ...layers].map(({ digest }) => digest);
   const held = await Promise.all(digests.map((digest) => store.held(digest)));
   return { digests, isWhole: held.every(({ isWhole }) => isWhole) };
 }
 
-/** Takes what is missing from the boards in `holders`. */
-export async function copyBuild(
+/** Fetches the missing blobs from the boards in `holders`. */
+export async function fetchWholeBuild(
   board: BoardBlobs,
   root: Blob,
   holders: () => readonly string[],

@@ -7,7 +7,7 @@ import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { anyArchitectureAnnotation } from "../../contract/architectures.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { feedEngine, layersPresent, type PlatformImage, removeUnfinished } from "../engine/feed-engine.ts";
-import { architecturesOf, chooseFor, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";
+import { architecturesOf, chooseForArchitecture, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";
 import { type Blob, type FetchProgress, type ImageRequest, isFailure } from "../ports.ts";
 import { accessKey } from "../store/access.ts";
 import type { Origin } from "./blob-transfer.ts";
@@ -16,7 +16,7 @@ import { requireSpace } from "./require-space.ts";
 
 export class ImagePuller {
   readonly #board: BoardBlobs;
-  /** Pods that need the same build wait for one download, and all hear of its progress. */
+  /** Pods that need the same build share one download, and all get its progress reports. */
   readonly #turns = new KeyedMutex();
   readonly #requests = new Map<ImageRequest, string>();
   #cleaned: Promise<void> | undefined;
@@ -25,7 +25,7 @@ export class ImagePuller {
     this.#board = board;
   }
 
-  /** Removes what an earlier process has left in the engine; once. */
+  /** Removes the unfinished images that an earlier process left in the engine. Runs only once. */
   clean(): Promise<void> {
     this.#cleaned ??= removeUnfinished(this.#board.engine).catch((thrown: unknown) => {
       this.#cleaned = undefined;
@@ -90,7 +90,8 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
     const built = architecturesOf(manifest.manifests);
     if (built.length === 0) throw new FetchError("unsupported", "the image's index names no platform of Linux");
     const chosen =
-      chooseFor(arch, manifest.manifests) ?? (takesAny ? chooseFor(built[0] ?? "", manifest.manifests) : undefined);
+      chooseForArchitecture(arch, manifest.manifests) ??
+      (takesAny ? chooseForArchitecture(built[0] ?? "", manifest.manifests) : undefined);
     if (chosen === undefined) throw noBuildFor(arch, built);
     manifestBytes = await transfer.document({ ...chosen, isManifest: true });
     manifest = parseManifest(manifestBytes);
@@ -100,7 +101,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
   const config = parseConfig(configBytes);
   if (config.rootfs.diff_ids.length !== manifest.layers.length)
     throw new FetchError("unsupported", "the image's manifest and configuration differ in their layers");
-  if (!takesAny && chooseFor(arch, [{ platform: config }]) === undefined) {
+  if (!takesAny && chooseForArchitecture(arch, [{ platform: config }]) === undefined) {
     const { message } = noBuildFor(arch, [config.os === "linux" ? config.architecture : config.os]);
     throw new FetchError(
       "final",
@@ -110,7 +111,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
   return { manifest, manifestBytes, config, configBytes };
 }
 
-/** If the engine refuses, a blob may be damaged, or the engine may have lost a layer meanwhile. So there is a second attempt. */
+/** Retries once if the engine refuses the image: a blob may be damaged, or the engine may have lost a layer. */
 async function load(
   board: BoardBlobs,
   transfer: BuildTransfer,

@@ -1,24 +1,24 @@
-/** Looks at the disks before a download begins. */
+/** Checks the free disk space before a download begins. */
 
 import { FetchError } from "../../../../agent/ports/images.ts";
 import { byteText } from "../../../../lib/byte-text.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import type { Blob } from "../ports.ts";
 
-/** Manifests do not say how large layers are when they are unpacked: mostly about so many times. */
+/** Typical ratio of unpacked to compressed layer size. Manifests do not give the unpacked size. */
 const usualGrowth = 3;
-/** For the fleet's state and the pods' logs. */
+/** Space kept free for the fleet's state and the pods' logs. */
 const reserveBytes = 32 * 2 ** 20;
 
 export interface SpaceRequest {
-  /** What has yet to arrive. */
+  /** Bytes still to download. */
   readonly spoolBytes: number;
-  /** What the engine is to unpack. */
+  /** The layers that the engine will unpack. */
   readonly layers: readonly Blob[];
   readonly makeSpace: (bytes: number) => Promise<void>;
 }
 
-/** Makes space for what images usually take. Throws `FetchError` only if the least that they can take does not fit. */
+/** Frees space for the image's typical size. Throws `FetchError` only if even its minimum size does not fit. */
 export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, request: SpaceRequest): Promise<void> {
   const { spoolBytes, layers, makeSpace } = request;
   const sizes = layers.map(({ size }) => size);

@@ -3,9 +3,9 @@ import { fnv1a } from "../../../../lib/fnv.ts";
 import type { Offer, Peer } from "../ports.ts";
 
 export type Step =
-  /** `hasMore`: it has offered bytes; otherwise it is about to fetch them. */
+  /** `hasMore` is true if the peer has more bytes already, and false if it is about to fetch them. */
   | { readonly type: "take"; readonly peer: Peer; readonly hasMore: boolean }
-  /** For a board that is `busy`, or that goes first in a `claim`. */
+  /** Wait for a peer that is busy, or whose reservation (`claim`) ranks first. */
   | { readonly type: "wait"; readonly peer: Peer; readonly why: "busy" | "claim" }
   /** This board fetches for the site. */
   | { readonly type: "fetch" };
@@ -13,25 +13,25 @@ export type Step =
 export interface SiteView {
   readonly self: string;
   readonly digest: string;
-  /** What this board has. */
+  /** How many bytes of the blob this board has. */
   readonly bytes: number;
-  /** Whether other boards can take from this one. If not, it gives way to any that claims. */
+  /** Whether this board serves others. If not, any other board's reservation takes precedence. */
   readonly shares: boolean;
   readonly offers: readonly (Offer & { readonly peer: Peer })[];
-  /** Boards whose claims have arrived while this one was asking. */
+  /** Boards whose reservations arrived while this board was asking. */
   readonly rivals: readonly Peer[];
 }
 
-/** A board that fetches is followed although it is behind by so much: bytes were on their way when it asked. */
+/** How far a fetching peer may lag and still be followed: bytes were in flight when the question was asked. */
 const behindBytesMax = 4 * 2 ** 20;
 
-/** The same order on every board, and another for each blob. */
+/** Ranks boards for a blob. The order is the same on every board, and differs between blobs. */
 export function byRank(digest: string): (one: { name: string }, other: { name: string }) => number {
   const rank = (name: string) => fnv1a(`${name} ${digest}`);
   return ({ name: one }, { name: other }) => rank(one) - rank(other) || (one < other ? -1 : 1);
 }
 
-/** Boards follow only one that has more bytes, or that fetches. So no two wait for each other. */
+/** A board follows only a peer that has more bytes or is fetching, so two boards never wait for each other. */
 export function planStep({ self, digest, bytes, shares, offers, rivals }: SiteView): Step {
   const sources = offers
     .filter((offer) => offer.bytes > bytes || (offer.state === "fetching" && offer.bytes >= bytes - behindBytesMax))

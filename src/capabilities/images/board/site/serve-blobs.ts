@@ -1,33 +1,33 @@
-/** Answers the other boards of the fleet. Reads only. */
+/** Serves blobs to the other boards of the fleet, read-only. */
 import type { BoardBlobs } from "../board-blobs.ts";
-import { Pace } from "../pace.ts";
+import { RateLimiter } from "../pace.ts";
 import type { BlobQuestion, BlobService, Chunks, Offer, Peer } from "../ports.ts";
 import { proofOf } from "../store/access.ts";
 
-/** Further boards take from one of these, so that a large site forms a tree. */
+/** With this many readers the board reports itself busy. Others then read from those, which forms a tree. */
 const readersEnough = 4;
 const readersMax = 32;
-/** A check reads a whole blob. */
+/** Minimum time between verifications, because each one reads the whole blob. */
 const checkEveryMs = 60_000;
 
 export class BlobServer implements BlobService {
   readonly #board: BoardBlobs;
-  readonly #pace: Pace;
+  readonly #pace: RateLimiter;
   #readers = 0;
   readonly #checked = new Set<string>();
 
   constructor(board: BoardBlobs) {
     this.#board = board;
-    this.#pace = new Pace(board.clock, () => board.view().settings.sharingRate);
+    this.#pace = new RateLimiter(board.clock, () => board.view().settings.sharingRate);
   }
 
-  async offer(address: string, question: BlobQuestion, isClaim: boolean): Promise<Offer | undefined> {
+  async offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined> {
     const { store, site } = this.#board;
     const { digest } = question;
     const peer = this.#entitled(address, question);
     if (peer === undefined) return undefined;
-    // In this order: a blob that has ceased to arrive by the time of the second is whole, or is not offered.
-    const state = site.hear(peer, digest, isClaim);
+    // Read the state first: a blob whose download ends between the two reads is then complete, or not offered.
+    const state = site.hear(peer, digest, isReserving);
     const isArriving = store.isArriving(digest);
     const { bytes, isWhole } = await store.held(digest);
     return isWhole || isArriving ? { bytes, state, isBusy: this.#readers >= readersEnough } : undefined;

@@ -1,8 +1,7 @@
 /**
- * A board among the others of its site. They agree on who fetches a blob by asking each other, without a leader.
- *
- * A board claims a blob before it asks, and its question carries the claim. So of two boards that ask at the same time,
- * each learns of the other, and both apply the same rank. The claim lasts while the board's download does.
+ * The boards of a site agree on which one downloads a blob by asking each other, without a leader. A board reserves the
+ * download before it asks, and its question carries the reservation. So two boards that ask at the same time learn of
+ * each other, and both apply the same ranking. The reservation lasts until the board's download ends.
  */
 import type { Clock } from "../../../../lib/clock.ts";
 import type { BlobQuestion, Neighbours, Offer, Peer } from "../ports.ts";
@@ -17,20 +16,20 @@ export interface SiteOptions {
   readonly shares: () => boolean;
 }
 
-interface Claim {
+interface Reservation {
   state: "claiming" | "fetching";
   readonly rivals: Set<Peer>;
 }
 
-/** Boards are asked by rank, so most find their source among the first. Only the one that will fetch asks all. */
+/** Batch size. Most boards find a source in the first batch by rank; only the board that will fetch asks all. */
 const askedAtOnce = 10;
 const askedWhileBusyMax = 40;
-/** For so long, a board that did not answer is not asked again. */
+/** How long a board that did not answer is skipped. */
 const silenceMs = 30_000;
 
 export class Site {
   readonly #options: SiteOptions;
-  readonly #claims = new Map<string, Claim>();
+  readonly #reservations = new Map<string, Reservation>();
   readonly #silentUntilMs = new Map<string, number>();
 
   constructor(options: SiteOptions) {
@@ -47,8 +46,8 @@ export class Site {
     const { self, clock, peers } = this.#options;
     const { digest } = question;
     const shares = this.#options.shares();
-    const claim: Claim = { state: "claiming", rivals: new Set() };
-    if (shares) this.#claims.set(digest, claim);
+    const reservation: Reservation = { state: "claiming", rivals: new Set() };
+    if (shares) this.#reservations.set(digest, reservation);
     const asked = peers()
       .filter(({ name, isOnSite }) => isOnSite && !shunned.has(name))
       .filter(({ name }) => (this.#silentUntilMs.get(name) ?? 0) <= clock.monotonicMs())
@@ -58,33 +57,33 @@ export class Site {
     for (let at = 0; at < asked.length && !signal.aborted; at += askedAtOnce) {
       const answers = asked.slice(at, at + askedAtOnce).map((peer) => this.#ask(peer, question, shares, signal));
       offers.push(...(await Promise.all(answers)).flat());
-      const rivals = [...claim.rivals].filter(({ name }) => !shunned.has(name));
+      const rivals = [...reservation.rivals].filter(({ name }) => !shunned.has(name));
       step = planStep({ self, digest, bytes, shares, offers, rivals });
       const looksFurther = step.type === "wait" && step.why === "busy" && at + askedAtOnce < askedWhileBusyMax;
       if (step.type !== "fetch" && !looksFurther) break;
     }
-    if (step.type === "fetch" && !signal.aborted) claim.state = "fetching";
+    if (step.type === "fetch" && !signal.aborted) reservation.state = "fetching";
     else this.release(digest);
     signal.throwIfAborted();
     return step;
   }
 
   release(digest: string): void {
-    this.#claims.delete(digest);
+    this.#reservations.delete(digest);
   }
 
-  /** Another board asks. Returns what this one is doing about the blob. */
-  hear(peer: Peer, digest: string, isClaim: boolean): Offer["state"] {
+  /** Records another board's question. Returns this board's download state for the blob. */
+  hear(peer: Peer, digest: string, isReserving: boolean): Offer["state"] {
     this.#silentUntilMs.delete(peer.name);
-    const claim = this.#claims.get(digest);
-    if (isClaim && peer.isOnSite) claim?.rivals.add(peer);
-    return claim?.state ?? "idle";
+    const reservation = this.#reservations.get(digest);
+    if (isReserving && peer.isOnSite) reservation?.rivals.add(peer);
+    return reservation?.state ?? "idle";
   }
 
-  async #ask(peer: Peer, question: BlobQuestion, isClaim: boolean, signal: AbortSignal) {
+  async #ask(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal) {
     const { neighbours, clock } = this.#options;
     try {
-      const offer = await neighbours.ask(peer, question, isClaim, signal);
+      const offer = await neighbours.ask(peer, question, isReserving, signal);
       return offer === undefined ? [] : [{ ...offer, peer }];
     } catch {
       if (!signal.aborted) this.#silentUntilMs.set(peer.name, clock.monotonicMs() + silenceMs);

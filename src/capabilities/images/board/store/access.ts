@@ -1,6 +1,6 @@
 /**
- * Who may have a private blob: a board whose pod has the credentials with which the blob came. The asking board proves that
- * without showing them, and its proof is worth nothing from another address.
+ * A board may get a private blob only if its pod has the credentials with which the blob was pulled. The asking board
+ * proves this without revealing the credentials, and its proof is valid only from its own address.
  */
 import { createHmac, pbkdf2 } from "node:crypto";
 import type { RegistryCredential } from "../../../../agent/ports/images.ts";

@@ -10,7 +10,7 @@ import type { Blob, Chunks } from "../ports.ts";
 import { Spool } from "./spool.ts";
 
 const chunkBytes = 256 * 1024;
-/** A new time of access would be a write. */
+/** Updating the access time would cause a disk write. */
 const reading = constants.O_RDONLY | constants.O_NOATIME;
 
 export interface HeldBlob {
@@ -45,12 +45,12 @@ export class BlobStore {
     return this.#spools.has(digest);
   }
 
-  /** 0 unless the blob is arriving. */
+  /** Bytes downloaded so far; 0 unless a download is in progress. */
   arrivedBytes(digest: string): number {
     return this.#spools.get(digest)?.bytes ?? 0;
   }
 
-  /** While this stays the same, the bytes that were read from an arriving blob are still part of it. */
+  /** Counts truncations of a partial blob. Bytes read from it are valid while this count stays the same. */
   cutsOf(digest: string): number {
     return this.#cuts.get(digest) ?? 0;
   }
@@ -62,8 +62,8 @@ export class BlobStore {
   }
 
   /**
-   * Lets `fill` complete the blob, unless it is whole already. It must return only when `isRight`. One caller at a time gets
-   * the spool.
+   * Calls `fill` to download the blob, unless it is complete already. `fill` must return only after `isRight` has
+   * succeeded. Only one caller at a time gets the spool.
    */
   async complete(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
     const path = this.pathOf(blob.digest);
@@ -84,7 +84,7 @@ export class BlobStore {
     await untilAborted(work, signal);
   }
 
-  /** How much of a part can be gone on with. */
+  /** How many bytes of a partial download can be reused. */
   intactBytes(blob: Blob): Promise<number> {
     return this.#turns.run(blob.digest, async () => {
       const spool = await this.#openSpool(blob);
@@ -93,11 +93,11 @@ export class BlobStore {
     });
   }
 
-  /** From the byte `from` on. Follows a blob that arrives, and ends early when that stops. */
+  /** Reads from offset `from`. Follows a download in progress, and ends early if the download stops. */
   async *read(digest: string, from: number, signal: AbortSignal): Chunks {
     const path = this.pathOf(digest);
     const spool = this.#spools.get(digest);
-    // It may get its final name at any moment.
+    // The `.part` file may be renamed at any moment.
     const file = (spool && (await open(`${path}.part`, reading).catch(ignoreMissing))) ?? (await open(path, reading));
     try {
       const { size } = await file.stat();
@@ -120,7 +120,7 @@ export class BlobStore {
     }
   }
 
-  /** A small blob; undefined if it is missing. One that the disk has damaged is removed. */
+  /** Reads a small blob; undefined if it is missing. A corrupt blob is removed. */
   async document(digest: string): Promise<Buffer | undefined> {
     const bytes = await readFile(this.pathOf(digest), { flag: reading }).catch(ignoreMissing);
     if (bytes === undefined || blobOf(bytes).digest === digest) return bytes;
@@ -128,7 +128,7 @@ export class BlobStore {
     return undefined;
   }
 
-  /** Reads a whole blob once more, and removes it if the disk has damaged it. Returns whether it did. */
+  /** Verifies a complete blob again, and removes it if it is corrupt. Returns whether it was removed. */
   async dropIfDamaged(digest: string, signal: AbortSignal): Promise<boolean> {
     if (!(await this.held(digest)).isWhole) return false;
     const hash = newHash();
@@ -142,7 +142,7 @@ export class BlobStore {
     return true;
   }
 
-  /** Takes over a file on the same disk that has this digest. */
+  /** Moves a file with this digest into the store. The file must be on the same disk. */
   async adopt(path: string, digest: string): Promise<void> {
     await using file = await open(path);
     await file.datasync();
@@ -150,7 +150,7 @@ export class BlobStore {
     await rename(path, this.pathOf(digest));
   }
 
-  /** Leaves a blob alone while it arrives. */
+  /** Removes a blob, unless it is being downloaded. */
   async remove(digest: string): Promise<void> {
     if (this.#spools.has(digest)) return;
     await this.#turns.run(digest, async () => {

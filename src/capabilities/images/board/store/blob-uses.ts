@@ -1,8 +1,8 @@
-/** Which blobs are in use, and since when the others are not. In memory: a board's clock may be wrong after each start. */
+/** Tracks which blobs are in use and how long the others are idle. Not persisted: a board's clock may be wrong. */
 import type { Clock } from "../../../../lib/clock.ts";
 
 export class BlobUses {
-  /** Blobs that a person has sent, until a LoadedImage names them. */
+  /** Uploaded blobs that no LoadedImage refers to yet. */
   readonly uploaded = new Set<string>();
   readonly #clock: Clock;
   readonly #startMs: number;
@@ -14,7 +14,7 @@ export class BlobUses {
     this.#startMs = clock.monotonicMs();
   }
 
-  /** The digests that are added to the set stay on the disk until it is disposed of. */
+  /** Returns a set of digests whose blobs are protected from removal until the set is disposed of. */
   hold(): Set<string> & Disposable {
     const held = new Set<string>();
     this.#holds.add(held);

@@ -1,4 +1,4 @@
-/** What a board knows about its blobs besides their bytes. Written only when an image arrives or goes. */
+/** The metadata of a board's blobs. Written only when an image is added or removed. */
 import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { z } from "zod";
@@ -9,17 +9,17 @@ import { sameJson } from "../../../../lib/same-json.ts";
 const entrySchema = z.object({
   /** `accessKey`s; none for a blob that every board of the fleet may have. */
   keys: z.array(z.string()),
-  /** The digests of the builds that it is part of. */
+  /** The digests of the builds that contain the blob. */
   builds: z.array(z.string()),
-  /** This board has fetched it for its site. */
+  /** Whether this board fetched the blob over the uplink for its site. */
   hasCrossed: z.boolean().optional(),
-  /** It is part of one of the fleet's copies of a loaded image, or about to be. */
+  /** Whether the blob belongs, or is about to belong, to a loaded image that this board stores for the fleet. */
   isCopy: z.boolean().optional(),
 });
 export type CatalogueEntry = z.infer<typeof entrySchema>;
 const catalogueSchema = z.object({ blobs: z.record(z.string(), entrySchema) });
 
-/** A base layer is part of ever more builds, and passwords change. */
+/** Limits both lists, which would otherwise grow: new builds reuse base layers, and passwords change. */
 const listedMax = 32;
 
 export class Catalogue {
@@ -32,7 +32,10 @@ export class Catalogue {
     this.#path = path;
   }
 
-  /** Without its catalogue, a board gives away only the images that it keeps, and removes other blobs once a voter confirms these. */
+  /**
+   * If the catalogue is lost, the board serves only the loaded images that it stores. It removes other blobs once a
+   * voter has confirmed those images.
+   */
   async load(log: Logger): Promise<void> {
     try {
       const { blobs } = catalogueSchema.parse(JSON.parse(await readFile(this.#path, "utf8")));
@@ -47,7 +50,7 @@ export class Catalogue {
     return this.#entries.get(digest);
   }
 
-  /** `isNew`: the board has no byte of it. Otherwise a pod without credentials does not make a private blob public. */
+  /** `isNew`: the board has no byte of the blob. Otherwise a pull without credentials leaves a private blob private. */
   note(digest: string, { keys, builds, ...more }: CatalogueEntry, isNew: boolean): void {
     const known = this.#entries.get(digest);
     const joined = (before: readonly string[] = [], added: readonly string[]) =>
@@ -70,7 +73,7 @@ export class Catalogue {
     }
   }
 
-  /** One write at a time, and none without a change. */
+  /** Writes the catalogue if it has changed. Writes never overlap. */
   save(): Promise<void> {
     const write = async () => {
       if (!this.#isUnsaved) return;

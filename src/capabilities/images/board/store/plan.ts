@@ -2,33 +2,33 @@
 
 export interface BlobFacts {
   readonly isWhole: boolean;
-  /** It is part of a loaded image that this board keeps for the fleet, or of an image that is moving now. */
+  /** The blob belongs to a loaded image that this board stores for the fleet, or to a transfer in progress. */
   readonly isNeeded: boolean;
-  /** It was once part of such a copy. */
+  /** The blob once belonged to a loaded image that this board stored. */
   readonly isCopy: boolean;
-  /** The catalogue lacks it, so it may be part of a copy. */
+  /** The catalogue lacks the blob, so it may belong to a stored image. */
   readonly isUnknown: boolean;
-  /** A person has sent it, and no LoadedImage has named it yet. */
+  /** The blob was uploaded, and no LoadedImage refers to it yet. */
   readonly isUploaded: boolean;
-  /** It has come for an image that is not in the engine: not yet, or no longer. */
+  /** The blob's image is not in the engine: not yet, or no longer. */
   readonly isAwaited: boolean;
-  /** This board has fetched it for its site, and the engine still has its image. */
+  /** This board fetched the blob for its site, and the engine still has its image. */
   readonly isCached: boolean;
-  /** Since it last arrived or was asked for, or since this process began. */
+  /** Time since the blob was last downloaded or requested, or since this process started. */
   readonly idleMs: number;
 }
 
 export interface BoardFacts {
-  /** There are boards that may ask this one. */
+  /** Whether other boards may request blobs from this one. */
   readonly isAsked: boolean;
   /** A voter has confirmed which images the board keeps. */
   readonly isInStep: boolean;
   readonly isDiskShort: boolean;
 }
 
-/** The other boards of a rollout have taken it by then, and a pod has tried again. */
+/** Long enough for the other boards of a rollout to fetch the blob, and for a pod to retry. */
 const recentMs = 10 * 60_000;
-/** For a link or a person to come back. */
+/** Long enough for a link to recover, or for a user to resume an upload. */
 const unfinishedMs = 24 * 3_600_000;
 
 /** The time until the blob is removed: 0 for now, and infinite while it stays. */

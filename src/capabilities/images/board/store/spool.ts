@@ -1,10 +1,10 @@
-/** A blob while it arrives: a file that only grows, and that a power cut shortens by little. */
+/** The file of a blob during its download. It is append-only, and a power cut loses only its last few MB. */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
 import { digestOf, newHash } from "../bytes.ts";
 import type { Blob, Chunks } from "../ports.ts";
 
-/** One such step is being flushed while the next is written, so a power cut costs two of them at most. */
+/** Bytes per flush. One step is flushed while the next is written, so a power cut loses at most two steps. */
 const flushBytes = 1.25 * 2 ** 20;
 const blockBytes = 4_096;
 const zeros = Buffer.alloc(blockBytes);
@@ -26,7 +26,7 @@ export class Spool {
     this.#file = file;
   }
 
-  /** Goes on with what the file has. `onCut` is called whenever bytes may be dropped. */
+  /** Opens the file to resume its download. `onCut` is called whenever bytes may be dropped. */
   static async open(path: string, blob: Blob, onCut = () => {}): Promise<Spool> {
     const spool = new Spool(blob, await open(path, constants.O_RDWR | constants.O_CREAT, 0o600), onCut);
     try {
@@ -43,12 +43,12 @@ export class Spool {
     return this.#bytes;
   }
 
-  /** Resolves when there are more bytes, or none will follow for now; undefined if the latter is so already. */
+  /** Resolves when bytes are appended or appending stops; undefined if appending has stopped already. */
   get growing(): Promise<void> | undefined {
     return this.#isFed ? this.#changed.promise : undefined;
   }
 
-  /** Takes chunks until they end or the blob is whole. What was written stays if they throw. */
+  /** Appends chunks until they end or the blob is complete. Written bytes stay if `chunks` throws. */
   async append(chunks: Chunks, onBytes: (count: number) => void): Promise<void> {
     this.#isFed = true;
     try {
@@ -64,7 +64,7 @@ export class Spool {
     }
   }
 
-  /** Whether the bytes are the blob's. Then they are on the disk. */
+  /** Whether the bytes match the blob's digest. If so, they are flushed to disk. */
   async isRight(): Promise<boolean> {
     if (digestOf(this.#hash.copy()) !== this.blob.digest) return false;
     await this.#flushing;
@@ -101,7 +101,7 @@ export class Spool {
     await this.#flushing;
     this.#flushStartedAt = this.#bytes;
     this.#flushing = this.#file.datasync();
-    // The next step waits for it, and throws its error.
+    // The next step awaits this flush and throws its error.
     this.#flushing.catch(() => {});
   }
 

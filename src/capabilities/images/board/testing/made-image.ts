@@ -9,15 +9,15 @@ import type { Blob } from "../ports.ts";
 export interface MadeImage {
   /** The manifest, or the index. */
   readonly root: Blob & { readonly mediaType: string };
-  /** By digest, each after those that it names. */
+  /** By digest. Each blob comes after the blobs that it refers to. */
   readonly blobs: ReadonlyMap<string, { readonly bytes: Buffer; readonly mediaType: string }>;
-  /** Of the first architecture: compressed, and plain. */
+  /** The first architecture's layers, compressed and uncompressed. */
   readonly layers: readonly Blob[];
   readonly plainLayers: readonly Buffer[];
   readonly config: Buffer;
 }
 
-/** Bytes that no compression shortens. */
+/** Incompressible bytes. */
 export function noise(seed: string, bytes: number): Buffer {
   const key = hash("sha256", seed, "buffer");
   return createCipheriv("aes-256-ctr", key, key.subarray(0, 16)).update(Buffer.alloc(bytes));
@@ -28,7 +28,7 @@ export const file = (name: string, content: string | Buffer): ImageFile => ({ na
 /** A shell, for the lowest layer of an image that is to run. */
 export const shellLayer = () => busyboxFiles(["sh", "sleep", "cat", "sha256sum", "wget"]);
 
-/** Its containers sleep. With several architectures it has an index. A `gzipLevel` of 0 is quickest to make. */
+/** Makes an image whose containers sleep; with an index for several architectures. `gzipLevel` 0 is fastest. */
 export async function makeImage(
   files: readonly (readonly ImageFile[])[],
   architectures: readonly string[] = [ownArchitecture],
@@ -57,7 +57,7 @@ export async function makeImage(
   return { root: { digest, size, mediaType }, blobs, layers, plainLayers, config: configOf(architectures[0]) };
 }
 
-/** As `docker save` wrote it before Docker 25, and Podman does. */
+/** Builds an archive in the format of Podman, and of `docker save` before Docker 25. */
 export function dockerArchive({ plainLayers, config }: MadeImage, ...names: readonly string[]): Promise<Buffer> {
   const paths = plainLayers.map((_, at) => `layer-${at}/layer.tar`);
   return tar([

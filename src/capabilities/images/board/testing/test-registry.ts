@@ -1,4 +1,4 @@
-/** A registry on loopback that misbehaves on request, as registries and the networks before them do. */
+/** A registry on loopback that can simulate the faults of real registries and networks. */
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
@@ -20,16 +20,16 @@ export async function listen(server: Server, address = "127.0.0.1"): Promise<str
 export class TestRegistry implements Disposable {
   host = "";
   readonly asked: Asked[] = [];
-  /** Of blobs and manifests. */
+  /** Bytes of blobs and manifests sent so far. */
   sentBytes = 0;
   /** The connection breaks after so many bytes of each answer. */
   cutAfter = Number.POSITIVE_INFINITY;
   ignoresRanges = false;
-  /** Tokens are needed, and each is good for one blob. With a password, only its owner gets one. */
+  /** If set, each blob needs a new token. With `password`, a token is issued only for that password. */
   tokens: { readonly password?: string } | undefined;
-  /** Blobs are fetched from that host. */
+  /** If set, blob requests are redirected to this host. */
   redirectsTo: string | undefined;
-  /** Answers in the registry's place if it returns true. */
+  /** Returns true if it has handled the request instead of the registry. */
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
   readonly blobs = new Map<string, Buffer>();
   readonly #tags = new Map<string, string>();
@@ -66,7 +66,7 @@ export class TestRegistry implements Disposable {
     else this.#send(request, response.setHeader("docker-content-digest", digest), bytes);
   }
 
-  /** Returns whether it has answered. */
+  /** Handles authentication. Returns whether the request has been answered. */
   #signIn({ url = "", headers: { authorization } }: IncomingMessage, response: ServerResponse): boolean {
     if (this.tokens === undefined || this.#validTokens.has(authorization ?? "")) return false;
     const { password } = this.tokens;

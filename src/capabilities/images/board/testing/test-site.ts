@@ -29,7 +29,7 @@ export const plainNetwork: EngineNetwork = {
   proxies: { http: "", https: "", exceptions: "" },
 };
 
-/** As the classic store: a layer may be left out only on top of the same others. */
+/** Like Docker's classic store, accepts an omitted layer only on top of the same parent layers. */
 class TestEngine implements ImageStore {
   readonly images = new Map<string, readonly string[]>();
   freeBytes = 1e12;
@@ -74,7 +74,7 @@ export interface TestBoard {
   readonly images: BoardImages;
   site: string;
   shares: boolean;
-  /** What other boards get; the board's own unless a test replaces it. */
+  /** The service that other boards call. A test may replace it. */
   service: BlobService;
 }
 
@@ -93,13 +93,13 @@ export class TestSite implements AsyncDisposable {
     after: (delayMs, action) => systemClock.after(delayMs / this.speed, action),
   };
 
-  /** With `directory`, it is an earlier board after a restart. */
+  /** Adds a board. With `directory`, restarts an earlier board. */
   async add(directory?: string): Promise<TestBoard> {
     if (this.#port === 0) {
-      // Held on another address, so that no other test gets this port.
-      const claim = createServer();
-      this.#port = Number((await listen(claim)).split(":")[1]);
-      this.#stack.defer(() => void claim.close());
+      // Holds the port on another address, so that no other test gets it.
+      const portHolder = createServer();
+      this.#port = Number((await listen(portHolder)).split(":")[1]);
+      this.#stack.defer(() => void portHolder.close());
     }
     const name = `b${this.boards.length + 1}`;
     const address = `127.0.77.${this.boards.length + 1}`;

@@ -13,17 +13,17 @@ import { gunzipped, gzipped } from "../archive/compression.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
 import { ByteReader, digestOf, newHash, readRange, writeHashed } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
-import { copyBuild } from "../fetch/copy-build.ts";
+import { fetchWholeBuild } from "../fetch/copy-build.ts";
 import { requireSpace } from "../fetch/require-space.ts";
 import type { Blob } from "../ports.ts";
 import { lineOf, type UploadLink } from "./upload-link.ts";
 
 type Request<Type> = Extract<UploadRequest, { readonly type: Type }>;
 
-/** Room for a layer when it is unpacked, as a multiple of its size. */
+/** Space needed to unpack a layer, as a multiple of its compressed size. */
 const unpackedGrowth = 5;
 
-/** Resolves when the client has ended the session. Throws with the reason for the client; what has arrived is kept. */
+/** Resolves when the client ends the session. Throws an error meant for the client; received data is kept. */
 export async function receiveUpload(board: BoardBlobs, link: UploadLink, signal: AbortSignal): Promise<void> {
   await using session = new UploadSession(board, link, signal);
   await session.serve();
@@ -72,14 +72,14 @@ class UploadSession implements AsyncDisposable {
       case "difference":
         return this.#rebuild(request);
       case "complete":
-        await copyBuild(this.#board, request.blob, () => request.holders, this.#signal);
+        await fetchWholeBuild(this.#board, request.blob, () => request.holders, this.#signal);
         return {};
       default:
         return unreachable(request);
     }
   }
 
-  /** All bytes only of a blob that has been checked. */
+  /** How many bytes of the blob the board has. The full size is reported only for a verified blob. */
   async #heldOf(blob: Blob): Promise<{ bytes: number }> {
     const { store } = this.#board;
     this.#held.add(blob.digest);

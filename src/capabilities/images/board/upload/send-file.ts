@@ -1,4 +1,4 @@
-/** Sends single blobs to a board, as far as it lacks them. */
+/** Sends single blobs to a board, skipping the bytes that it already has. */
 import { z } from "zod";
 import { heldAnswerSchema } from "../../contract/image-upload.ts";
 import { blobOf, type FileRange, readRange } from "../bytes.ts";
@@ -34,7 +34,7 @@ export async function sendBlob(
   return blob;
 }
 
-/** Any file, as the only layer of an image that boards can keep and pass on, but not run. Returns its manifest. */
+/** Sends a file as the only layer of an image that boards store and share but never run. Returns its manifest. */
 export async function sendFile(
   client: UploadClient,
   file: Blob & { readonly path: string },

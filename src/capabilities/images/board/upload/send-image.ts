@@ -26,16 +26,16 @@ export interface SendProgress {
 
 export interface SendOptions {
   readonly client: UploadClient;
-  /** The layers that boards have, by their `diffID`s, and these boards. */
+  /** The layers that boards already have, by `diffID`, and the boards that have them. */
   readonly known: ReadonlyMap<string, Blob>;
   readonly holders: readonly string[];
-  /** Of the build that this one replaces. */
+  /** The platforms of the build that this one replaces. */
   readonly former: readonly ImagePlatform[];
   /** An empty directory. */
   readonly scratch: string;
   readonly unpackWith: UnpackWith;
   readonly onProgress: (progress: SendProgress) => void;
-  /** Something that costs time or bytes, and stops nothing. */
+  /** Reports a problem that costs time or bandwidth, but does not stop the upload. */
   readonly onWarning: (text: string) => void;
 }
 
@@ -77,7 +77,7 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
   return { index, platforms };
 }
 
-/** The former layer at the same place, or else the largest that the new build no longer has. */
+/** Chooses the base layer: the old layer at the same position, or else the largest that the new build lacks. */
 function baseFor({ platform, layers }: ArchiveImage, at: number, former: readonly ImagePlatform[]): Blob | undefined {
   const before = former.find(({ architecture }) => architecture === platform.architecture)?.layers ?? [];
   const gone = before.filter(({ diffID }) => !layers.some((layer) => layer.diffID === diffID));
@@ -105,10 +105,10 @@ class LayerSender {
     const plain = (doing: SendProgress["doing"]) => unpacked(this.#read(file, doing), compression, unpackWith);
     try {
       if (base !== undefined && size >= differenceBytesMin) {
-        const copy = { path: join(scratch, "plain"), start: 0, size };
+        const unpacked = { path: join(scratch, "plain"), start: 0, size };
         try {
-          if (compression !== undefined) await writeHashed(copy.path, plain("comparing"));
-          const blob = await this.#sendDifference(compression === undefined ? file : copy, base);
+          if (compression !== undefined) await writeHashed(unpacked.path, plain("comparing"));
+          const blob = await this.#sendDifference(compression === undefined ? file : unpacked, base);
           if (blob !== undefined) return blob;
         } catch (thrown) {
           onWarning(`${this.#what} is sent whole: ${messageOf(thrown)}`);
@@ -123,7 +123,7 @@ class LayerSender {
     }
   }
 
-  /** So that the fleet gets nothing that engines would refuse. Returns the layer's size when it is unpacked. */
+  /** Rejects a layer that engines would refuse, before it is sent. Returns the layer's unpacked size. */
   async #check(compression: Compression | undefined): Promise<number> {
     const { file, diffID } = this.#layer;
     const name = `the layer ${shortDigest(diffID)}`;

@@ -10,7 +10,7 @@ export type ConnectUpload = () => Promise<UploadLink & Disposable>;
 
 /** Connects with the first request, and again after one that has failed. */
 export class UploadClient implements Disposable {
-  /** In both directions. */
+  /** Bytes sent and received. */
   bytes = 0;
   readonly #board: string;
   readonly #connect: ConnectUpload;
@@ -21,7 +21,7 @@ export class UploadClient implements Disposable {
     this.#connect = connect;
   }
 
-  /** `onSent` is called with the bytes of `body` that have left. Throws `UsageError`, and `ApiError` for a refusal. */
+  /** `onSent` is called with the bytes of `body` sent. Throws `UsageError`, and `ApiError` for a refusal. */
   async ask<T>(
     request: UploadRequest,
     schema: z.ZodType<T>,
@@ -41,7 +41,7 @@ export class UploadClient implements Disposable {
         body?.onSent(sent);
       }
     };
-    // The board may refuse before it has read all. Its reason says more than a write that has failed.
+    // The board may refuse before it has read everything. Its reason is more useful than the write error.
     send().catch(() => link[Symbol.dispose]());
     try {
       const line = await reader.line(uploadLineBytesMax).catch(() => {

@@ -1,4 +1,4 @@
-/** Deletes ImagePins that no longer hold. A pod that needs such a pin replaces it anyway, so there is no hurry. */
+/** Deletes expired ImagePins. This is not urgent: a pod that needs such a pin replaces it anyway. */
 
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
@@ -6,11 +6,11 @@ import { type Controller, done, type Outcome } from "../../../../client/controll
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
-import { isAhead, pinHolds, pinKeysOf, startedWith } from "../../contract/image-pins.ts";
+import { isAhead, isPinValid, pinKeysOf, startedWith } from "../../contract/image-pins.ts";
 
-/** By then the Node of a board that has fetched the build lists it. */
+/** Time for a board that has fetched the build to list it on its Node. */
 const settleMs = 30_000;
-/** Notices builds that boards have removed. */
+/** Interval for noticing builds that boards have removed. */
 const recheckMs = 3_600_000;
 
 export function imagePinController(context: ControllerContext): Controller {
@@ -18,7 +18,7 @@ export function imagePinController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  /** Pins that were made ahead and found without a pod once. So they are between a board's old pod and its next one. */
+  /** Prefetch pins that were seen without a pod once. That is normal between a board's old pod and its next one. */
   const unused = new Set<string>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -31,7 +31,7 @@ export function imagePinController(context: ControllerContext): Controller {
     );
     const podUID = isAhead(pin) ? startedWith(pin, users)?.metadata.uid : undefined;
     if (podUID !== undefined) await client.update(imagePinResource, { ...pin, spec: { ...pin.spec, podUID } }, signal);
-    if (pinHolds(pin, users, nodes.cache.values()))
+    if (isPinValid(pin, users, nodes.cache.values()))
       return { kind: "after", delayMs: isAhead(pin) ? settleMs : recheckMs };
     if (isAhead(pin) && !wasUnused) {
       unused.add(key);

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { nodeSchema } from "../../../../api/kinds/node.ts";
 import type { ImagePin } from "../../contract/image-pin.ts";
 import type { LoadedImage } from "../../contract/loaded-image.ts";
-import { planKeeping } from "./plan.ts";
+import { planStoringBoards } from "./plan.ts";
 
 const earlier = `sha256:${"1".repeat(64)}`;
 const last = `sha256:${"2".repeat(64)}`;
@@ -41,7 +41,7 @@ function plan(boards: readonly string[], status: LoadedImage["status"], pins: re
     status,
   };
   const isLost = (name: string) => boards.some((words) => words.startsWith(`${name} lost`));
-  return planKeeping(image, { nodes, pins, isLost, now: "2026-01-01T00:00:00Z" });
+  return planStoringBoards(image, { nodes, pins, isLost, now: "2026-01-01T00:00:00Z" });
 }
 
 const settled = { keepers: ["a", "c"], builds: [{ digest: last, size: 1, holders: ["a", "c"] }] };

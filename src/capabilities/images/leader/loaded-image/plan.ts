@@ -1,4 +1,4 @@
-/** Chooses the boards that keep a loaded image, and says whether there are enough copies. Pure. */
+/** Chooses the storing boards of a loaded image, and decides whether enough boards have it. Pure. */
 
 import type { Node } from "../../../../api/kinds/node.ts";
 import { isConditionTrue, withCondition } from "../../../../api/meta/condition.ts";
@@ -7,14 +7,14 @@ import type { ImagePin } from "../../contract/image-pin.ts";
 import { keptAnnotation, meteredAnnotation, sharesAnnotation, sharesImages } from "../../contract/image-settings.ts";
 import {
   copiedCondition,
-  isBeforeLoadedImages,
   type KeptBuild,
   type LoadedImage,
+  lacksLoadedImageSupport,
 } from "../../contract/loaded-image.ts";
 
-export interface KeepingFacts {
+export interface StoringFacts {
   readonly nodes: readonly Node[];
-  /** Those of this image. */
+  /** The pins of this image. */
   readonly pins: readonly ImagePin[];
   /** Whether the board has been away for longer than a reboot takes. */
   readonly isLost: (node: string) => boolean;
@@ -31,7 +31,7 @@ interface Board {
   readonly kept: readonly string[];
 }
 
-export function planKeeping({ metadata, spec, status }: LoadedImage, facts: KeepingFacts): LoadedImage["status"] {
+export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts: StoringFacts): LoadedImage["status"] {
   const boards = facts.nodes.map((node) => boardOf(node, facts)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sizes = new Map([spec, ...facts.pins.map((pin) => pin.spec)].map(({ digest, size }) => [digest, size]));
   const has = (board: Board, digest = spec.digest) => board.kept.includes(shortDigest(digest));
@@ -42,24 +42,26 @@ export function planKeeping({ metadata, spec, status }: LoadedImage, facts: Keep
   }));
   const isNew = status.builds?.[0]?.digest !== spec.digest;
   const former = new Set([...(status.keepers ?? []), ...(isNew ? [spec.receivedBy] : [])]);
-  const isKeeper = (board: Board) => former.has(board.name) || has(board);
+  const isStoringBoard = (board: Board) => former.has(board.name) || has(board);
   const rank = (board: Board) =>
-    [!board.shares, !has(board), board.name !== spec.receivedBy, !isKeeper(board), board.kept.length].map(Number);
+    [!board.shares, !has(board), board.name !== spec.receivedBy, !isStoringBoard(board), board.kept.length].map(Number);
   const chosen = boards
     .filter((board) => !board.isTooOld)
-    .filter((board) => !board.isLost && (has(board) || !board.isFull) && (board.isReady || isKeeper(board)))
+    .filter((board) => !board.isLost && (has(board) || !board.isFull) && (board.isReady || isStoringBoard(board)))
     .sort((a, b) => rank(a).reduce((order, value, at) => order || value - (rank(b)[at] ?? 0), 0))
     .slice(0, spec.copies);
   const isSafe = ({ digest, holders = [] }: KeptBuild) =>
     chosen.length > 0 &&
     ((digest !== spec.digest && holders.length === 0) || chosen.every((board) => board.isReady && has(board, digest)));
-  // No board gives up its copy before those that replace it have theirs.
-  const keepers = builds.every(isSafe) ? chosen : boards.filter((board) => chosen.includes(board) || isKeeper(board));
+  // A board keeps the image until the boards that replace it have it.
+  const storing = builds.every(isSafe)
+    ? chosen
+    : boards.filter((board) => chosen.includes(board) || isStoringBoard(board));
   const holders = boards.filter((board) => has(board));
-  // The board that has received the build reports it only when it has learnt that it is a keeper.
+  // The receiving board reports the build only after it learns that it is a storing board.
   const wasNeverHeld =
     isNew || (status.builds?.[0]?.holders?.length === 0 && status.conditions?.[0]?.reason === "Copying");
-  const isArriving = wasNeverHeld && keepers.some(({ name, isLost }) => name === spec.receivedBy && !isLost);
+  const isArriving = wasNeverHeld && storing.some(({ name, isLost }) => name === spec.receivedBy && !isLost);
   const condition = {
     type: copiedCondition,
     observedGeneration: metadata.generation,
@@ -69,13 +71,13 @@ export function planKeeping({ metadata, spec, status }: LoadedImage, facts: Keep
     }),
   };
   return {
-    keepers: namesOf(keepers).toSorted(),
+    keepers: namesOf(storing).toSorted(),
     builds,
     conditions: withCondition(status.conditions, condition, facts.now),
   };
 }
 
-function boardOf(node: Node, { isLost }: KeepingFacts): Board {
+function boardOf(node: Node, { isLost }: StoringFacts): Board {
   const { name, annotations } = node.metadata;
   const { status } = node;
   return {
@@ -83,7 +85,7 @@ function boardOf(node: Node, { isLost }: KeepingFacts): Board {
     isReady: isConditionTrue(status.conditions, "Ready"),
     isLost: isLost(name),
     isFull: isConditionTrue(status.conditions, "DiskPressure"),
-    isTooOld: isBeforeLoadedImages(node),
+    isTooOld: lacksLoadedImageSupport(node),
     shares: sharesImages(annotations, annotations?.[meteredAnnotation] === "true"),
     kept: annotations?.[keptAnnotation]?.split(" ").filter(Boolean) ?? [],
   };

@@ -1,4 +1,4 @@
-/** Keeps each loaded image on enough boards. The boards copy it themselves, and tell of that on their Nodes. */
+/** Keeps each loaded image on enough boards. The boards fetch it themselves, and report that on their Nodes. */
 
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
@@ -11,7 +11,7 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
 import { loadedImageResource } from "../../contract/loaded-image.ts";
-import { planKeeping } from "./plan.ts";
+import { planStoringBoards } from "./plan.ts";
 
 /** Longer than a reboot. */
 const lostAfterMs = 90_000;
@@ -23,7 +23,7 @@ export function loadedImageController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pinsByImage = pins.cache.indexBy(({ spec }) => (spec.origin === "loaded" ? [loadedImageName(spec.image)] : []));
   const writer = new StatusWriter(context, loadedImageResource);
-  /** By this leader's monotonic clock. */
+  /** When each board was first seen lost, by this leader's monotonic clock. */
   const lostAtMs = new Map<string, number>();
   nodes.onChange(({ type, key, object }) => {
     if (type === "deleted" || isConditionTrue(object.status.conditions, "Ready")) lostAtMs.delete(key);
@@ -34,7 +34,7 @@ export function loadedImageController(context: ControllerContext): Controller {
     const image = images.cache.get(key);
     if (image === undefined) return done;
     const nowMs = clock.monotonicMs();
-    const status = planKeeping(image, {
+    const status = planStoringBoards(image, {
       nodes: Array.from(nodes.cache.values()),
       pins: pinsByImage.get(key).toSorted((a, b) => (a.spec.digest < b.spec.digest ? -1 : 1)),
       isLost: (node) => (lostAtMs.get(node) ?? Number.POSITIVE_INFINITY) <= nowMs,

@@ -18,7 +18,7 @@ import type { Chunks, ImageStore } from "../../board/ports.ts";
 const listedSchema = z.array(z.object({ Id: z.string(), RepoTags: z.array(z.string()).catch([]) }));
 const layersSchema = z.object({ RootFS: z.object({ Layers: z.array(z.string()).catch([]) }) });
 const refusalSchema = z.object({ message: z.string() });
-/** An engine that has less left has failed for that reason. */
+/** With less free space than this, an engine failure is blamed on the full disk. */
 const fullBytes = 16 * 2 ** 20;
 
 export function dockerImageStore(socketPath: string): ImageStore {
@@ -27,8 +27,8 @@ export function dockerImageStore(socketPath: string): ImageStore {
   const listed = () => asking(async () => listedSchema.parse(await docker.listImages()));
   const directory = () => asking(async () => imageDirectory(await traits.info()));
 
-  /** Tells a refusal from an engine that is away, or whose disk is full. */
-  async function refusing(work: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+  /** Runs `work`, and distinguishes a refused image from an unreachable engine or a full disk. */
+  async function detectRefusal(work: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
     try {
       await work();
     } catch (thrown) {
@@ -66,18 +66,18 @@ export function dockerImageStore(socketPath: string): ImageStore {
           throw error;
         }
       }
-      // What the archive's source throws is no refusal.
-      await refusing(() => send(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
+      // An error from the archive's source does not count as a refusal by the engine.
+      await detectRefusal(() => send(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
         throw unread === undefined ? thrown : unread.error;
       });
     },
 
-    // The containerd store lists an image although it could not unpack it, and finds that out again for a container.
+    // The containerd store lists an image even if unpacking failed. Creating a container reveals the failure.
     check: (name) =>
-      refusing(async () => {
+      detectRefusal(async () => {
         if (!usesContainerdStore(await traits.info())) return docker.getImage(name).inspect();
         const HostConfig = { NetworkMode: "none" };
-        return docker.createContainer({ name: trialOf(name), Image: name, Entrypoint: ["none"], HostConfig });
+        return docker.createContainer({ name: testContainerName(name), Image: name, Entrypoint: ["none"], HostConfig });
       }),
 
     // The classic store flushes nothing.
@@ -89,7 +89,9 @@ export function dockerImageStore(socketPath: string): ImageStore {
     },
 
     async untag(name) {
-      await unlessStatus([404, 409], () => docker.getContainer(trialOf(name)).remove({ force: true, v: true }));
+      await unlessStatus([404, 409], () =>
+        docker.getContainer(testContainerName(name)).remove({ force: true, v: true }),
+      );
       await unlessStatus([404, 409], () => docker.getImage(name).remove());
     },
 
@@ -97,10 +99,10 @@ export function dockerImageStore(socketPath: string): ImageStore {
   };
 }
 
-/** The container that shows an image to be usable. It goes with that name of the image. */
-const trialOf = (name: string) => name.replace(/\W+/g, "_");
+/** The name of the container that tests an image. The container is removed together with that image name. */
+const testContainerName = (name: string) => name.replace(/\W+/g, "_");
 
-/** Without the client library, which reads ahead of the socket. */
+/** Bypasses the client library, which reads ahead of the socket. */
 async function send(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
   const headers = { "content-type": "application/x-tar" };
   const sent = request({ socketPath, method: "POST", path: "/images/load?quiet=1", headers, agent: false, signal });

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { makeNode, makeService } from "../../../../client/testing/objects.ts";
 import { aClass } from "../../contract/testing/ingresses.ts";
-import { type IngressAddressWorld, planIngressAddress } from "./plan.ts";
+import { type IngressAddressInputs, planIngressAddress } from "./plan.ts";
 
 const makeBoard = (name: string, ports: string) =>
   makeNode(name, {
@@ -9,7 +9,7 @@ const makeBoard = (name: string, ports: string) =>
     status: { addresses: [{ type: "InternalIP", address: `10.99.0.${name.slice(1)}` }] },
   });
 const wish = { "bramble.io/load-balancer-ip": "192.168.1.240" };
-const world: IngressAddressWorld = {
+const world: IngressAddressInputs = {
   ingressClass: aClass("bramble", "bramble.io/ingress", wish),
   hasRange: true,
   boards: [makeBoard("b1", "80,443"), makeBoard("b2", "8080,8443"), makeBoard("b3", "443")],

@@ -1,6 +1,6 @@
 /**
- * Plans the Service through which the Ingresses of a class get an address of their own on the LAN. It routes to the boards'
- * proxies. So the boards agree who answers, and take the address over, as for every other Service. Pure.
+ * Plans the Service that gives the Ingresses of a class their own address on the LAN. It routes to the boards' proxies,
+ * so the address is announced and fails over like that of any other Service. Pure.
  */
 import type { EndpointSlice } from "../../../../api/kinds/discovery/endpoint-slice.ts";
 import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
@@ -15,11 +15,11 @@ export const managedByThis = "ingress-address-controller.bramble.io";
 const namespace = "kube-system";
 /** On the Service: the class of its Ingresses. */
 const classLabel = "bramble.io/ingress-class";
-/** On the class, and from there on the Service: the address that it asks for. */
+/** On the class, and copied to the Service: the requested address. */
 const requestAnnotation = "bramble.io/load-balancer-ip";
 const endpointsMax = 1000;
 
-export interface IngressAddressWorld {
+export interface IngressAddressInputs {
   /** Undefined if the class is gone, belongs to another controller, or has no Ingress. */
   readonly ingressClass: IngressClass | undefined;
   /** Whether the fleet has addresses for Services. */
@@ -28,7 +28,7 @@ export interface IngressAddressWorld {
   readonly boards: readonly Node[];
   /** The Service with the name `ingressServiceKey`. */
   readonly service: Service | undefined;
-  /** Those that this controller has created for it. */
+  /** The EndpointSlices that this controller has created for the Service. */
   readonly slices: readonly EndpointSlice[];
 }
 
@@ -54,7 +54,7 @@ export function isIngressService(service: Service): boolean {
   return classOfService(service) !== undefined;
 }
 
-export function planIngressAddress(world: IngressAddressWorld): IngressAddressPlan {
+export function planIngressAddress(world: IngressAddressInputs): IngressAddressPlan {
   const { ingressClass, hasRange, boards, service, slices } = world;
   const none: SliceChanges = { create: [], update: [], remove: [] };
   if (service !== undefined && !isIngressService(service)) return { slices: none };
@@ -119,7 +119,7 @@ function groupsOf(boards: readonly Node[]): readonly SliceContent[] {
   })).filter(({ ports, endpoints }) => ports.length > 0 && endpoints.length > 0);
 }
 
-/** `80,443`. If there is one port, its number tells what it serves. */
+/** Parses `80,443`. A single port's protocol is inferred from its number. */
 function portsOf(text: string): SliceContent["ports"] {
   const numbers = text.split(",").map(Number).filter(Boolean);
   const [http, https] = numbers.length === 1 && numbers[0] === 443 ? [undefined, 443] : numbers;

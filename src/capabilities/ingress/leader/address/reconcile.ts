@@ -15,7 +15,7 @@ import { classOf, isOwnClass } from "../../contract/ingress-class.ts";
 import { boardsServing } from "../status/plan.ts";
 import { classOfService, ingressServiceKey, managedByThis, planIngressAddress } from "./plan.ts";
 
-/** Boards that start together are one change. */
+/** Batching delay, so that boards that start together cause one change. */
 const gatherMs = 1_000;
 const rangeKey = "kube-system/load-balancer";
 

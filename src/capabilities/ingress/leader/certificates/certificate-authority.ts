@@ -5,7 +5,7 @@ export interface Issuer {
   /** The URL of the certificate authority's directory. */
   readonly directory: string;
   readonly email: string;
-  /** Certificates in PEM by which the authority's server is verified, if the board's own do not suffice. */
+  /** CA certificates in PEM for verifying the authority's server, if the board's own are not enough. */
   readonly caBundle: string | undefined;
   readonly externalAccount: { readonly keyId: string; readonly hmacKey: string } | undefined;
 }
@@ -40,11 +40,11 @@ export interface CertificateAuthority {
   textOf(base64: string): string;
   /** Undefined if the Secret's certificate cannot be used. */
   factsOf(secret: Secret): CertificateFacts | undefined;
-  /** Rejects with an `OrderError` if there is a reason that a person can remove. */
+  /** Rejects with an `OrderError` if the cause is one that the user can fix. */
   order(order: CertificateOrder, signal: AbortSignal): Promise<IssuedCertificate>;
 }
 
-/** Its message continues "there is no new certificate, because". */
+/** The message completes the sentence "there is no new certificate, because". */
 export class OrderError extends Error {
   override readonly name = "OrderError";
   /** Before this time the authority refuses further orders. */

@@ -7,7 +7,7 @@ import { formatTime, parseTime } from "../../../../api/meta/time.ts";
 import { doublingMs } from "../../../../lib/backoff.ts";
 
 export interface FailedOrders {
-  /** Since the last certificate. */
+  /** The number of failures since the last issued certificate. */
   readonly count: number;
   readonly retryAtMs: number;
   /** Identifies what was ordered. */
@@ -16,7 +16,7 @@ export interface FailedOrders {
 
 /** Let's Encrypt allows 5 failures in an hour for each host. */
 const delays = { delayMsMin: 15 * 60_000, delayMsMax: 24 * 60 * 60_000 };
-/** People correct their settings and want to see the effect at once. */
+/** Immediate retries after changed settings, because users want to see the effect of a correction at once. */
 const correctionsMax = 3;
 
 export function afterFailure(
@@ -30,7 +30,7 @@ export function afterFailure(
   return { count, retryAtMs: Math.max(nowMs + delayMs, notBeforeMs), asked };
 }
 
-/** 0 if it may be ordered now. */
+/** The delay until the certificate may be ordered again; 0 for now. */
 export function delayBeforeRetry(failed: FailedOrders | undefined, asked: string, nowMs: number): number {
   if (failed === undefined || (failed.asked !== asked && failed.count <= correctionsMax)) return 0;
   return Math.max(0, failed.retryAtMs - nowMs);

@@ -4,7 +4,7 @@ import { secretResource } from "../../../../api/kinds/secret.ts";
 import { parseOrRefuse } from "../../../../api/parse-object.ts";
 import { anIngress } from "../../contract/testing/ingresses.ts";
 import { afterFailure, delayBeforeRetry, readFailedOrders, writeFailedOrders } from "./failed-orders.ts";
-import { type CertificateWorld, planCertificate, secretFor } from "./plan.ts";
+import { type CertificateInputs, planCertificate, secretFor } from "./plan.ts";
 import { readIssuer } from "./read-issuer.ts";
 
 const hourMs = 60 * 60_000;
@@ -19,7 +19,7 @@ const createdAt = (hour: number) => ({ creationTimestamp: `2026-01-01T0${hour}:0
 const site = (hosts: readonly string[], metadata: object = {}) =>
   anIngress("site", { tls: [{ hosts, secretName: "site" }] }, { annotations: ordered, ...createdAt(2), ...metadata });
 
-const worldOf = (given: Partial<CertificateWorld>): CertificateWorld => ({
+const worldOf = (given: Partial<CertificateInputs>): CertificateInputs => ({
   key: "default/site",
   ingresses: [site(["a.example.org"])],
   issuer: () => ({ kind: "usable", issuer }),

@@ -11,15 +11,15 @@ import type { ReadIssuer } from "./read-issuer.ts";
 
 /** On a Secret that Bramble made: the directory of the authority that has issued the certificate. */
 const authorityAnnotation = "bramble.io/certificate-authority";
-/** On such a Secret: the version of its data. If a person has changed them, the Secret is theirs. */
+/** On such a Secret: the version of its data. If a user changes the data, Bramble no longer manages the Secret. */
 const contentAnnotation = "bramble.io/certificate-version";
 
-/** The board's clock may be set meanwhile. */
+/** Maximum time between checks, because the board's clock may be changed meanwhile. */
 const recheckMsMax = 12 * 60 * 60_000;
 const millisecondsMin = 1_000;
 
-/** Everything that concerns the certificate of one Secret. */
-export interface CertificateWorld {
+/** The inputs for planning the certificate of one Secret. */
+export interface CertificateInputs {
   /** `<namespace>/<name>` of the Secret. */
   readonly key: string;
   /** All Ingresses that the boards serve. */
@@ -33,7 +33,7 @@ export interface CertificateWorld {
 }
 
 export type CertificatePlan =
-  /** Undefined if only a change can make another look necessary. */
+  /** `recheckMs` is undefined if only a change can require another check. */
   | { readonly kind: "wait"; readonly recheckMs: number | undefined }
   /** A person has to change something. */
   | { readonly kind: "refuse"; readonly reason: string }
@@ -44,12 +44,12 @@ export function ingressesFor(key: string, ingresses: readonly Ingress[]): readon
   return ingresses.filter((ingress) => secretsOrderedFor(ingress).includes(key)).sort(byAge);
 }
 
-/** `<namespace>/<name>` of each. */
+/** `<namespace>/<name>` of each Secret for which the Ingress orders a certificate. */
 export function secretsOrderedFor(ingress: Ingress): readonly string[] {
   return orderedCertificates(ingress).map(({ secretName }) => `${ingress.metadata.namespace ?? ""}/${secretName}`);
 }
 
-export function planCertificate(world: CertificateWorld): CertificatePlan {
+export function planCertificate(world: CertificateInputs): CertificatePlan {
   const { key, secret, facts, failed, nowMs } = world;
   const wanting = ingressesFor(key, world.ingresses);
   const wanted = wanting.flatMap((ingress) =>
@@ -86,7 +86,7 @@ function waitFor(delayMs: number): CertificatePlan {
   return { kind: "wait", recheckMs: Math.min(recheckMsMax, Math.max(millisecondsMin, delayMs)) };
 }
 
-/** After two thirds of its life, as authorities recommend. */
+/** A certificate is renewed after two thirds of its lifetime, as authorities recommend. */
 export function renewalMsOf({ validFromMs, validUntilMs }: CertificateFacts): number {
   return validFromMs + ((validUntilMs - validFromMs) * 2) / 3;
 }
@@ -100,7 +100,7 @@ function isMadeFor(
   return metadata.annotations?.[authorityAnnotation] === directory && hosts.every((host) => facts.hosts.includes(host));
 }
 
-/** Whoever has a certificate for a host can pretend to be it, so an Ingress gets none for the site of another namespace. */
+/** An Ingress gets no certificate for another namespace's host, because it could then impersonate that host. */
 function hostFault(key: string, hosts: readonly string[], ingresses: readonly Ingress[]): string | undefined {
   if (hosts.length === 0 || hosts.includes(anyHost))
     return "a certificate needs a name: list the hosts under spec.tls.hosts";
@@ -125,7 +125,7 @@ function isOfCertManager(annotation: string): boolean {
   return /^(cert-manager\.io\/(cluster-)?issuer|kubernetes\.io\/tls-acme)$/.test(annotation);
 }
 
-/** Made by Bramble, and not changed by anybody else. */
+/** Whether Bramble created the Secret and nobody else has changed it. */
 function isOwnSecret({ metadata, data }: Secret): boolean {
   return metadata.annotations?.[contentAnnotation] === contentVersion(data ?? {});
 }

@@ -27,13 +27,13 @@ import {
 } from "./plan.ts";
 import { issuerNamespace, readIssuer } from "./read-issuer.ts";
 
-/** The Secret with the key of the fleet's account, which all authorities know it by. */
+/** The Secret with the fleet's ACME account key, which is used for all authorities. */
 const account = { namespace: issuerNamespace, name: "acme-account" };
 const accountField = "account.key";
 /** The ConfigMap with the failed orders, by `<namespace>.<name>` of the Secrets. */
 const failures = { namespace: issuerNamespace, name: "certificate-orders" };
 
-/** A manifest often brings an Ingress, its Secret and its issuer together. */
+/** Batching delay: a manifest often creates an Ingress, its Secret and its issuer together. */
 const gatherMs = 1_000;
 const clockCheckMs = 60_000;
 const atSameTime = 2;
@@ -41,7 +41,7 @@ const atSameTime = 2;
 interface OrderContext {
   /** `<namespace>/<name>` of the Secret. */
   readonly key: string;
-  /** As it was when the order was planned. */
+  /** The Secret as it was when the order was planned. */
   readonly secret: Secret | undefined;
   readonly wanting: readonly Ingress[];
   readonly accountKey: string;
@@ -95,9 +95,9 @@ export function ingressCertificatesController(
     if (plan.kind === "wait") return plan.recheckMs === undefined ? done : { kind: "after", delayMs: plan.recheckMs };
 
     const accountKey = await ensureAccount(signal);
-    await tellBoards(wanting, accountKey, signal);
+    await publishThumbprint(wanting, accountKey, signal);
     const boards = wanting.flatMap(({ status }) => (status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []));
-    // The boards' proxies answer the authority. When they listen, the Ingress's status changes.
+    // The boards' proxies answer the ACME challenge. The Ingress's status changes once they are listening.
     if (boards.length === 0) return done;
     return order(plan, { key, secret, wanting, accountKey, boards: Array.from(new Set(boards)) }, signal);
   }
@@ -141,8 +141,8 @@ export function ingressCertificatesController(
   }
 
   /**
-   * The order took a while. If a person has made or changed the Secret meanwhile, this is refused, and it stays. After all
-   * other refusals, such as that of a quota, the next order must wait, since authorities limit orders.
+   * If a user has created or changed the Secret during the order, the write is refused and their Secret stays. After
+   * any other refusal, such as a quota, the next order must wait, because authorities limit orders.
    */
   async function write(key: string, secret: Secret | undefined, next: Secret, signal: AbortSignal): Promise<Secret> {
     try {
@@ -169,8 +169,12 @@ export function ingressCertificatesController(
     return made;
   }
 
-  /** With the thumbprint, every board's proxy can answer the authority. */
-  async function tellBoards(wanting: readonly Ingress[], accountKey: string, signal: AbortSignal): Promise<void> {
+  /** Publishes the account's thumbprint, with which every board's proxy can answer ACME challenges. */
+  async function publishThumbprint(
+    wanting: readonly Ingress[],
+    accountKey: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const thumbprint = authority.thumbprintOf(accountKey);
     const all = Array.from(classes.cache.values());
     for (const each of new Set(wanting.map((ingress) => classOf(ingress, all)))) {
@@ -185,7 +189,7 @@ export function ingressCertificatesController(
     return readFailedOrders(configMaps.cache.get(objectKey({ metadata: failures }))?.data?.[fieldOf(key)]);
   }
 
-  /** `text` is null to forget. */
+  /** Records failed orders for a Secret. A null `text` deletes the record. */
   async function remember(key: string, text: string | null, signal: AbortSignal): Promise<void> {
     const data = { [fieldOf(key)]: text };
     if ((await client.find(configMapResource, failures, signal)) === undefined) {
@@ -219,7 +223,7 @@ export function ingressCertificatesController(
 
 const emptyFailures = { apiVersion: "v1", kind: "ConfigMap", metadata: failures } as const;
 
-/** `<namespace>.<name>`: a namespace has no dot. */
+/** `<namespace>.<name>`, which is unambiguous because a namespace has no dot. */
 function fieldOf(key: string): string {
   return key.replace("/", ".");
 }
@@ -228,7 +232,7 @@ function isIssuer(key: string): boolean {
   return key.startsWith(`${issuerNamespace}/`) && key !== objectKey({ metadata: failures });
 }
 
-/** The Secret differs from the one for which the certificate was ordered. */
+/** Whether the error means that the Secret has changed since the certificate was ordered. */
 function isOutdated(error: unknown): boolean {
   return isConflict(error) || isAlreadyExists(error) || isMissing(error);
 }

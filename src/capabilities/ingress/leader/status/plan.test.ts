@@ -4,7 +4,7 @@ import type { Service } from "../../../../api/kinds/service.ts";
 import { conditionsWith } from "../../../../api/services/lan-address.ts";
 import { makeNode, makeService, readyConditions } from "../../../../client/testing/objects.ts";
 import { aClass, anIngress, aRule } from "../../contract/testing/ingresses.ts";
-import { type IngressWorld, planIngresses } from "./plan.ts";
+import { type IngressInputs, planIngresses } from "./plan.ts";
 
 const makeBoard = (name: string, ports: string | undefined, labels = {}) =>
   makeNode(name, {
@@ -26,7 +26,7 @@ const services = new Map([
   named("address", "192.0.2.1"),
 ]);
 
-function worldOf(given: Partial<IngressWorld>): IngressWorld {
+function worldOf(given: Partial<IngressInputs>): IngressInputs {
   return {
     ingresses: [],
     classes: [

@@ -1,4 +1,4 @@
-/** Computes where Ingresses are reached, and what is wrong with them. */
+/** Computes the addresses and the problems of Ingresses. */
 
 import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
 import type { IngressClass } from "../../../../api/kinds/networking/ingress-class.ts";
@@ -25,7 +25,7 @@ import { externalServer, findServicePort } from "../../contract/service-port.ts"
 import { findSignInService } from "../../contract/sign-in-service.ts";
 import { classOfService, ingressServiceKey } from "../address/plan.ts";
 
-export interface IngressWorld {
+export interface IngressInputs {
   readonly ingresses: readonly Ingress[];
   readonly classes: readonly IngressClass[];
   readonly nodes: readonly Node[];
@@ -36,13 +36,13 @@ export interface IngressWorld {
 }
 
 export interface IngressPlan {
-  /** Those whose status changes. */
+  /** The Ingresses whose status changes. */
   readonly statuses: readonly { readonly ingress: Ingress; readonly status: Ingress["status"] }[];
   readonly problems: readonly IngressProblem[];
 }
 
 /** Ingresses of other controllers are left to them. */
-export function planIngresses(world: IngressWorld): IngressPlan {
+export function planIngresses(world: IngressInputs): IngressPlan {
   const byClass = Map.groupBy(world.ingresses, (ingress) => classOf(ingress, world.classes));
   const own = Array.from(byClass).flatMap(([ingressClass, ingresses]) =>
     isOwnClass(ingressClass) ? [{ ingressClass, ingresses: ingresses.toSorted(byAge) }] : [],
@@ -50,7 +50,7 @@ export function planIngresses(world: IngressWorld): IngressPlan {
   const statuses = own.flatMap(({ ingressClass, ingresses }) => {
     const serving = boardsServing(ingressClass, world.nodes);
     const service = world.service(ingressServiceKey(ingressClass.metadata.name));
-    // A person may have a Service of that name.
+    // A user may have created a Service of that name.
     const isForIngresses = service !== undefined && classOfService(service) !== undefined;
     const own = isForIngresses && serving.length > 0 ? lanAddressOf(service) : undefined;
     const statusWith = (boards: readonly Node[]) => {
@@ -74,8 +74,8 @@ export function planIngresses(world: IngressWorld): IngressPlan {
 }
 
 /**
- * The class's own address on the LAN in place of the boards', which follow it if none of them seems to be on that LAN: then
- * nobody may answer for it. The leader does not know the LAN's size; most have 256 addresses.
+ * The class's own LAN address replaces the boards' addresses. If no board seems to be on that LAN, it may be
+ * unreachable, so the boards' addresses follow it. The LAN's size is unknown here, and assumed to be 256 addresses.
  */
 function addressesOf(own: string | undefined, boards: readonly string[]): readonly string[] {
   if (own === undefined) return boards;
@@ -83,12 +83,12 @@ function addressesOf(own: string | undefined, boards: readonly string[]): readon
   return boards.some((address) => address.startsWith(lan)) ? [own] : [own, ...boards];
 }
 
-function classProblem(ingress: Ingress, { classes }: IngressWorld): readonly IngressProblem[] {
+function classProblem(ingress: Ingress, { classes }: IngressInputs): readonly IngressProblem[] {
   const message = missingClassMessage(ingress, classes);
   return message === undefined ? [] : [{ ingress, reason: "IngressClassNotFound", message }];
 }
 
-/** Those whose proxies listen for Ingresses of this class, and can reach pods. */
+/** The boards whose proxies listen for Ingresses of this class, and can reach pods. */
 export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>): readonly Node[] {
   return Array.from(nodes).filter((node) => {
     const { labels, annotations } = node.metadata;
@@ -97,7 +97,7 @@ export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>)
   });
 }
 
-function problemsOf(ingresses: readonly Ingress[], world: IngressWorld): readonly IngressProblem[] {
+function problemsOf(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
   const { routes, problems } = ingressRoutes(ingresses, ({ metadata }, name) =>
     guardsOfService(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
   );
@@ -114,7 +114,7 @@ function problemsOf(ingresses: readonly Ingress[], world: IngressWorld): readonl
 function accessProblems(
   route: IngressRoute,
   routes: readonly IngressRoute[],
-  world: IngressWorld,
+  world: IngressInputs,
 ): readonly IngressProblem[] {
   const { ingress, settings } = route;
   const { password, signIn } = settings.access;
@@ -132,7 +132,7 @@ function accessProblems(
     : [{ ingress, reason: "SignInUnusable", message: `${found.message}, which auth-url names` }];
 }
 
-function serviceProblem({ ingress, service }: IngressRoute, world: IngressWorld): IngressProblem | undefined {
+function serviceProblem({ ingress, service }: IngressRoute, world: IngressInputs): IngressProblem | undefined {
   const key = `${ingress.metadata.namespace ?? ""}/${service.name}`;
   const found = world.service(key);
   if (found === undefined)
@@ -157,10 +157,10 @@ function serviceProblem({ ingress, service }: IngressRoute, world: IngressWorld)
   };
 }
 
-function certificateProblem(ingress: Ingress, key: string, world: IngressWorld): IngressProblem | undefined {
+function certificateProblem(ingress: Ingress, key: string, world: IngressInputs): IngressProblem | undefined {
   const secret = world.secret(key);
   const instead = "browsers get a certificate that they do not trust, because";
-  // While it is ordered, there are events about that.
+  // A certificate that Bramble orders has its own events.
   const isOrdered = orderedCertificates(ingress).length > 0;
   if (secret === undefined)
     return isOrdered

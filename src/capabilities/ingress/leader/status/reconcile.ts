@@ -1,4 +1,4 @@
-/** Writes where Ingresses are reached, and records events about what is wrong with them. */
+/** Writes the addresses of Ingresses to their status, and records events about their problems. */
 import { ingressResource } from "../../../../api/kinds/networking/ingress.ts";
 import { ingressClassResource } from "../../../../api/kinds/networking/ingress-class.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
@@ -13,7 +13,7 @@ import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { planIngresses } from "./plan.ts";
 
 const key = "all";
-/** A manifest often brings an Ingress before its Service, and boards that start together are one change. */
+/** Batching delay: an Ingress often arrives before its Service, and boards often start together. */
 const gatherMs = 1000;
 
 /** `certificateFault`: why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */

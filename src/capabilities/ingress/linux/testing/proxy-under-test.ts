@@ -56,12 +56,12 @@ export interface AskOptions {
   readonly method?: string;
   readonly body?: string;
   readonly tls?: boolean;
-  /** Of the proxy. */
+  /** The proxy's address. */
   readonly address?: string;
 }
 
 export interface ServeOptions {
-  /** Of Services of the type ExternalName. */
+  /** The targets of ExternalName Services. */
   readonly externalNames?: Readonly<Record<string, string>>;
   readonly classes?: readonly IngressClass[];
   /** Changes the plan to one that no Ingress can ask for. */
@@ -78,7 +78,7 @@ export class ProxyUnderTest implements AsyncDisposable {
   /** By their address in the fleet. */
   readonly #pods = new Map<string, Server>();
 
-  /** Leads every name to the proxy, except those below `none`. */
+  /** Resolves every name to the proxy, except names below `none`. */
   readonly #names: TestNames;
 
   private constructor(address: string, directory: string, proxy: IngressProxy, names: TestNames) {
@@ -96,12 +96,12 @@ export class ProxyUnderTest implements AsyncDisposable {
     return started;
   }
 
-  /** Of its name server. */
+  /** The address of the test's name server. */
   get names(): string {
     return this.#names.address;
   }
 
-  /** As bramble does: the proxy itself goes on. */
+  /** Simulates a restart of bramble: the proxy itself keeps running. */
   async restart(): Promise<void> {
     await this.proxy?.stop();
     this.proxy = await IngressProxy.open({
@@ -159,7 +159,7 @@ export class ProxyUnderTest implements AsyncDisposable {
     });
   }
 
-  /** What comes back for these bytes until the proxy closes. */
+  /** Sends raw bytes, and returns everything received until the proxy closes the connection. */
   async send(text: string): Promise<string> {
     const socket = connect({ host: this.address, port: 80 });
     let answer = "";

@@ -1,4 +1,4 @@
-/** Debian's `pebble`: a certificate authority for tests, by the makers of Let's Encrypt. It checks orders as that does. */
+/** Runs Debian's `pebble`, a test certificate authority from Let's Encrypt that validates orders in the same way. */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -9,7 +9,7 @@ import { runCommand } from "../../../../platform/host/run-command.ts";
 export interface TestAuthorityOptions {
   /** A loopback address. */
   readonly address: string;
-  /** The name server by which it finds hosts. */
+  /** The name server with which the authority resolves hosts. */
   readonly names: string;
   /** Keys of customers' accounts by their ids. Without any, everybody may order. */
   readonly accounts?: Readonly<Record<string, string>>;
@@ -17,7 +17,7 @@ export interface TestAuthorityOptions {
 
 export class TestAuthority implements AsyncDisposable {
   readonly directory: string;
-  /** By which its server is verified. */
+  /** The CA certificate for verifying the authority's server. */
   readonly caBundle: string;
   readonly #process: ChildProcess;
   readonly #files: string;

@@ -10,7 +10,7 @@ export class TestNames {
     this.#socket = socket;
   }
 
-  /** It listens on `own`. */
+  /** Listens on the address `own`, and resolves hosts to `hostsAt`. */
   static async start(own: string, hostsAt: string): Promise<TestNames> {
     const socket = createSocket("udp4", (message, { port, address: asker }) => {
       const { id, questions = [] } = decode(message);

@@ -3,7 +3,7 @@ import type { UplinkUse } from "../../../../protocol/telemetry/node-telemetry.ts
 
 export type UplinkBytes = UplinkUse["bytes"];
 
-/** What the kernel has counted beyond the LAN, with headers. `mesh` and `control` are parts of `own`. */
+/** The kernel's counts of traffic beyond the LAN, including headers. `mesh` and `control` are parts of `own`. */
 export interface WireBytes {
   readonly own: number;
   readonly mesh: number;
@@ -11,13 +11,13 @@ export interface WireBytes {
   readonly forwarded: number;
 }
 
-/** What this process has counted in the same time, wherever it went. */
+/** This process's payload counts for the same period, for all destinations. */
 export interface PayloadBytes {
   readonly registry: number;
   readonly otherSite: number;
   readonly upload: number;
   readonly telemetry: number;
-  /** Uploads are streams, too. */
+  /** Includes uploads. */
   readonly streams: number;
 }
 
@@ -25,7 +25,7 @@ export const noWireBytes: WireBytes = { own: 0, mesh: 0, control: 0, forwarded: 
 export const noPayload: PayloadBytes = { registry: 0, otherSite: 0, upload: 0, telemetry: 0, streams: 0 };
 export const noBytes: UplinkBytes = { images: 0, fleet: 0, telemetry: 0, logs: 0, pods: 0, other: 0 };
 
-/** `isOwnHome`: the board's link ends at its own broker, so its measurements and streams are not what has crossed. */
+/** `isOwnHome`: the board connects to its own broker, so its measurements and streams do not cross the uplink. */
 export function byPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
   const upload = Math.min(wire.control, payload.upload);
   const logs = isOwnHome ? 0 : Math.min(wire.control - upload, Math.max(0, payload.streams - payload.upload));
@@ -44,10 +44,10 @@ export function totalOf(bytes: UplinkBytes): number {
   return Object.values(bytes).reduce((sum, each) => sum + each, 0);
 }
 
-/** A clock that shows less has not been set yet. */
+/** An earlier date means that the clock has not been set yet. */
 const earliestMonth = "2025";
 
-/** A new month begins at 0. Bytes from before the clock was set belong to the month that it then shows. */
+/** Adds bytes to the month's total, which starts at 0. Bytes from before the clock was set go to the new month. */
 export function withBytes({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs: number): UplinkUse {
   const now = new Date(nowMs).toISOString().slice(0, 7);
   const isOther = now !== month && now > earliestMonth;

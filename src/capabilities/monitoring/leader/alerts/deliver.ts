@@ -1,8 +1,8 @@
-/** Sends one message to a receiver, and says why it has not arrived. */
+/** Sends one message to a receiver, and explains a failed delivery. */
 
 import { messageOf } from "../../../../lib/errors.ts";
 import { type AlertReceiver, schemesOf } from "../../contract/alert-receiver.ts";
-import { type DestinationContext, withinTime } from "../destinations/destination-work.ts";
+import { type DestinationContext, withTimeout } from "../destinations/destination-work.ts";
 import { findDestination } from "../destinations/find-destination.ts";
 import type { Destination, WebAnswer } from "../ports.ts";
 import { alertmanagerRequest, jsonMessage, ntfyRequest, webhookRequest } from "./messages.ts";
@@ -18,7 +18,7 @@ const answerMsMax = 10_000;
 const pauseMsMax = 60 * 60_000;
 const alertmanagerPath = "/api/v2/alerts";
 
-/** Undefined if it has arrived. A heartbeat does not use `batch`. */
+/** Returns undefined on success. A heartbeat does not use `batch`. */
 export async function deliver(
   context: DestinationContext,
   { spec }: AlertReceiver,
@@ -27,7 +27,7 @@ export async function deliver(
 ): Promise<Failure | undefined> {
   try {
     const destination = findDestination(spec, schemesOf(spec.type), context);
-    return await withinTime(context.clock, answerMsMax, signal, (bounded) =>
+    return await withTimeout(context.clock, answerMsMax, signal, (bounded) =>
       send(context, spec, destination, batch, bounded),
     );
   } catch (thrown) {
@@ -71,7 +71,7 @@ function withAlertsPath(text: string): string {
 function failureOf({ status, location, retryAfter }: WebAnswer, nowMs: number): Failure | undefined {
   if (status >= 200 && status < 300) return undefined;
   if (status >= 300 && status < 400) {
-    // Its path may repeat a secret of ours.
+    // Show only the origin, because the redirect's path may contain a secret.
     const host = URL.parse(location ?? "")?.origin ?? "another path";
     return { cause: `it redirects to ${host}, which is not followed: name the final address` };
   }

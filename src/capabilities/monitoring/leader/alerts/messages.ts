@@ -11,7 +11,7 @@ const textLengthMax = 1_300;
 /** Alertmanager ends an alert by itself at its `endsAt`, which must not happen while an uplink is down. */
 const alertmanagerKeepsMs = 7 * 24 * 60 * 60_000;
 
-/** For webhooks and MQTT. */
+/** The message for webhooks and MQTT. */
 export function jsonMessage(fleet: string, batch: Batch): string {
   const { status, alerts } = batch;
   return JSON.stringify({
@@ -75,7 +75,7 @@ function textOf({ status, alerts }: Batch): string {
   return [...parts, ...(parts.length < alerts.length ? [`and ${alerts.length - parts.length} more`] : [])].join("\n");
 }
 
-/** RFC 2047 for what is not plain ASCII, or could be taken for that encoding. */
+/** Encodes text by RFC 2047 if it is not plain ASCII, or could be mistaken for that encoding. */
 function headerText(text: string): string {
   if (/^[ -~]*$/.test(text) && !text.includes("=?")) return text;
   return `=?UTF-8?B?${btoa(String.fromCharCode(...new TextEncoder().encode(text)))}?=`;

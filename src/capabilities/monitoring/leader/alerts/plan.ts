@@ -26,13 +26,13 @@ export interface AlertPlan {
   readonly againMs: number;
 }
 
-/** A problem that ends sooner is no alert: a board changes its voter, a pod is restarted once. */
+/** A shorter problem raises no alert, such as a board that changes its voter, or a single pod restart. */
 const lastsMs = 15_000;
-/** When one alert begins, those that have lasted this long come along: the boards of a site are missed seconds apart. */
+/** When an alert starts, other problems of this age join it: a site's boards are reported lost seconds apart. */
 const joinsMs = 4_000;
-/** Each for boards, for all other open alerts, and for ended ones that wait to be delivered. */
+/** Applies separately to board alerts, other open alerts, and ended alerts that await delivery. */
 const alertsMax = 100;
-/** The alert that stands for all that exceed the limit. */
+/** The key of the single alert that summarizes all alerts beyond the limit. */
 const overflow = "more";
 
 export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan {
@@ -51,7 +51,7 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
   const { taken, left } = withinLimits(due, open);
   const more = left.length > 0 && !open.has(overflow) ? [[overflow, overflowProblem(left)] as const] : [];
 
-  // The alert for the overflow ends with the next other one, or at once if it is the last.
+  // The overflow alert ends together with the next other alert, or at once if it is the last.
   const overflowMs = left.length > 0 ? undefined : open.size > 1 ? joinsMs : endMs;
   const absences = new Map(
     known
@@ -59,7 +59,9 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
       .map((alert) => [alert, alert.problem === overflow ? overflowMs : absenceMs(alert, view)]),
   );
   const isEnding = absences.values().some((ms) => ms !== undefined && ms >= endMs);
-  const after = known.map((alert) => (isEnding && (absences.get(alert) ?? 0) >= joinsMs ? ended(alert, nowMs) : alert));
+  const after = known.map((alert) =>
+    isEnding && (absences.get(alert) ?? 0) >= joinsMs ? endedAlert(alert, nowMs) : alert,
+  );
 
   const delays = [
     silenceMs,
@@ -67,7 +69,7 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
     ...absences.values().map((ms) => (ms === undefined ? 0 : endMs - ms)),
   ];
   return {
-    alerts: [...withoutOldest(after), ...[...taken, ...more].map(([key, problem]) => begun(key, problem, view))],
+    alerts: [...withoutOldest(after), ...[...taken, ...more].map(([key, problem]) => startedAlert(key, problem, view))],
     againMs: delays.filter((ms) => ms > 0).reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY),
   };
 }
@@ -91,7 +93,7 @@ function isWanted(
   );
 }
 
-/** Failing pods must not crowd out a board that is lost. */
+/** Limits boards and other problems separately, so that failing pods cannot hide a lost board. */
 function withinLimits(due: readonly Entry[], open: ReadonlySet<string>) {
   const isOfBoard = (key: string) => key.startsWith("node.");
   const taken: Entry[] = [];
@@ -120,7 +122,7 @@ function overflowProblem(left: readonly Entry[]): Problem {
   };
 }
 
-/** For how long the alert's problem has been absent; undefined while it lasts, or may last unseen. */
+/** How long the alert's problem has been absent; undefined while it persists, or may persist unobserved. */
 function absenceMs(
   { problem: key, node }: Alert,
   { problems, isHeard, beganMs, monotonicMs }: AlertView,
@@ -132,19 +134,19 @@ function absenceMs(
   return monotonicMs - (problem?.goneMs ?? beganMs);
 }
 
-function begun(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {
+function startedAlert(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {
   const { severity, title, advice, impact, node, namespace, firstSeenMs } = problem;
   const startsAt = formatTime(nowMs - (monotonicMs - firstSeenMs));
   const id = `${Math.floor(nowMs / 1000).toString(36)}-${fnv1a(key).toString(36)}`;
   return { id, problem: key, severity, title, advice, impact, node, namespace, startsAt };
 }
 
-function ended(alert: Alert, nowMs: number): Alert {
+function endedAlert(alert: Alert, nowMs: number): Alert {
   // Alertmanager refuses an end before the beginning, which a clock that was set back would give.
   return { ...alert, endsAt: formatTime(Math.max(nowMs, parseTime(alert.startsAt) ?? 0)) };
 }
 
-/** Of incidents that began and ended while the receiver was unreachable, the oldest are given up. */
+/** Drops the oldest of the incidents that began and ended while the receiver was unreachable. */
 function withoutOldest(alerts: readonly Alert[]): readonly Alert[] {
   const dropped = new Set(
     alerts.filter(({ endsAt, isSent }) => endsAt !== undefined && isSent !== true).slice(0, -alertsMax),
@@ -157,7 +159,7 @@ export interface Batch {
   readonly alerts: readonly Alert[];
 }
 
-/** The alerts of the next message. An incident is told to its end before a later one of the same problem begins. */
+/** The alerts of the next message. An incident's end is sent before a later incident of the same problem. */
 export function nextBatch(alerts: readonly Alert[]): Batch | undefined {
   const ends = alerts.filter(({ isSent, endsAt }) => isSent === true && endsAt !== undefined);
   if (ends.length > 0) return { status: "resolved", alerts: ends };

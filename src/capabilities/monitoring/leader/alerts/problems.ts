@@ -1,5 +1,7 @@
-/** Follows how long problems last. All entries of `attention` about one application are one problem, and an application
- * that only misses an offline board belongs to the problem of that board. Pure. */
+/**
+ * Tracks how long problems last. All `attention` entries about one application form one problem. An application that is
+ * degraded only by an offline board belongs to that board's problem. Pure.
+ */
 
 import { oneLine } from "../../../../lib/one-line.ts";
 import type { Attention } from "../../../../protocol/telemetry/news.ts";
@@ -10,17 +12,17 @@ import type { Alert, AlertSubject } from "../../contract/alert-receiver.ts";
 
 export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "impact" | "node" | "namespace"> {
   readonly about: readonly AlertSubject[];
-  /** Of the objects that it concerns. */
+  /** The namespaces of the affected objects. */
   readonly namespaces: readonly string[];
-  /** Of the boards that it occurs on; empty if it belongs to none. */
+  /** The affected boards; empty if the problem belongs to no board. */
   readonly nodes: readonly string[];
-  /** By the monotonic clock, like the next. */
+  /** Monotonic time, like `goneMs`. */
   readonly firstSeenMs: number;
-  /** Set while it is absent, but may still come back. */
+  /** Set while the problem is absent but may still return. */
   readonly goneMs?: number;
 }
 
-/** By what alerts call `problem`. */
+/** Keyed by the `problem` field of alerts. */
 export type Problems = ReadonlyMap<string, Problem>;
 
 /** A problem has ended when it has been absent for so long. */
@@ -40,8 +42,8 @@ const subjects: ReadonlyMap<string | undefined, AlertSubject> = new Map([
 ]);
 
 /**
- * `before` is undefined at a leader's first look. Its predecessor may have watched a problem for a while, so that one then
- * counts from its own date, though from no more than `endMs` ago: the date may be by a wrong clock.
+ * `before` is undefined on a new leader's first call. The previous leader may have seen a problem for a while, so the
+ * problem then counts from its own timestamp, but from at most `endMs` ago, in case that clock was wrong.
  */
 export function trackProblems(
   before: Problems | undefined,
@@ -89,7 +91,7 @@ export function trackProblems(
   return problems;
 }
 
-/** The failure of a version is news, even after an alert about its crashing pods. */
+/** A failed version gets its own alert, even after an alert about its crashing pods. */
 function keyOf(id: string, { namespace, application }: Attention): string {
   return application === undefined || id.startsWith("version.") ? id : applicationKey(namespace, application);
 }

@@ -20,11 +20,11 @@ import { type AlertView, afterDelivery, type Batch, nextBatch, planAlerts } from
 import { type Problems, trackProblems } from "./problems.ts";
 
 const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
-/** One failure may be an accident. */
+/** A single failure may be transient, and is not reported. */
 const failuresMin = 2;
-/** Alertmanager forgets its alerts when it restarts. */
+/** Alerts are resent at this interval, because Alertmanager forgets them when it restarts. */
 const reminderMs = 5 * 60_000;
-/** By then every board that measures at all has done so, also over a metered link. */
+/** Within this time every board that sends measurements has sent some, even over a metered link. */
 const measuredMsMax = 20 * 60_000;
 const never = Number.POSITIVE_INFINITY;
 
@@ -51,7 +51,7 @@ class AlertSender {
   #problems: Problems | undefined;
   #boards: Pick<AlertView, "isCordoned" | "isHeard"> = { isCordoned: () => false, isHeard: () => false };
   #failures = 0;
-  /** Like the next, by the monotonic clock. */
+  /** Monotonic time, like the next field. */
   #retryAtMs = 0;
   #sentMs = Number.MIN_SAFE_INTEGER;
   /** The settings with which the failures were counted. */
@@ -83,7 +83,7 @@ class AlertSender {
     this.#job.bell.ring();
   }
 
-  /** Does the next thing that is due, and resolves with the time until another one is. Throws `ApiError`. */
+  /** Runs the next due action, and resolves with the time until the following one. Throws `ApiError`. */
   async step(): Promise<number> {
     const { clock } = this.#context;
     const receiver = this.#job.current();
@@ -102,13 +102,13 @@ class AlertSender {
     return 0;
   }
 
-  /** How often the receiver gets a request without news. */
+  /** The interval at which the receiver gets a request although nothing has changed. */
   #repeatMs({ spec }: AlertReceiver, alerts: readonly Alert[]): number {
     if (spec.type === "heartbeat") return (spec.intervalSeconds ?? defaultHeartbeatSeconds) * 1000;
     return spec.type === "alertmanager" && alerts.length > 0 ? reminderMs : never;
   }
 
-  /** A corrected address is tried at once. */
+  /** Resets the backoff when the settings change, so that a corrected address is tried at once. */
   #noteSettings({ metadata, spec }: AlertReceiver): void {
     const secret = this.#context.secrets.get(`${destinationNamespace}/${spec.secretName}`);
     const settings = `${metadata.generation} ${secret?.metadata.resourceVersion}`;
@@ -127,7 +127,7 @@ class AlertSender {
     }
     this.#retryAtMs = clock.monotonicMs() + Math.max(failure.pauseMs ?? 0, backoffMs(retry, this.#failures, random));
     this.#failures += 1;
-    // Causes may take turns for a whole day, and each new one would be a write.
+    // Record a new cause only rarely: causes may alternate all day, and each change is a write.
     const isNews = this.#failures >= failuresMin && (this.#failures & (this.#failures - 1)) === 0;
     if (isNews || (failure.pauseMs ?? 0) > retry.delayMsMax) await this.#write(this.#delivery(failure.cause));
   }
@@ -144,7 +144,7 @@ class AlertSender {
     };
     let failure = await deliver(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
     if (failure === undefined && receiver.spec.type === "alertmanager") {
-      // Long enough for Alertmanager to pass it on.
+      // Long enough for Alertmanager to forward the test alert.
       const alerts = [{ ...alert, endsAt: formatTime(clock.nowMs() + reminderMs) }];
       failure = await deliver(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
     }

@@ -1,4 +1,4 @@
-/** What the leader's work for one receiver or broker gets, and how it waits and reports. */
+/** The context of the leader's job for one receiver or broker, and helpers for waiting and reporting. */
 
 import { withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
@@ -12,27 +12,27 @@ import type { Carrier } from "../ports.ts";
 import type { DestinationSources } from "./find-destination.ts";
 
 export interface DestinationContext extends Omit<LeaderContext, "clientAs" | "fail">, DestinationSources {
-  /** Its writes are fenced by the leader's term. */
+  /** A client whose writes are fenced by the leader's term. */
   readonly client: ApiClient;
   readonly carrier: Carrier;
 }
 
-/** The work for one object. It ends when that is deleted, or when this voter no longer leads. */
+/** The job for one object. It ends when the object is deleted, or when this voter no longer leads. */
 export interface DestinationJob<T> {
   /** The object as it is now. */
   current(): T;
   /** Resolves once `current` has the status. Throws `ApiError`, for example after a conflict. */
   writeStatus(next: T): Promise<void>;
-  /** Rings after each change of the object, of its Secret, or of a Service. */
-  readonly bell: Bell;
+  /** Signalled after each change of the object, of its Secret, or of a Service. */
+  readonly bell: WakeSignal;
   readonly signal: AbortSignal;
 }
 
-/** A silence ends by the wall clock, which may be set meanwhile. */
+/** Maximum wait: a silence ends by the wall clock, which may be changed meanwhile. */
 const waitMsMax = 10 * 60_000;
 
-/** Wakes a loop. A ring is kept until the loop waits again. */
-export class Bell {
+/** Wakes a loop. A signal is remembered until the loop next waits. */
+export class WakeSignal {
   #hasRung = false;
   #wake = () => {};
 
@@ -41,7 +41,7 @@ export class Bell {
     this.#wake();
   }
 
-  /** Resolves after a ring, or at the latest after `delayMs`, which may be infinite. */
+  /** Resolves when signalled, or after `delayMs`, which may be infinite. */
   async wait(clock: Clock, delayMs: number): Promise<void> {
     if (!this.#hasRung) {
       const { promise, resolve } = Promise.withResolvers<void>();
@@ -70,7 +70,7 @@ export function withDelivery(conditions: Conditions, cause: string | undefined, 
 }
 
 /** Runs one attempt, which is aborted after `limitMs`. */
-export async function withinTime<T>(
+export async function withTimeout<T>(
   clock: Clock,
   limitMs: number,
   signal: AbortSignal,

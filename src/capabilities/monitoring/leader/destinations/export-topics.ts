@@ -1,6 +1,6 @@
 /**
- * Publishes the public topics on a user's own broker. All voters use one client id there, so the broker itself admits one
- * publisher at a time, and a last will says when there is none.
+ * Publishes the public topics on a user's own broker. All voters use the same client ID, so the broker admits only one
+ * publisher at a time, and the last will signals when there is none.
  */
 
 import { isConditionTrue } from "../../../../api/meta/condition.ts";
@@ -13,7 +13,7 @@ import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/dis
 import { brokerSchemes, deliveringCondition } from "../../contract/destination.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
 import type { BrokerSession, Destination } from "../ports.ts";
-import { type DestinationContext, type DestinationJob, withDelivery, withinTime } from "./destination-work.ts";
+import { type DestinationContext, type DestinationJob, withDelivery, withTimeout } from "./destination-work.ts";
 import { findDestination } from "./find-destination.ts";
 
 type Job = DestinationJob<TelemetryExport>;
@@ -25,9 +25,9 @@ interface Settings {
 
 const retry = { delayMsMin: 1_000, delayMsMax: 30_000 };
 const connectMsMax = 10_000;
-/** A connection that ends sooner has failed: two fleets with one name disconnect each other. */
+/** A shorter connection counts as a failure: two fleets with the same name keep disconnecting each other. */
 const stableMs = 60_000;
-/** A broker that restarts is back by then. */
+/** Failures before one is reported; enough for a broker to restart. */
 const failuresMin = 3;
 
 export async function exportTopics(context: DestinationContext, job: Job): Promise<void> {
@@ -48,7 +48,7 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
   }
 }
 
-/** Or why there are none. */
+/** Returns the settings, or why they are unusable. */
 function settingsOf(context: DestinationContext, job: Job): Settings | string {
   const { spec } = job.current();
   try {
@@ -66,7 +66,7 @@ async function publish(
   isSame: () => boolean,
 ): Promise<string | undefined> {
   const { clock, fleet, telemetry } = context;
-  const session = await withinTime(clock, connectMsMax, job.signal, (signal) => open(context, destination, signal));
+  const session = await withTimeout(clock, connectMsMax, job.signal, (signal) => open(context, destination, signal));
   const outlet = new BrokerOutlet({
     publishRetained: (topic, payload) => session.send(topic, payload, true),
     publish: (topic, payload) => session.send(topic, payload, false),
@@ -122,7 +122,7 @@ function isDelivering(job: Job): boolean {
   return isConditionTrue(job.current().status.conditions, deliveringCondition);
 }
 
-/** Resolves with whether the status has it now. */
+/** Writes the delivery condition. Resolves with whether the status now has it. */
 async function report({ clock, log }: DestinationContext, job: Job, cause: string | undefined): Promise<boolean> {
   const current = job.current();
   const status = { conditions: withDelivery(current.status.conditions, cause, clock.nowMs()) };

@@ -1,4 +1,4 @@
-/** Puts together where a receiver or a broker is, from its object, its Secret and the fleet's Services. Pure. */
+/** Resolves the address of a receiver or broker from its object, its Secret and the fleet's Services. Pure. */
 
 import type { Secret } from "../../../../api/kinds/secret.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
@@ -50,7 +50,7 @@ function textIn(secret: Secret | undefined, key: string): string | undefined {
   return textOfBytes(bytes).replace(/[\r\n]+$/, "") || undefined;
 }
 
-/** Only pods know the fleet's names, so `ntfy.default.svc` is looked up here. */
+/** Only pods can resolve the fleet's DNS names, so a name like `ntfy.default.svc` is looked up here. */
 function serviceAddress(host: string, services: DestinationSources["services"]): string | undefined {
   const [name, namespace, svc, ...domain] = host.toLowerCase().split(".");
   if (svc !== "svc" || !["", clusterDomain].includes(domain.join("."))) return undefined;

@@ -8,29 +8,29 @@ import type { SharedInformers } from "../../../../client/shared-informers.ts";
 import { alertReceiverResource } from "../../contract/alert-receiver.ts";
 import { type DestinationSpec, destinationNamespace } from "../../contract/destination.ts";
 import { telemetryExportResource } from "../../contract/telemetry-export.ts";
-import { Bell, type DestinationContext, type DestinationJob } from "./destination-work.ts";
+import { type DestinationContext, type DestinationJob, WakeSignal } from "./destination-work.ts";
 
 export interface ServeOptions extends Omit<DestinationContext, "secrets" | "services" | "carrier"> {
-  /** They run already, and have all kinds that telemetry asks for. */
+  /** Running informers that cover all kinds that telemetry needs. */
   readonly informers: SharedInformers;
   readonly openCarrier: () => Promise<DestinationContext["carrier"]>;
-  /** Called with a bug. */
+  /** Called with an unexpected error (a bug). */
   readonly fail: (error: unknown) => void;
 }
 
-type Destined = ApiObject & { readonly spec: DestinationSpec };
+type DestinationObject = ApiObject & { readonly spec: DestinationSpec };
 type Work<T> = (context: DestinationContext, job: DestinationJob<T>) => Promise<void>;
 
-/** Ends with the signal. */
+/** Runs until `signal` aborts. */
 export async function serveDestinations(options: ServeOptions, signal: AbortSignal): Promise<void> {
-  // Before that, every problem would seem to have ended.
+  // Before the caches are synced, every problem would seem to have ended.
   await options.informers.whenSynced(signal).catch(() => {});
   if (signal.aborted) return;
   serveEach(options, alertReceiverResource, async () => (await import("../alerts/send-alerts.ts")).sendAlerts, signal);
   serveEach(options, telemetryExportResource, async () => (await import("./export-topics.ts")).exportTopics, signal);
 }
 
-function serveEach<T extends Destined>(
+function serveEach<T extends DestinationObject>(
   options: ServeOptions,
   resource: Resource<T>,
   load: () => Promise<Work<T>>,
@@ -49,7 +49,7 @@ function serveEach<T extends Destined>(
   signal.addEventListener("abort", unsubscribe, { once: true });
 }
 
-async function runJob<T extends Destined>(
+async function runJob<T extends DestinationObject>(
   options: ServeOptions,
   resource: Resource<T>,
   first: T,
@@ -61,7 +61,7 @@ async function runJob<T extends Destined>(
   const secrets = informers.for(secretResource);
   const services = informers.for(serviceResource);
   const [work, carrier] = await Promise.all([load(), options.openCarrier()]);
-  const bell = new Bell();
+  const bell = new WakeSignal();
   const current = () => own.cache.get(first.metadata.name) ?? first;
   const subscriptions = [
     own.onChange(({ key }) => key === first.metadata.name && bell.ring()),

@@ -1,4 +1,4 @@
-/** One board with the pods of the DaemonSet `sensor`, whose images behave as their tags say. The test plays the leader. */
+/** One board running the DaemonSet `sensor`. Image tags select each pod's behaviour, and the test acts as leader. */
 import { setTimeout as pause } from "node:timers/promises";
 import { vi } from "vitest";
 import { label } from "../../../../agent/pod/observed-pod.ts";
@@ -56,7 +56,7 @@ export async function rolloutBench() {
     boots: 0,
     /** The most containers of the application that ever ran at once. */
     runningMax: 0,
-    /** Pulls wait for it. */
+    /** Pulls wait for this promise. */
     download: Promise.resolve(),
     pulls: [] as { readonly image: string; readonly signal: AbortSignal }[],
   };
@@ -117,7 +117,7 @@ export async function rolloutBench() {
     clock.advance(stepMs);
   }
 
-  /** Resolves with the virtual time that it took. */
+  /** Waits until `holds` returns true. Resolves with the virtual time that passed. */
   async function until(what: string, holds: () => boolean, limitMs = 300_000): Promise<number> {
     const startMs = clock.nowMs();
     while (isOff || !holds()) {

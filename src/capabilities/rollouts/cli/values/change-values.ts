@@ -59,7 +59,7 @@ export function parseAssignments(words: readonly string[], files: readonly strin
   return changes;
 }
 
-/** Byte for byte, as `kubectl create configmap --from-file` does. */
+/** Reads the file byte for byte, as `kubectl create configmap --from-file` does. */
 function readValueFile(path: string): Uint8Array {
   const bytes = new Uint8Array(contentBytesMax + 1);
   let length = 0;

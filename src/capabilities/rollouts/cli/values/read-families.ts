@@ -25,14 +25,16 @@ const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
 /** `configmap/sensor` */
 export const shownValues = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
 
-/** All of the namespace, by name. A user who may not read Secrets gets the ConfigMaps, and a warning. */
+/** Reads all families of the namespace, by name. A user who may not read Secrets gets ConfigMaps and a warning. */
 export async function readFamilies(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
   const client = new ApiClient(session.api);
   const options = { namespace: session.namespace ?? "default" };
   const families: NamedFamily[] = [];
-  if (only !== "Secret") families.push(...grouped("ConfigMap", (await client.list(configMapResource, options)).items));
+  if (only !== "Secret")
+    families.push(...groupIntoFamilies("ConfigMap", (await client.list(configMapResource, options)).items));
   try {
-    if (only !== "ConfigMap") families.push(...grouped("Secret", (await client.list(secretResource, options)).items));
+    if (only !== "ConfigMap")
+      families.push(...groupIntoFamilies("Secret", (await client.list(secretResource, options)).items));
   } catch (error) {
     if (only !== undefined || !isForbidden(error)) throw error;
     session.io.err("Warning: Secrets are left out, because your roles do not allow listing them\n");
@@ -86,7 +88,7 @@ function isForbidden(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "Forbidden";
 }
 
-function grouped(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
+function groupIntoFamilies(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
   const byName = new Map(objects.map((object) => [object.metadata.name, object]));
   const groups = Map.groupBy(objects, (object) => baseNameOf(object) ?? object.metadata.name);
   return Array.from(groups, ([name, members]) => ({

@@ -1,4 +1,4 @@
-/** `bramble values show`: all variants with their keys, or what one board gets and from where. */
+/** `bramble values show`: lists all variants with their keys, or one board's values with their sources. */
 
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "../../../../cli/output.ts";

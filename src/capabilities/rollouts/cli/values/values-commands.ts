@@ -21,7 +21,7 @@ export function addValuesCommands(program: Command, open: Open): void {
     .action(async (object: string | undefined, flags: Flags & ShowFlags) =>
       showValues(await open(flags), object, flags),
     );
-  changing(values.command("set").description("set values for one board or group"))
+  addChangeOptions(values.command("set").description("set values for one board or group"))
     .argument("[values...]", "KEY=VALUE")
     .option(
       "--from-file <key=file>",
@@ -32,14 +32,16 @@ export function addValuesCommands(program: Command, open: Open): void {
       const changes = parseAssignments(words, flags.fromFile ?? []);
       await changeValues(await open(flags), object, changes, flags);
     });
-  changing(values.command("unset").description("remove values of one board or group, so that wider ones apply again"))
+  addChangeOptions(
+    values.command("unset").description("remove values of one board or group, so that wider ones apply again"),
+  )
     .argument("<keys...>")
     .action(async (object: string, keys: string[], flags: Flags & ChangeFlags) =>
       changeValues(await open(flags), object, new Map(keys.map((key) => [key, undefined])), flags),
     );
 }
 
-function changing(command: Command): Command {
+function addChangeOptions(command: Command): Command {
   return namespacedCommand(command)
     .argument("<object>", objectText)
     .addOption(new Option("--board <board>", "for this board").conflicts("group"))

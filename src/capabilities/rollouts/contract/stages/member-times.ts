@@ -1,6 +1,6 @@
 /**
- * For how long each member has been as it is, by the leader's monotonic clock. A new leader begins again, except with
- * pods whose times are plausible: otherwise a stage of a day would never end in a fleet that loses power each night.
+ * Tracks how long each member has been in its state, by the leader's monotonic clock. A new leader restarts the timers,
+ * unless a pod's timestamps are plausible: otherwise a day-long stage would never survive nightly power cuts.
  */
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
@@ -8,11 +8,11 @@ import { parseTime } from "../../../../api/meta/time.ts";
 import { type Member, obstacleOf, restartsOf } from "./member.ts";
 
 export interface Times {
-  /** For how long the containers of its pod have been ready, without a restart. */
+  /** How long the pod's containers have been ready without a restart. */
   readonly steadyMs: number;
-  /** For how long it has had an obstacle, in all, since it was last steady. */
+  /** Total time that the member has had an obstacle since it was last steady. */
   readonly lateMs: number;
-  /** For how long its board has been away, or back. */
+  /** Time since the member's board last disconnected or reconnected. */
   readonly presenceMs: number;
 }
 
@@ -23,7 +23,7 @@ export interface Moment {
 }
 
 interface Seen extends Times {
-  /** Names the pod and its containers' run, while they are ready. */
+  /** Identifies the pod and the current run of its containers, while they are ready. */
   readonly run: string | undefined;
   readonly isLate: boolean;
   readonly isAway: boolean;
@@ -34,7 +34,7 @@ export class MemberTimes {
   #atMs = 0;
   #seen = new Map<string, Seen>();
 
-  /** The times by the members' names. Must be called whenever one of them has changed. */
+  /** Returns the times by member name. Must be called whenever a member has changed. */
   observe(version: string, members: readonly Member[], { monotonicMs, nowMs }: Moment): ReadonlyMap<string, Times> {
     const passedMs = monotonicMs - this.#atMs;
     const isSame = this.#version === version;
@@ -67,7 +67,7 @@ export class MemberTimes {
   }
 }
 
-/** `Ready` itself is false while the board is away. */
+/** Does not use the `Ready` condition, which is false while the board is disconnected. */
 function readySince({ status }: Pod): string | undefined {
   const condition = findCondition(status.conditions, "ContainersReady");
   return condition?.status === "True" ? (condition.lastTransitionTime ?? "") : undefined;

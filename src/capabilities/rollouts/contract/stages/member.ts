@@ -9,13 +9,13 @@ import { crashedContainer, crashesMax, wentBackReason } from "../trial.ts";
 export interface Member {
   readonly name: string;
   readonly node: Node | undefined;
-  /** Whether its board is not Ready. */
+  /** Whether the member's board is not Ready. */
   readonly isAway: boolean;
-  /** Its pod of the version. */
+  /** The member's pod of the version being rolled out. */
   readonly pod: Pod | undefined;
-  /** Its pod of another version, also while that ends. */
+  /** The member's pod of another version, even if it is terminating. */
   readonly old: Pod | undefined;
-  /** Whether it should have a pod of the version by now, but none can be created. */
+  /** Whether the member should have a pod of the version by now, but none can be created. */
   readonly isMissing: boolean;
   /** Whether the version does not run on this board, although the good one does. */
   readonly isLeft: boolean;
@@ -23,7 +23,7 @@ export interface Member {
 
 export interface Cause {
   readonly words: string;
-  /** The container whose log may tell more. */
+  /** The container whose log may explain the failure. */
   readonly container?: string | undefined;
   readonly log?: string | undefined;
 }
@@ -41,7 +41,7 @@ export function failureOf({ pod }: Member): Cause | undefined {
   return { words, container: crashed.name };
 }
 
-/** What keeps the version from being Ready here, if that counts towards the deadline. Downloads and waits do not. */
+/** Why the version is not Ready here, if that counts towards the deadline. Downloads and waits do not count. */
 export function obstacleOf({ pod, old, isAway, isMissing }: Member, version: string): Cause | undefined {
   if (isAway) return undefined;
   if (pod !== undefined) return isPodReady(pod) ? undefined : podObstacle(pod);

@@ -8,19 +8,19 @@ import { defaultWaitSeconds, type RolloutStage } from "../rollout-policy.ts";
 import type { Member } from "./member.ts";
 import type { Times } from "./member-times.ts";
 
-/** A board reports what happened while it was away within this time after its return. */
+/** Time allowed for a reconnected board to report what happened while it was away. */
 const settleMs = 5_000;
 
 export interface Choice {
   /** The members that no earlier stage has, in the order in which they are taken. */
   readonly free: readonly Member[];
   readonly total: number;
-  /** Those that the stage had before. */
+  /** The members that the stage had before. */
   readonly chosen: ReadonlySet<string>;
   readonly hasPassed: boolean;
 }
 
-/** A stage with a `count` exchanges a board that went away before its turn for one that is there. */
+/** Chooses a stage's members. A stage with a `count` replaces a board that disconnected before its turn. */
 export function membersOf(
   { nodeSelector, count }: RolloutStage,
   { free, total, chosen, hasPassed }: Choice,
@@ -45,8 +45,8 @@ export function membersOf(
 }
 
 /**
- * A Deployment's replicas are taken in order, and only their number matters. A stage with a selector has as many as there
- * are old pods on its boards when it begins, or one if it has none but a pod could go there.
+ * A Deployment's replicas are taken in order, and only their number matters. A stage with a selector gets one replica
+ * per old pod on its boards when it begins, or one replica if they have no old pod but could run one.
  */
 export function replicasOf(
   stage: RolloutStage,
@@ -81,11 +81,11 @@ export interface Trial {
 }
 
 export interface StageProgress {
-  /** The members whose pod has been steady for long enough. */
+  /** The number of members whose pod has been steady for long enough. */
   readonly proved: number;
-  /** Members that are there, and have no Ready pod of the version. */
+  /** Connected members that have no Ready pod of the version. */
   readonly pending: readonly Member[];
-  /** Members that went away with the version, which may be the cause. The stage waits for them until the deadline. */
+  /** Members that disconnected with the version, perhaps because of it. The stage waits for them until the deadline. */
   readonly awaited: readonly Member[];
   /** Time until the next member is proved or no longer awaited; undefined if time alone changes nothing. */
   readonly recheckMs: number | undefined;
@@ -100,7 +100,7 @@ export function progressOf({ members, times, steadyMs, deadlineMs }: Trial): Sta
     const { pod, old, isAway, isLeft } = member;
     const time = times.get(member.name) ?? { steadyMs: 0, presenceMs: 0 };
     if (isAway) {
-      // Its pod counts as steady while nothing is heard of it.
+      // A pod counts as steady while its board is disconnected.
       const wasProved = pod !== undefined && time.steadyMs - time.presenceMs >= Math.max(steadyMs, settleMs);
       const isSuspect = pod !== undefined || (old !== undefined && isTerminating(old));
       if (!isSuspect || wasProved || time.presenceMs >= deadlineMs) continue;
@@ -119,7 +119,7 @@ export function waitSecondsOf({ waitSeconds = defaultWaitSeconds }: RolloutStage
   return waitSeconds;
 }
 
-/** A stage in which the version fails everywhere has proved nothing, however many failures it bears. */
-export function bears({ maxFailures = 0 }: RolloutStage, failures: number, members: number): boolean {
+/** Whether the stage tolerates this many failures. It never tolerates a failure on all of its members. */
+export function toleratesFailures({ maxFailures = 0 }: RolloutStage, failures: number, members: number): boolean {
   return failures === 0 || (failures < members && failures <= (scaledValue(maxFailures, members, "down") ?? 0));
 }

@@ -1,4 +1,4 @@
-/** Judges a policy's hours for switching on the leader: by its own clock, in the zone of each board. Pure. */
+/** Evaluates a policy's switch hours on the leader, with the leader's clock and each board's time zone. Pure. */
 import type { Node } from "../../../../api/kinds/node.ts";
 import { isTimeZone, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
@@ -8,7 +8,7 @@ import { timeZoneAnnotation, waitForHours } from "../next-version.ts";
 export type ClosedFor = (node: Node | undefined) => string | undefined;
 
 /** `nowMs` is undefined while the clock may be wrong. */
-export function closedBy(
+export function switchHoursCheck(
   hours: RolloutHours | undefined,
   nowMs: number | undefined,
   zones: TimeZones,

@@ -1,4 +1,4 @@
-/** What a workload's annotations and its RolloutPolicy ask of a rollout. Pure. */
+/** The rollout settings from a workload's annotations and its RolloutPolicy. Pure. */
 
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import { approvedAnnotation, autoRollbackAnnotation, flagOf, pausedAnnotation, policyNameOf } from "../annotations.ts";

@@ -1,11 +1,11 @@
-/** A ConfigMap or Secret with its variants, for those who list objects and have no cache: commands, the dashboard, admission. */
+/** A family: a ConfigMap or Secret with its variants. For code without a cache: commands, dashboard, admission. */
 import { bytesOfBase64 } from "../../../../api/meta/base64.ts";
 import { type Entry, entriesOf, rankOf, resolveValues } from "./resolve.ts";
 import { appliesTo, type Board, selectionOf, selectorOf, type Values } from "./variant.ts";
 import { type VariantFault, variantFaults } from "./variant-faults.ts";
 
 export interface Family {
-  /** Undefined if only variants of it exist. */
+  /** Undefined if the base object does not exist. */
   readonly base: Values | undefined;
   readonly variants: readonly Values[];
 }
@@ -26,14 +26,14 @@ export function faultsOf(
   return variantFaults(variant, base, selected, (found, board) => resolveValues(found, variants, board));
 }
 
-/** Each fault once, although a tie concerns two variants. With `board`, only faults of the variants that select it. */
+/** Lists each fault once, although a tie involves two variants. With `board`, only for variants that select it. */
 export function familyFaults(family: Family, boards: readonly Board[], board?: Board): readonly string[] {
   const concerned = family.variants.filter((variant) => board === undefined || appliesTo(variant, board));
   const faults = concerned.flatMap((variant) => faultsOf(variant, family, board === undefined ? boards : [board]));
   return Array.from(new Set(faults.map(({ message }) => message)));
 }
 
-/** What the board gets, by key. */
+/** The values that the board gets, by key. */
 export function valuesOn({ base, variants }: Family, board: Board): readonly ShownValue[] {
   return base === undefined ? [] : shown(resolveValues(base, variants, board).entries);
 }
@@ -65,7 +65,7 @@ function textOf({ value, isBase64 }: Entry): string | undefined {
   return isBase64 ? utf8Of(bytesOfBase64(value)) : value;
 }
 
-/** Undefined for other bytes. A byte order mark stays. */
+/** Decodes UTF-8; undefined for invalid bytes. A byte order mark is kept. */
 export function utf8Of(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);

@@ -6,14 +6,14 @@ import { memoize } from "../../../../lib/memoize.ts";
 import { appliesTo, type Board, baseNameOf, reaches, selectionOf, type Values } from "./variant.ts";
 
 export interface Entry {
-  /** As stored. */
+  /** The value in its stored encoding. */
   readonly value: string;
   readonly field: "data" | "binaryData";
   readonly isBase64: boolean;
   readonly from: Values;
 }
 
-/** Two variants of the same reach give a key different values. */
+/** A conflict: two equally specific variants give a key different values. */
 export interface Tie {
   readonly key: string;
   readonly kept: Values;
@@ -22,10 +22,10 @@ export interface Tie {
 
 export interface Resolved {
   readonly base: Values;
-  /** Those that apply, from the weakest to the strongest. */
+  /** The variants that apply, from the lowest to the highest priority. */
   readonly variants: readonly Values[];
   readonly entries: ReadonlyMap<string, Entry>;
-  /** Only those that no narrower variant settles. */
+  /** The ties that no more specific variant overrides. */
   readonly ties: readonly Tie[];
   /** Variants that are left out, because the result would be larger than an object may be. */
   readonly oversized: readonly Values[];
@@ -41,8 +41,8 @@ export const entriesOf = memoize((from: Values): ReadonlyMap<string, Entry> => {
 });
 
 /**
- * `candidates` are variants of `base`. Where they tie or are too large together, the one that was changed last gives way:
- * so the edit that made the mistake has no effect, on every voter alike. A base that is a variant itself takes none.
+ * `candidates` are variants of `base`. If they tie or are too large together, the one changed last loses, so the faulty
+ * edit has no effect, on any voter. A base that is itself a variant gets no variants.
  */
 export function resolveValues(base: Values, candidates: readonly Values[], board: Board): Resolved {
   const matching = baseNameOf(base) === undefined ? candidates.filter((variant) => appliesTo(variant, board)) : [];
@@ -55,7 +55,7 @@ export function resolveValues(base: Values, candidates: readonly Values[], board
   }
 }
 
-/** The fields `data` and `binaryData` of the board's copy. */
+/** The fields `data` and `binaryData` as the board gets them. */
 export function contentOf({ entries }: Resolved): Pick<Values, "data" | "binaryData"> {
   const pairs = (field: Entry["field"]) =>
     Array.from(entries).flatMap(([key, entry]) => (entry.field === field ? [[key, entry.value] as const] : []));

@@ -124,7 +124,7 @@ function variantName(base: Values, variants: readonly Values[], selection: Selec
   return isTaken ? `${name}-${hashName(canonical(selection))}` : name;
 }
 
-/** Equal for selectors that differ only in order and spelling. */
+/** Normalizes a selector, so that order and spelling do not matter. */
 function canonical(selection: Selection | undefined): string {
   const parts = selection?.requirements.map(({ key, operator, values }) => `${key} ${operator} ${values.toSorted()}`);
   return parts?.sort().join(";") ?? "";

@@ -1,4 +1,4 @@
-/** Why a variant does not have the effect that it asks for. Warnings, events, commands and the dashboard share these texts. */
+/** Explains why a variant does not take effect. Warnings, events, commands and the dashboard share these texts. */
 import type { Resolved, Tie } from "./resolve.ts";
 import { baseNameOf, nodesAnnotation, parseSelection, selectorOf, type Values, variantOfLabel } from "./variant.ts";
 
@@ -18,7 +18,7 @@ export interface VariantFault {
 
 const namesMax = 5;
 
-/** `boards` are those that the variant selects; `resolve` returns what one of them gets of `base`. */
+/** `boards` are the boards that the variant selects; `resolve` returns the values of `base` for one of them. */
 export function variantFaults<B extends { readonly name: string }>(
   variant: Values,
   base: Values | undefined,
@@ -60,7 +60,7 @@ function withoutBase(variant: Values, base: Values | undefined): string {
     : `the variant ${name} has no effect, because ${wanted} is a variant itself: set the label ${variantOfLabel} to ${baseNameOf(base)}`;
 }
 
-/** Of the first pair of variants. */
+/** Describes the tie of the first pair of variants. */
 function tieMessage(ties: readonly (Tie & { readonly board: string })[]): string {
   const pairOf = ({ kept, ignored }: Tie) => `${kept.metadata.name} and ${ignored.metadata.name}`;
   const [[pair, same] = ["", []]] = Array.from(Map.groupBy(ties, pairOf)).sort(([a], [b]) => (a < b ? -1 : 1));

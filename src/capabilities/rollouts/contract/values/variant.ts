@@ -16,7 +16,7 @@ export const hostnameLabel = "kubernetes.io/hostname";
 export type ValuesKind = "ConfigMap" | "Secret";
 type Texts = Readonly<Record<string, string>>;
 
-/** What ConfigMaps and Secrets have in common. */
+/** The fields that ConfigMaps and Secrets have in common. */
 export interface Values {
   readonly kind: string;
   readonly metadata: {
@@ -55,7 +55,7 @@ export function selectorOf({ metadata }: Pick<Values, "metadata">): string {
   return ownValue(metadata.annotations, nodesAnnotation)?.trim() ?? "";
 }
 
-/** The selection, or why the text is none. */
+/** Returns the selection, or why the text is invalid. */
 export function parseSelection(text: string): Selection | { readonly mistake: string } {
   const parsed = parseLabelSelector(text);
   const example = `write a selector of the boards' labels, such as room=kitchen or ${hostnameLabel}=NAME`;

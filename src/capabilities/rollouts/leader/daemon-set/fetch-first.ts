@@ -17,9 +17,9 @@ import { answersAnnouncements, type NextVersion, nextVersionOrder, readinessOf }
 import { trialAnnotation, trialOrder, wentBackReason } from "../../contract/trial.ts";
 import type { TimedGate } from "../stages/gate.ts";
 
-interface Annotating {
+interface AnnotationChange {
   readonly pod: Pod;
-  /** `null` removes one. */
+  /** A `null` value removes the annotation. */
   readonly annotations: Readonly<Record<string, string | null>>;
 }
 
@@ -48,17 +48,20 @@ export function daemonSetRules(current: string, gate: TimedGate | undefined): Da
 }
 
 /** The changes to the annotations of the pods that the plan keeps. */
-export function planAnnotations({ boards, remove }: DaemonSetPlan, gate: TimedGate | undefined): readonly Annotating[] {
+export function planAnnotations(
+  { boards, remove }: DaemonSetPlan,
+  gate: TimedGate | undefined,
+): readonly AnnotationChange[] {
   const removed = new Set(remove);
   return boards.flatMap((board) => annotationsFor(board, gate)).filter(({ pod }) => !removed.has(pod));
 }
 
-/** A board that is away gets no new announcement, because its turn may be over when it returns. */
-function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly Annotating[] {
+/** A disconnected board gets no new announcement, because its turn may be over when it returns. */
+function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly AnnotationChange[] {
   const announced = isOutdated(board) ? announcedPod(board, gate) : undefined;
   return board.pods.flatMap((pod) => {
     const present = pod.metadata.annotations ?? {};
-    // A board may keep a pod that was deleted too late for the hours, for as long as the announcement stands.
+    // A board may keep a pod whose deletion arrived after the hours, for as long as the announcement exists.
     const stands = isTerminating(pod) && (gate?.hours === undefined || isStillDue(board, pod, gate));
     const next =
       pod === announced ? announcement(board, pod, gate) : stands ? present[nextVersionAnnotation] : undefined;
@@ -71,7 +74,7 @@ function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly
   });
 }
 
-/** Tells the board of a new pod whether the pod is on trial. */
+/** Annotates a new pod with whether it is on trial. */
 export function withTrial(pod: Pod, gate: TimedGate | undefined): Pod {
   const trial = trialText(gate, versionOfPod(pod));
   if (trial === undefined) return pod;
@@ -90,7 +93,7 @@ export function fetchTrouble(board: BoardView): string | undefined {
   return answers.find((answer) => answer?.reason === "FetchFailed" || answer?.reason === "FetchDelayed")?.message;
 }
 
-/** Undefined if the board is not asked. A pod that does not work loses nothing by an early end, unless there are hours. */
+/** The pod that gets the announcement, if any. A broken pod is replaced without one, unless the policy has hours. */
 function announcedPod(board: BoardView, gate: TimedGate | undefined): Pod | undefined {
   if (!answersAnnouncements(board.node)) return undefined;
   const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);

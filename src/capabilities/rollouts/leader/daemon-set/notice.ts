@@ -14,7 +14,7 @@ interface Notice {
   readonly pod: Pod | undefined;
 }
 
-/** One for the whole DaemonSet. It stays with its board for as long as that has trouble. */
+/** Plans the DaemonSet's single notice pod. It stays with one board for as long as that board cannot fetch. */
 export function planNotice(boards: readonly BoardView[], existing: readonly Pod[]): Notice | undefined {
   const notices = boards.flatMap((board): Notice | [] => {
     const { name, target } = board;

@@ -1,4 +1,4 @@
-/** What a rollout's state allows the workload's own controller to do. Pure. */
+/** A gate defines what a rollout's state allows the workload's own controller to do. Pure. */
 
 import type { RolloutHours } from "../../contract/hours.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
@@ -14,21 +14,21 @@ export interface Gate {
   /** Versions that were given up before they proved themselves. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
-  /** Whether the rollout has a deadline of its own, and waits on purpose or is about to be undone. */
+  /** Whether the rollout has its own deadline, and is either waiting deliberately or about to be undone. */
   readonly isProgressing: boolean;
   /** How many members may have the current version. */
   readonly admitted: number;
   /** The version that the member is to have. `hasCurrent`: whether it has a pod of the current version already. */
   targetOf(member: string, hasCurrent: boolean): string;
-  /** The version that the member has until its turn comes. */
+  /** The version that the member runs until its turn comes. */
   fallbackOf(member: string): string;
-  /** Whether the member's pod of this version is given up, and replaced at any hour, also during a pause. */
+  /** Whether the member's pod of this version is abandoned, and so replaced at any hour, even during a pause. */
   isGivenUp(member: string, version: string): boolean;
-  /** Whether a failure of this version here is still to be recorded. Its pod must stay until then. */
+  /** Whether a failure of this version on this member is not yet recorded. The pod must stay until it is. */
   awaitsVerdict(member: string, version: string): boolean;
-  /** Whether working pods stay as they are. */
+  /** Whether working pods must not be replaced. */
   readonly isHalted: boolean;
-  /** What a board must know about a pod of this version; undefined if the workload does not go back by itself. */
+  /** The trial settings for a pod of this version; undefined if the workload has no automatic rollback. */
   trialOf(version: string): Trial | undefined;
 }
 

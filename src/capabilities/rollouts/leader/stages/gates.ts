@@ -10,11 +10,11 @@ import type { LeaderContext } from "../../../../controllers/controller-extension
 import { policyNameOf } from "../../contract/annotations.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
-import { type ClosedFor, closedBy, nextMinuteInMs } from "../../contract/stages/switch-hours.ts";
+import { type ClosedFor, nextMinuteInMs, switchHoursCheck } from "../../contract/stages/switch-hours.ts";
 import { type Terms, termsOf } from "../../contract/stages/terms.ts";
 import { findRolloutState } from "../find-rollout-state.ts";
 import { gateOf, type TimedGate } from "./gate.ts";
-import { isGoverned, type Workload } from "./workload.ts";
+import { isUnderRollout, type Workload } from "./workload.ts";
 
 export class RolloutGates {
   readonly #states;
@@ -27,9 +27,9 @@ export class RolloutGates {
     this.#context = context;
   }
 
-  /** Undefined if the workload asks for none. While it is `pending`, its state is about to be written, and nothing may change. */
+  /** Undefined if the workload has no gate. `pending`: its state is about to be written, so nothing may change yet. */
   of(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
-    if (!isGoverned(workload)) return undefined;
+    if (!isUnderRollout(workload)) return undefined;
     const status = this.stateOf(workload)?.status;
     if (status?.version !== version()) return "pending";
     const terms = this.termsOf(workload);
@@ -40,7 +40,7 @@ export class RolloutGates {
     return findRolloutState(this.#states.cache, workload);
   }
 
-  /** The boards of the current stage, if the ReplicaSet's Deployment is in one with a selector. */
+  /** The boards of the current stage, if the ReplicaSet's Deployment is in a stage with a selector. */
   stageOf(set: ApiObject): { readonly version: string; readonly nodes: LabelSelector } | undefined {
     const owner = controllerOf(set);
     if (owner?.kind !== "Deployment") return undefined;
@@ -55,10 +55,10 @@ export class RolloutGates {
   }
 
   closedFor({ hours }: Terms): ClosedFor {
-    return closedBy(hours, this.#context.timeMs(), this.#context.timeZones);
+    return switchHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
-  /** Time until the hours must be looked at again; undefined if there are none. */
+  /** Time until the hours must be checked again; undefined if there are none. */
   hoursRecheckMs({ hours }: Pick<Terms, "hours">): number | undefined {
     return hours?.switch?.length ? nextMinuteInMs(this.#context.timeMs()) : undefined;
   }

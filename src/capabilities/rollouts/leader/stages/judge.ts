@@ -1,4 +1,4 @@
-/** Judges the rollout of one workload: joins its last state, its pods and the time that has passed. Without I/O. */
+/** Evaluates one workload's rollout from its last state, its pods and the elapsed time. Does no I/O. */
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
@@ -31,7 +31,7 @@ export class RolloutJudge {
     const begun =
       previous?.version === version ? previous : beginVersion({ previous, version, previousMembers, running });
     const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
-    // Outside the stages, a pod that cannot be created is one of the good version.
+    // Outside the stages, a pod that cannot be created belongs to the good version.
     const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
     const members = view
       .membersFor(version, status.good)

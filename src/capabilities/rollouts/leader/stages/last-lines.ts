@@ -7,7 +7,7 @@ import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 
 const linesMax = 10;
 const lineLengthMax = 200;
-/** Going back waits for the log. */
+/** Kept short, because the rollback waits for the log. */
 const timeoutMs = 3_000;
 
 /** Undefined if the log cannot be read soon. Never rejects. */

@@ -24,14 +24,14 @@ const causeLengthMax = 400;
 
 export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
-  if (status.version === status.good) return afterwards(snapshot);
-  // A first version gets another chance for as long as it stays: what it needs may come later.
+  if (status.version === status.good) return planLateFailures(snapshot);
+  // A first version is retried for as long as it is current: its dependencies may appear later.
   if (status.good === undefined) return onTrial({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
   return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : onTrial(snapshot);
 }
 
-/** A board may tell of a failure days later. It keeps the version that it went back to, and the others theirs. */
-function afterwards(snapshot: RolloutSnapshot): RolloutPlan {
+/** Handles failures that a board reports late, even by days. Each board keeps the version that it now runs. */
+function planLateFailures(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
   const late = snapshot.members.filter(({ pod }) => pod?.status.reason === wentBackReason);
   const found = newFailures({ ...snapshot, members: late }, () => status.earlier);
@@ -62,7 +62,7 @@ function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
       found,
       recheckMs: earliest([walk.recheckMs, ...deadlinesMs]),
     };
-  // Without going back, the failed pods stay for inspection.
+  // Without automatic rollback, the failed pods stay for inspection.
   if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
   const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
   const message = first && failureText(first, own.length - 1);

@@ -28,13 +28,13 @@ import type { Found } from "./plan.ts";
 import { StateWriter } from "./state-writer.ts";
 import { revisionMarks, undone } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
-import { type Holdings, isGoverned, type Workload, type WorkloadView } from "./workload.ts";
+import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } from "./workload.ts";
 
 /** Delay after changes of pods: each reconcile looks at all of them. */
 const gatherMs = 100;
 /** Deadlines may be longer than a timer can wait. */
 const recheckMsMax = 3_600_000;
-/** Of failures that are found together, so many get their logs. */
+/** Maximum number of logs to read for failures that are found together. */
 const logsMax = 3;
 
 export function rolloutControllers(
@@ -70,7 +70,7 @@ function rolloutController<T extends Workload>(
   { context, gates, boards, writer }: Shared,
   resource: Resource<T>,
   name: string,
-  viewOf: (workload: T, holdings: Holdings) => WorkloadView,
+  viewOf: (workload: T, holdings: CachedObjects) => WorkloadView,
 ): Controller {
   const { client, informers, clock } = context;
   const workloads = informers.for(resource);
@@ -82,7 +82,7 @@ function rolloutController<T extends Workload>(
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const workload = workloads.cache.get(key);
-    if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isGoverned(workload)) {
+    if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isUnderRollout(workload)) {
       judges.delete(key);
       if (workload !== undefined && !wantsRollout(workload)) await forget(workload, signal);
       return done;
@@ -98,7 +98,7 @@ function rolloutController<T extends Workload>(
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
     const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
     const status = await withLogs(plan.status, plan.found, signal);
-    // The state comes first: it closes the stages, and a new leader goes on from it.
+    // Write the state first: it closes the stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
     if (status.phase === "Stopped")
       await goBack(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
@@ -167,7 +167,7 @@ function rolloutController<T extends Workload>(
     if (mark !== undefined) await change({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
   }
 
-  /** Refused if somebody has changed the workload meanwhile. */
+  /** The write fails if the workload has changed meanwhile. */
   async function change(workload: T, signal: AbortSignal): Promise<void> {
     const written = await client.update(resource, workload, signal);
     await workloads.caughtUp(written.metadata.resourceVersion, signal);

@@ -5,7 +5,7 @@ import type { ControllerContext } from "../../../../client/controller-context.ts
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import type { RestartHolds } from "../values/restart/reconcile.ts";
 import type { RolloutGates } from "./gates.ts";
-import { isGoverned } from "./workload.ts";
+import { isUnderRollout } from "./workload.ts";
 
 export function restartHolds({ informers }: ControllerContext, gates: RolloutGates): RestartHolds {
   const nodes = informers.for(nodeResource);
@@ -13,7 +13,7 @@ export function restartHolds({ informers }: ControllerContext, gates: RolloutGat
   return {
     of(workload, pods) {
       const held = new Map<string, string>();
-      if (!isGoverned(workload)) return { held };
+      if (!isUnderRollout(workload)) return { held };
       const terms = gates.termsOf(workload);
       const closedFor = gates.closedFor(terms);
       const always = terms.isPaused

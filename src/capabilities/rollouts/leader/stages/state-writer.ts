@@ -1,4 +1,4 @@
-/** Writes a workload's RolloutState, and records the events that its changes mean. */
+/** Writes a workload's RolloutState, and records events for its changes. */
 
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
@@ -92,7 +92,7 @@ export class StateWriter {
   }
 }
 
-/** Without empty lists and absent fields, as it is stored. */
+/** Removes empty lists and absent fields, to match the stored form. */
 function compact(status: RolloutStatus): RolloutStatus {
   return JSON.parse(JSON.stringify(status, (_, value) => (value === "" || value?.length === 0 ? undefined : value)));
 }

@@ -1,4 +1,4 @@
-/** What going back writes: to the workload, and to the revision that has failed. Pure. */
+/** The changes that a rollback makes to the workload and to the failed revision. Pure. */
 
 import { changeCauseKey, failureAnnotation } from "../../../../api/rules/deployment/names.ts";
 import { undoneAnnotation } from "../../contract/annotations.ts";
@@ -26,7 +26,7 @@ export function undone<T extends Workload>(workload: T, good: Revision, { messag
 
 const causeMark = "undone, because ";
 
-/** The annotations that a revision lacks for `rollout history`; undefined if none. A version that is good after all loses them. */
+/** Annotation changes that a revision needs for `rollout history`, if any. They are removed if it proves good later. */
 export function revisionMarks({ version, object }: Revision, status: RolloutStatus): Annotations | undefined {
   const { [changeCauseKey]: cause = "", [failureAnnotation]: marked } = object.metadata.annotations ?? {};
   const [own = ""] = cause.split(causeMark).map((part) => part.replace(/; $/, ""));

@@ -1,4 +1,4 @@
-/** What becomes of a rollout's state when the workload's template changes. Pure. */
+/** Updates a rollout's state when the workload's template changes. Pure. */
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
@@ -7,7 +7,7 @@ import { type Member, restartsOf } from "../../contract/stages/member.ts";
 export interface VersionChange {
   readonly previous: RolloutStatus | undefined;
   readonly version: string;
-  /** The members as the previous version sees them. */
+  /** The members, computed for the previous version. */
   readonly previousMembers: readonly Member[];
   /** The number of Ready pods of each version that has pods. */
   readonly running: ReadonlyMap<string, number>;
@@ -16,8 +16,8 @@ export interface VersionChange {
 export function beginVersion(change: VersionChange): RolloutStatus {
   const { previous, version, running } = change;
   const isPromoted =
-    previous !== undefined && version !== previous.good && hasProvedEnough(previous, change.previousMembers);
-  const good = isPromoted ? previous.version : (previous?.good ?? mostReady(running, version));
+    previous !== undefined && version !== previous.good && countsAsGood(previous, change.previousMembers);
+  const good = isPromoted ? previous.version : (previous?.good ?? mostReadyVersion(running, version));
   const isUndone = previous?.phase === "Stopped" && version === good;
   const abandoned = [...(previous?.abandoned ?? []), ...(previous === undefined ? [] : [previous.version])];
   return {
@@ -33,18 +33,18 @@ export function beginVersion(change: VersionChange): RolloutStatus {
 }
 
 /**
- * A version that runs well everywhere is good when the next one comes, even if it has not been watched for long:
- * people expect to return to what they saw working.
+ * A version that runs well everywhere counts as good when the next one arrives, even after a short time: users expect a
+ * rollback to the version that they saw working.
  */
-function hasProvedEnough({ phase, failures = [], version }: RolloutStatus, members: readonly Member[]): boolean {
+function countsAsGood({ phase, failures = [], version }: RolloutStatus, members: readonly Member[]): boolean {
   const failed = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   const present = members.filter(({ name, isAway, isLeft }) => !isAway && !isLeft && !failed.has(name));
   const isWell = ({ pod }: Member) => pod !== undefined && isPodReady(pod) && restartsOf(pod) === 0;
   return phase === "Progressing" && present.length > 0 && present.every(isWell);
 }
 
-/** Without a proved version, the one that works in most places is the best to return to. */
-function mostReady(running: ReadonlyMap<string, number>, current: string): string | undefined {
+/** Without a proved version, the version with the most Ready pods is the best rollback target. */
+function mostReadyVersion(running: ReadonlyMap<string, number>, current: string): string | undefined {
   const others = Array.from(running).filter(([version, ready]) => version !== current && ready > 0);
   return others.sort(([, one], [, other]) => other - one)[0]?.[0];
 }

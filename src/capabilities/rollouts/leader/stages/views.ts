@@ -23,9 +23,13 @@ import { isBelowPartition } from "../../../../controllers/stateful-set/rollout.t
 import { isNoticePod } from "../../contract/notice-pod.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import { wentBackReason } from "../../contract/trial.ts";
-import type { Holdings, Revision, WorkloadView } from "./workload.ts";
+import type { CachedObjects, Revision, WorkloadView } from "./workload.ts";
 
-export function daemonSetView(set: DaemonSet, kept: readonly ControllerRevision[], holdings: Holdings): WorkloadView {
+export function daemonSetView(
+  set: DaemonSet,
+  kept: readonly ControllerRevision[],
+  holdings: CachedObjects,
+): WorkloadView {
   const current = templateHash(set);
   const revisions = kept.map((revision) => controllerRevision(revision, hashLabel));
   const pods = holdings.podsOf(set).filter((pod) => !isNoticePod(pod));
@@ -60,7 +64,7 @@ export function daemonSetView(set: DaemonSet, kept: readonly ControllerRevision[
 export function statefulSetView(
   set: StatefulSet,
   kept: readonly ControllerRevision[],
-  holdings: Holdings,
+  holdings: CachedObjects,
 ): WorkloadView {
   const revisions = kept.map((revision) => controllerRevision(revision, revisionHashLabel));
   const pods = holdings.podsOf(set);
@@ -84,8 +88,12 @@ export function statefulSetView(
   return { version: templateHash(set), revisions, pods, layout: { type: "pods" }, versionOf, membersFor };
 }
 
-/** A Deployment's pods have no identity. Its members are numbers, which the version's pods fill in the order of their age. */
-export function deploymentView(deployment: Deployment, sets: readonly ReplicaSet[], holdings: Holdings): WorkloadView {
+/** A Deployment's pods have no identity. Its members are numbered slots, which the version's pods fill by age. */
+export function deploymentView(
+  deployment: Deployment,
+  sets: readonly ReplicaSet[],
+  holdings: CachedObjects,
+): WorkloadView {
   const revisions = sets.map(replicaSetRevision);
   const pods = sets.flatMap(holdings.podsOf);
   const versionOf = (pod: Pod) =>
@@ -114,14 +122,14 @@ export function deploymentView(deployment: Deployment, sets: readonly ReplicaSet
   };
 }
 
-/** None for pods with claims, which stay with their volumes. */
+/** Empty for pods with PersistentVolumeClaims, which stay with their volumes. */
 function hostsOf(
   {
     spec: {
       template: { spec },
     },
   }: Deployment,
-  { nodes }: Holdings,
+  { nodes }: CachedObjects,
 ): readonly Node[] {
   if (spec.nodeName !== undefined || spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim))
     return [];
@@ -145,7 +153,7 @@ function memberOf(name: string, node: Node | undefined, pods: readonly Pod[], is
   };
 }
 
-function nodeOf(pod: Pod | undefined, { nodes }: Holdings): Node | undefined {
+function nodeOf(pod: Pod | undefined, { nodes }: CachedObjects): Node | undefined {
   return nodes.get(pod?.spec.nodeName ?? "");
 }
 

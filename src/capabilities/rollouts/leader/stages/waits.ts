@@ -1,4 +1,4 @@
-/** What a rollout waits for, in words. They change seldom, because each change is written. Pure. */
+/** Messages about what a rollout waits for. They should rarely change, because each change causes a write. Pure. */
 
 import { shortDuration } from "../../../../api/printing.ts";
 import { namesOf } from "../../../../controllers/boards-reached.ts";
@@ -46,7 +46,7 @@ export function pendingWait(
   };
 }
 
-export function noProof(subject: string, away: readonly string[]): Wait {
+export function untestedVersionWait(subject: string, away: readonly string[]): Wait {
   const why =
     away.length > 0
       ? `its boards are away (${namesOf(away)}); bring one back, or choose others`
@@ -54,7 +54,7 @@ export function noProof(subject: string, away: readonly string[]): Wait {
   return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
-export function leftOut(members: readonly Member[]): Wait {
+export function leftOutWait(members: readonly Member[]): Wait {
   const message = `no stage of the policy has ${namesOf(placesOf(members))}: label them, or add a last stage with only a name`;
   return { message, needsAttention: true };
 }

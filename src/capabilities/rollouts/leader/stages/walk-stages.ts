@@ -3,13 +3,20 @@ import type { RolloutStage } from "../../contract/rollout-policy.ts";
 import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { Times } from "../../contract/stages/member-times.ts";
-import { bears, hostsIn, membersOf, progressOf, replicasOf, waitSecondsOf } from "../../contract/stages/stages.ts";
+import {
+  hostsIn,
+  membersOf,
+  progressOf,
+  replicasOf,
+  toleratesFailures,
+  waitSecondsOf,
+} from "../../contract/stages/stages.ts";
 import { oneStage, type Terms } from "../../contract/stages/terms.ts";
-import { leftOut, noProof, pendingWait, placesOf, type Wait, waits } from "./waits.ts";
+import { leftOutWait, pendingWait, placesOf, untestedVersionWait, type Wait, waits } from "./waits.ts";
 import type { Layout } from "./workload.ts";
 
 export interface RolloutSnapshot {
-  /** Its `version` is the workload's current one. */
+  /** `status.version` is the workload's current version. */
   readonly status: RolloutStatus;
   readonly revision: number | undefined;
   readonly terms: Terms;
@@ -31,7 +38,7 @@ export type Walk = Outcome & { readonly stages: StageStatus[] };
 export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
   const { status, terms, members, layout } = snapshot;
   const begun = new Map(status.stages?.map((stage) => [stage.name, stage]));
-  const standstill = standstillOf(snapshot);
+  const standstill = haltReason(snapshot);
   if (standstill !== undefined) return { type: "waits", stages: status.stages ?? [], wait: standstill };
   const stages: StageStatus[] = [];
   let free = members;
@@ -48,7 +55,7 @@ export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string
     const own = layout.type === "replicas" ? replicasOf(stage, choice, layout.hosts) : membersOf(stage, choice);
     const hosts = layout.type === "replicas" ? hostsIn(stage, layout.hosts).map(({ metadata }) => metadata.name) : [];
     if (own.length === 0 && isFirst && hosts.length > 0)
-      return { type: "waits", stages, wait: noProof(subjectOf(stage, terms), hosts) };
+      return { type: "waits", stages, wait: untestedVersionWait(subjectOf(stage, terms), hosts) };
     if (own.length === 0 && (!isFirst || layout.type !== "boards")) continue;
     const wait = before === undefined ? entryWait(stage, snapshot) : undefined;
     if (wait !== undefined) return { type: "waits", stages, wait };
@@ -56,17 +63,17 @@ export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string
     free = free.filter((member) => !taken.has(member.name));
     const entry = { name, members: [...taken], ...(layout.type === "replicas" && { nodeSelector }) };
     const working = own.filter((member) => !failed.has(member.name));
-    if (!bears(stage, own.length - working.length, own.length))
+    if (!toleratesFailures(stage, own.length - working.length, own.length))
       return { type: "failed", stages: [...stages, entry], failed: taken };
     const isLast = free.length === 0;
     const outcome = choice.hasPassed && !isLast ? undefined : stageWait(stage, working, { isFirst, isLast }, snapshot);
     if (outcome !== undefined) return { ...outcome, stages: [...stages, entry] };
     stages.push({ ...entry, passed: true });
   }
-  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOut(free) };
+  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOutWait(free) };
 }
 
-function standstillOf({ status, terms, members }: RolloutSnapshot): Wait | undefined {
+function haltReason({ status, terms, members }: RolloutSnapshot): Wait | undefined {
   if (terms.missingPolicy !== undefined && status.good !== undefined) return waits.policy(terms.missingPolicy);
   return members.length === 0 ? waits.pods : undefined;
 }
@@ -94,7 +101,7 @@ function stageWait(
   const away = placesOf(members.filter(({ isAway }) => isAway));
   const wait =
     pendingWait(subject, progress, seconds, snapshot) ??
-    (isFirst && progress.proved === 0 ? noProof(subject, away) : undefined);
+    (isFirst && progress.proved === 0 ? untestedVersionWait(subject, away) : undefined);
   return wait && { type: "waits", wait, recheckMs: progress.recheckMs };
 }
 

@@ -1,4 +1,4 @@
-/** DaemonSets, Deployments and StatefulSets, as a rollout sees all of them. */
+/** A common view of DaemonSets, Deployments and StatefulSets for rollouts. */
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
@@ -11,8 +11,8 @@ import type { Governed } from "../../contract/stages/terms.ts";
 
 export type Workload = ApiObject & Governed & { readonly spec: { readonly template: PodTemplateSpec } };
 
-/** Stopping a DaemonSet changes its template, but is no version to try out. */
-export function isGoverned(workload: Workload): boolean {
+/** Stopping a DaemonSet changes its template, but that change is not rolled out as a version. */
+export function isUnderRollout(workload: Workload): boolean {
   return wantsRollout(workload) && workload.spec.template.spec.nodeSelector?.[stoppedLabel] === undefined;
 }
 
@@ -25,7 +25,7 @@ export interface Revision {
   template(): PodTemplateSpec;
 }
 
-/** What the members are. */
+/** How a workload's members are identified. */
 export type Layout =
   | { readonly type: "boards" | "pods" }
   /** `hosts`: the boards to which a new pod could go. */
@@ -42,7 +42,7 @@ export interface WorkloadView {
 }
 
 /** The cached objects that a view is made of. */
-export interface Holdings {
+export interface CachedObjects {
   readonly nodes: ReadonlyMap<string, Node>;
   podsOf(owner: ApiObject): readonly Pod[];
 }

@@ -1,4 +1,4 @@
-/** Admission of variants: whoever writes one changes its base on some boards, and needs the right to that. */
+/** Admission of variants. A variant changes its base on some boards, so its writer needs rights on the base. */
 import { ApiError } from "../../../../api/api-error.ts";
 import { isConfigMap, isSecret } from "../../../../api/kinds/kind-guards.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
@@ -48,12 +48,12 @@ export const checkVariantMarks: MutatingStep = (_, { resource, name, subresource
     return object;
   }
   const isSame = oldObject !== undefined && sameJson(marksOf(oldObject), marksOf(object));
-  const causes = isSame ? [] : markMistakes(name, base, selectorOf(object));
+  const causes = isSame ? [] : variantMarkErrors(name, base, selectorOf(object));
   if (causes.length > 0) throw ApiError.invalid(resource, name, causes);
   return object;
 };
 
-function markMistakes(name: string, base: string, selector: string): Cause[] {
+function variantMarkErrors(name: string, base: string, selector: string): Cause[] {
   const causes: Cause[] = [];
   const label = `metadata.labels[${variantOfLabel}]`;
   if (base === name)
@@ -66,7 +66,7 @@ function markMistakes(name: string, base: string, selector: string): Cause[] {
   return causes;
 }
 
-/** Also judges deletions, and changes after which the object is no longer a variant. */
+/** Also checks deletions, and changes after which the object is no longer a variant. */
 export const guardVariants: ValidatingStep = (context, request) => {
   const before = asVariant(request.oldObject);
   const after = asVariant(request.object);
@@ -85,7 +85,7 @@ async function judge(
   for (const baseName of new Set([before, after].flatMap((variant) => (variant && baseNameOf(variant)) ?? []))) {
     const base = asValues((await context.fleet.get(objectKey(resource, { namespace, name: baseName })))?.object);
     const isImmutable = base?.immutable === true;
-    // Only whoever may delete an immutable object can give pods other values under its name.
+    // Overriding an immutable object's values requires the right to delete that object.
     if (!(await mayDo(context, request, isImmutable ? ["delete"] : ["update", "patch"], baseName))) {
       const why = `a variant changes ${resource.kind} ${baseName} on some boards, so it needs the right to ${isImmutable ? "delete" : "update"} ${baseName}`;
       throw ApiError.forbidden(resource, name, why);

@@ -1,4 +1,4 @@
-/** The ConfigMaps and Secrets of informers as each board gets them. The work for a board does not grow with the fleet. */
+/** Resolves cached ConfigMaps and Secrets for each board. The cost per board does not grow with the fleet. */
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { secretResource } from "../../../../api/kinds/secret.ts";

@@ -8,7 +8,7 @@ import { ProgramSlots } from "../program-slots.ts";
 
 const starter = join(import.meta.dirname, "../../../../../packaging/starter");
 
-/** Prints its version only if all of it is there. `onRun` is shell code for `bramble run`. */
+/** A script that prints its version only if the file is complete. `onRun` is shell code for `bramble run`. */
 export function programText(version: string, onRun = ":", paddingBytes = 0): string {
   return `#!/bin/sh\n#${"-".repeat(paddingBytes)}\necho bramble ${version}\n[ "$1" != run ] || { ${onRun}; }\n`;
 }
@@ -60,13 +60,13 @@ export class StartedBoard {
     return this.slots.stage(version, file, path, new AbortController().signal);
   }
 
-  /** Starts the service behind `prefix`, and resolves with the version that ran, however it ended. */
+  /** Starts the service with `prefix` before its command. Resolves with the version that ran, however it ended. */
   async run(...prefix: string[]): Promise<string> {
     this.running = await this.#versionOf([...prefix, starter, "run"]);
     return this.running;
   }
 
-  /** The version that a person at a shell gets. */
+  /** The version that runs when a user types the command in a shell. */
   typed(): Promise<string> {
     return this.#versionOf([starter, "version"]);
   }

@@ -11,7 +11,7 @@ export const lifeMs = 90 * 24 * 60 * 60_000;
 
 export class SimulatedAuthority implements CertificateAuthority {
   readonly orders: CertificateOrder[] = [];
-  /** Decides about the next orders: throws, or returns the time from which certificates are valid. */
+  /** Controls the next orders: throws, or returns the time from which certificates are valid. */
   decide: () => number | Promise<number> = () => 0;
 
   makeAccountKey(): string {

@@ -67,7 +67,7 @@ export class RolloutFleet {
     await this.small.client.create(rolloutPolicyResource, rolloutPolicyResource.schema.parse(policy));
   }
 
-  /** Returns when it has four pods. */
+  /** Creates the workload, and returns when it has four pods. */
   async create(annotations: Readonly<Record<string, string>>, image = "v1", more: object = {}): Promise<void> {
     const { kind, schema } = this.resource;
     const labels = { app: "web" };

@@ -12,7 +12,7 @@ import type { RestartRules } from "./restart-rules.ts";
 
 /** The digest of the values with which the pod started. */
 export const digestAnnotation = "bramble.io/values-digest";
-/** On a pod that is ended for its values, and on its replacement until that is available. */
+/** Set on a pod that is stopped because its values changed, and on its replacement until that is available. */
 export const restartingAnnotation = "bramble.io/values-restarting";
 /** The digest of a pod for which the scheduler has found no board. */
 const noBoard = "none";
@@ -34,7 +34,7 @@ export interface ValuesSnapshot {
   /** The digest of a pod's values when this leader saw it bound; undefined if it was bound before. */
   readonly digestAtBinding: (pod: Pod) => string | undefined;
   readonly isAway: (board: string) => boolean;
-  /** Pods that must not be restarted now, by uid, each with the reason. They hold up no other pod. */
+  /** Pods that must not be restarted now, by uid, each with the reason. They do not block other pods. */
   readonly held: ReadonlyMap<string, string>;
   readonly nowMs: number;
 }
@@ -48,11 +48,11 @@ export interface PodMarks {
 export interface ValuesPlan {
   /** Annotations to write. */
   readonly mark: readonly PodMarks[];
-  /** Pods to mark as restarting and to replace, in the way of `RestartRules.method`. */
+  /** Pods to mark as restarting, and to replace as `RestartRules.method` specifies. */
   readonly restart: readonly Pod[];
   /** Pods that an earlier restart has left behind. */
   readonly remove: readonly Pod[];
-  /** What the pods with old values wait for, with the remedy; undefined if there are none, or if restarts go on. */
+  /** Why pods with old values are waiting, with the remedy; undefined if there are none, or if restarts proceed. */
   readonly waitsFor: string | undefined;
   /** Why some pods are not restarted with their new values. */
   readonly fault: string | undefined;
@@ -62,7 +62,7 @@ export interface ValuesPlan {
 export const digestOf = ({ metadata }: Pod) => metadata.annotations?.[digestAnnotation];
 export const isRestarting = ({ metadata }: Pod) => metadata.annotations?.[restartingAnnotation] !== undefined;
 const isLive = (pod: Pod) => !isTerminating(pod) && !isPodFinished(pod);
-/** The templates of workloads cannot have a deadline, so it comes from the method `stop`. */
+/** Workload templates cannot set `activeDeadlineSeconds`, so the restart method `stop` must have set it. */
 const isStopping = ({ spec }: Pod) => spec.activeDeadlineSeconds !== undefined;
 const hasDigest = (pod: Pod) => pod.spec.nodeName !== undefined && (digestOf(pod) ?? noBoard) !== noBoard;
 
@@ -90,7 +90,7 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
   return { ...rest, mark, fault, ...planRestarts(snapshot, live, sound) };
 }
 
-/** A pod that is new while others have old values counts as restarted: nothing shows yet that the new values work. */
+/** A new pod counts as restarted while others have old values, because the new values are still untested. */
 function planMarks(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
   return live.flatMap((pod) => {
     const before = digestOf(pod);
@@ -119,10 +119,10 @@ function planRestarts(
   const due = outdated.filter((pod) => reasonToKeep(pod) === undefined);
   const [first] = outdated;
   if (due.length === 0) return { restart: [], waitsFor: first && reasonToKeep(first) };
-  // Not by `Ready`, which is restored a moment after a board has returned.
+  // Does not use `Ready`, which is restored only a moment after a board reconnects.
   const broken = due.filter((pod) => !isConditionTrue(pod.status.conditions, "ContainersReady"));
   const unproved = unprovedRestarts(snapshot, live);
-  // A restarted pod that fails may get the next values at once: they may be the correction.
+  // A restarted pod that fails may get newer values at once, because they may fix it.
   if (unproved !== undefined) return waiting(broken.filter(isRestarting), unproved);
   if (rules.isUpdating) return waiting(broken, "a new template is being rolled out");
   const unavailable = live.filter((pod) => !isOnAbsentBoard(snapshot, pod) && !isAvailable(snapshot, pod));

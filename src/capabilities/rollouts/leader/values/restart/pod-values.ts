@@ -11,7 +11,7 @@ import type { PodValues } from "./plan.ts";
 interface Use {
   readonly kind: ValuesKind;
   readonly name: string;
-  /** Undefined for all. */
+  /** The keys that the pod reads; undefined for all keys. */
   readonly keys: readonly string[] | undefined;
   readonly isOptional: boolean;
   /** Variables never come from `binaryData`. */
@@ -25,7 +25,7 @@ interface Source {
   readonly optional?: boolean | undefined;
 }
 
-/** Without pull secrets, the fleet's CA and containers for debugging, for which no pod needs a restart. */
+/** Omits pull secrets, the fleet's CA and debug containers, which never require a restart. */
 export const usesOf = memoize(({ spec }: Pod): readonly Use[] => {
   const uses: Use[] = [];
   const add = (isVariable: boolean, configMap: Source | undefined, secret: Source | undefined) => {
@@ -51,8 +51,8 @@ export const usesOf = memoize(({ spec }: Pod): readonly Use[] => {
 });
 
 /**
- * Returns what computes a bound pod's values, again only if one of its objects has changed. Pods carry these digests: a
- * release that computed them differently would restart them all.
+ * Returns a function that computes a bound pod's values, cached until one of its objects changes. Pods store these
+ * digests, so a release that computed them differently would restart all pods.
  */
 export function podValues(values: FleetValues): (pod: Pod) => PodValues {
   const digestOfEntry = memoize(({ value }: Entry) => hash("sha256", value));
@@ -89,7 +89,7 @@ function readValues(use: Use, resolved: Resolved | undefined, board: string, dig
   const entries = Array.from(resolved?.entries ?? [])
     .filter(([key, { field }]) => (use.keys?.includes(key) ?? true) && !(isVariable && field === "binaryData"))
     .sort(([one], [other]) => (one < other ? -1 : 1));
-  // Whoever may read pods but no Secrets must not be able to try passwords against the digest.
+  // The salt stops a user who may read pods, but not Secrets, from guessing passwords with the digest.
   const salt = kind === "Secret" && entries.length > 0 ? resolved?.base.metadata.uid : "";
   const content = [salt, ...entries.map(([key, entry]) => `${key} ${digestOfEntry(entry)}`)];
   const lacking = use.keys?.find((key) => !entries.some(([each]) => each === key));

@@ -34,9 +34,9 @@ import {
 import { podValues, usesOf } from "./pod-values.ts";
 import { asksForRestarts, type RestartRules, restartRules, type Workload } from "./restart-rules.ts";
 
-/** Lets others hold back the restarts of single pods. */
+/** Lets other code delay the restarts of single pods. */
 export interface RestartHolds {
-  /** The reasons by the pods' uids, and the time after which they may differ. */
+  /** Returns the reasons by pod uid, and the time after which they may change. */
   of(
     workload: Workload,
     pods: readonly Pod[],
@@ -47,14 +47,14 @@ export interface RestartHolds {
   onChange(listener: () => void): void;
 }
 
-/** One `apply` often changes several objects of a pod, or its template, too. */
+/** Debounce time: one `apply` often changes several objects of a pod, or its template too. */
 const settleMs = 1_000;
 const gatherMs = 20;
-/** A wait that is shorter is the normal course of a restart, and no event. */
+/** Shorter waits are normal during a restart, and cause no event. */
 const reportAfterMs = 30_000;
 const writesMax = 32;
 
-const byAsking = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
+const byRestartAnnotation = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
 const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
 
 export function valuesRestartController(context: ControllerContext, holds: RestartHolds): Controller {
@@ -76,7 +76,8 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   const digestsAtBinding = new Map<string | undefined, string>();
   const waits = new Map<string, { readonly why: string; readonly sinceMs: number }>();
 
-  const asking = () => Array.from(workloads.values()).flatMap(({ cache }) => cache.indexBy(byAsking).get(""));
+  const asking = () =>
+    Array.from(workloads.values()).flatMap(({ cache }) => cache.indexBy(byRestartAnnotation).get(""));
   const find = (key: string) =>
     workloads.get(key.slice(0, key.indexOf("/")))?.cache.get(key.slice(key.indexOf("/") + 1));
 
@@ -137,7 +138,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
   }
 
-  /** The uid keeps the patch off a later pod of the same name. */
+  /** The uid prevents the patch from changing a later pod of the same name. */
   async function patch(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
     const body = { metadata: { ...metadata, uid: pod.metadata.uid }, ...(spec && { spec }) };
     const written = await client.mergePatch(podResource, pod.metadata, body, signal);
@@ -149,7 +150,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     await waitForDeletion(pods, objectKey(pod), pod.metadata.uid, signal);
   }
 
-  /** Returns the time until the present wait is worth an event. */
+  /** Returns the time until the current wait must be reported as an event. */
   function report(key: string, workload: Workload, { waitsFor, fault, mark }: ValuesPlan): number | undefined {
     const invalid = `the annotation ${restartAnnotation} has no effect: set it to "true" or "false"`;
     events.report(

@@ -23,7 +23,7 @@ export interface RestartRules {
    * - `stop`: two pods must not overlap. The pod gets a deadline that has passed, and is replaced when it has ended.
    */
   readonly method: "delete" | "release" | "stop";
-  /** The number of pods that should exist, and how many of them do not. */
+  /** The number of pods that should exist, and how many of them are missing. */
   readonly wanted: number;
   readonly missing: number;
   readonly atOnceMax: number;
@@ -45,7 +45,7 @@ export function asksForRestarts({ metadata }: Pick<Workload, "metadata">): boole
   return text === "true" || text === "false" ? text === "true" : undefined;
 }
 
-/** `goneBack` are boards or pods whose earlier template stays, also over a restart. */
+/** `goneBack` lists the boards or pods that rolled back. They keep their earlier template across a restart. */
 export function restartRules(
   workload: Workload,
   pods: readonly Pod[],

@@ -1,4 +1,4 @@
-/** Records an event on each variant that does not have the effect that it asks for. It writes nothing else. */
+/** Records an event on each variant that does not take effect. Writes nothing else. */
 import { nodeResource } from "../../../../../api/kinds/node.ts";
 import { podResource } from "../../../../../api/kinds/pod.ts";
 import { referencesOf } from "../../../../../api/pod-references.ts";
@@ -12,7 +12,7 @@ import { appliesTo, baseNameOf, boardOf, type Values, type ValuesKind } from "..
 import { variantFaults, variantReasons } from "../../../contract/values/variant-faults.ts";
 import { FleetValues } from "../fleet-values.ts";
 
-/** The objects of one `apply` come in any order. */
+/** Delay before checking, because the objects of one `apply` arrive in any order. */
 const settleMs = 2_000;
 const kinds = ["ConfigMap", "Secret"] as const;
 
@@ -40,7 +40,7 @@ export function variantController(context: ControllerContext): Controller {
   }
 
   /** The object, its variants, and the variants that share a board with it. */
-  function concernedBy(kind: ValuesKind, object: Values): readonly Values[] {
+  function affectedVariants(kind: ValuesKind, object: Values): readonly Values[] {
     const { namespace = "", name } = object.metadata;
     const own = values.variants(kind, { namespace, name });
     const base = baseNameOf(object);
@@ -72,7 +72,7 @@ export function variantController(context: ControllerContext): Controller {
     watches: [
       (wake: Wake) =>
         values.onChange((kind, object) => {
-          for (const variant of concernedBy(kind, object)) wake(keyOf(variant), settleMs);
+          for (const variant of affectedVariants(kind, object)) wake(keyOf(variant), settleMs);
         }),
       watch(
         informers.for(nodeResource),
