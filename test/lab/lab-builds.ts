@@ -9,11 +9,14 @@ const run = promisify(execFile);
 const repository = join(import.meta.dirname, "../..");
 const cacheDirectory = "/var/cache/bramble-builds";
 
-/** The build in this checkout's `dist`. Every other build is named by its commit. */
+/** The build in this checkout's `dist`. */
 export const ownBuild = "checkout";
+/** This checkout's source, without a build. Every other build is named by its commit. */
+const sourceBuild = "source";
 
 /** The `bramble` command of a build that `makeBuild` has returned. */
 export function programOf(build: string): string {
+  if (build === sourceBuild) return join(import.meta.dirname, "bramble-from-source.sh");
   return join(build === ownBuild ? repository : join(cacheDirectory, build), "scripts/bramble");
 }
 
@@ -22,7 +25,7 @@ export function programOf(build: string): string {
  * Several processes may ask at once. Throws `UsageError` where git does not know `revision`.
  */
 export async function makeBuild(revision: string, say: (line: string) => void = () => {}): Promise<string> {
-  if (revision === ownBuild) return ownBuild;
+  if (revision === ownBuild || revision === sourceBuild) return revision;
   const commit = await commitOf(revision);
   const root = join(cacheDirectory, commit);
   if (existsSync(`${root}.ready`)) return commit;

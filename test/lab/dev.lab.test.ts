@@ -1,0 +1,43 @@
+/**
+ * `npm run dev`, as a contributor uses it.
+ *
+ * @module-tag long
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, utimesSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, expect, it } from "vitest";
+import { openLab } from "./lab.ts";
+import { labDirectory } from "./lab-names.ts";
+import { removeLab } from "./remove-lab.ts";
+import { waitUntil } from "./wait-until.ts";
+
+const name = "test-dev";
+const root = join(import.meta.dirname, "../..");
+afterAll(() => removeLab(name));
+
+it("restarts the board's program after an edit, keeps its pods, and removes the lab at the end", async () => {
+  await removeLab(name);
+  const dev = spawn(join(root, "scripts/dev"), ["--name", name], { stdio: ["ignore", "pipe", "inherit"] });
+  let output = "";
+  dev.stdout.on("data", (text) => {
+    output += text;
+  });
+  try {
+    await waitUntil("the lab is up", 300_000, () => output.includes("export KUBECONFIG="));
+    const lab = openLab(name);
+    await lab.kubectl(["run", "web", "--image=hello"]);
+    await lab.kubectl(["wait", "pod/web", "--for=condition=Ready", "--timeout=120s"]);
+    const containers = await lab.docker("b1", "ps", "--all", "--quiet");
+
+    output = "";
+    utimesSync(join(root, "src/daemon/run.ts"), new Date(), new Date());
+    await waitUntil("the program has started again", 180_000, () => /Restarting.*leading/s.test(output));
+    await lab.kubectl(["wait", "pod/web", "--for=condition=Ready", "--timeout=120s"]);
+    expect(await lab.docker("b1", "ps", "--all", "--quiet")).toBe(containers);
+  } finally {
+    if (dev.kill("SIGINT")) await once(dev, "exit");
+  }
+  expect(existsSync(labDirectory(name))).toBe(false);
+});
