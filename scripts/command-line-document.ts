@@ -16,10 +16,11 @@ export function commandLineDocument(): string {
   ].join("\n\n")}\n`;
 }
 
-/** Commands that do something, those of groups under their groups' names. */
+/** Commands that do something, those of groups under their groups' names. A group with options does something, too. */
 function leavesOf(command: Command): readonly Command[] {
   const below = command.commands.filter((each) => each.name() !== "help");
-  return below.length === 0 ? [command] : below.flatMap(leavesOf);
+  const hasOwnOptions = command.parent !== null && command.options.length > 0;
+  return [...(below.length === 0 || hasOwnOptions ? [command] : []), ...below.flatMap(leavesOf)];
 }
 
 function sectionOf(command: Command): readonly string[] {
