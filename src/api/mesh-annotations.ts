@@ -1,8 +1,12 @@
 /** The Node annotations that other boards need to reach the board over WireGuard (`docs/design/network.md`). */
 
+/** On Nodes, by the board: its public WireGuard key. */
 export const publicKeyAnnotation = "bramble.io/wireguard-public-key";
 /** The key that the board will use soon. Its peers accept it already. */
 export const nextKeyAnnotation = "bramble.io/wireguard-next-public-key";
+/** On Nodes, by the board: the address and port of its tunnel. */
 export const endpointAnnotation = "bramble.io/wireguard-endpoint";
+/** On Nodes, by the board: the voters that can relay its traffic, best first. Empty if it needs no relay. */
 export const relaysAnnotation = "bramble.io/wireguard-relays";
+/** On Nodes, by the board: the boards that it reaches only through a relay. */
 export const relayedAnnotation = "bramble.io/wireguard-relayed";

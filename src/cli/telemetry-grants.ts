@@ -15,6 +15,7 @@ import { textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
 const namespace = "bramble-telemetry";
+/** On the objects that give a reader access to the public topics: the reader's name. */
 const grantLabel = "bramble.io/telemetry-grant";
 const role = "bramble:telemetry-reader";
 const namespaces = { group: "", version: "v1", plural: "namespaces" };

@@ -18,6 +18,7 @@ export function linkSecretName(codeSha256: string): string {
 /** A device's token is bound to an empty Secret. Deleting the Secret revokes the token. */
 export const deviceSecretType = "bramble.io/dashboard-device";
 export const deviceSecretPrefix = "dashboard-device-";
+/** On the Secret of a signed-in browser: the name that the dashboard shows for it. */
 export const deviceNameAnnotation = "bramble.io/device-name";
 
 /** The expiry time, on both kinds of Secrets. */

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { describe, expect, it } from "vitest";
-import { rooms } from "../../dependency-cruiser.config.mjs";
+import { rooms, sides } from "../../dependency-cruiser.config.mjs";
 
 const run = promisify(execFile);
 const root = join(import.meta.dirname, "../..");
@@ -50,6 +50,16 @@ describe("the room map", { timeout: 120_000 }, () => {
     expect(platform).toBeDefined();
     expect(daemon).toBeDefined();
     expect(ruled).toEqual(rooms);
+  });
+
+  it("has the sides that ARCHITECTURE.md says", () => {
+    const table = readFileSync(join(root, "ARCHITECTURE.md"), "utf8");
+    const { linux: _, ...ruled } = sides;
+    for (const [side, allowed] of Object.entries(ruled)) {
+      const [, imports = ""] = new RegExp(`^\\| ${side} \\|[^|]*\\| ([^|]*) \\|$`, "m").exec(table) ?? [];
+      const told = Array.from(imports.matchAll(/`([a-z-]+)`/g), ([, room]) => room);
+      expect(["lib", "api", "api-machinery", "protocol", ...told], side).toEqual(allowed);
+    }
   });
 
   it("is enforced: a room that reaches up is named, with the rule it broke", async () => {

@@ -29,6 +29,7 @@ export function isDisrupted({ status }: Pick<Pod, "status">): boolean {
   return isConditionTrue(status.conditions, disruptionTarget);
 }
 
+/** A pod's condition: how many of its container restarts were caused by restarts of the board. */
 const boardRestarts = "bramble.io/BoardRestarts";
 
 /** Tells how many of the pod's container restarts a restart of the board made necessary; undefined for none. */

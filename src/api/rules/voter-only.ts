@@ -6,6 +6,7 @@ import type { HealthRow } from "../../lib/parts/fault.ts";
 import type { ConfigMap } from "../kinds/config-map.ts";
 import { healthAnnotation, healthOf, healthText } from "./board-health.ts";
 
+/** On the Node of a machine that votes and runs no pods. */
 const label = "bramble.io/voter-only";
 
 export interface VoterOnly {

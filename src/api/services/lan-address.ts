@@ -5,6 +5,7 @@
 import type { Service } from "../kinds/service.ts";
 import { findCondition, withCondition } from "../meta/condition.ts";
 
+/** A Service's condition: whether it has an address of its own on the LAN. */
 const type = "bramble.io/LanAddress";
 const messageOf = (address: string) => `one board at a time answers for ${address}`;
 

@@ -15,6 +15,7 @@ export const podImage = "bramble/pause:1";
 /** The timeout of each of an attempt's two tries. It exceeds the name server's wait for one dead resolver. */
 export const trySeconds = 4;
 const resultsPath = "/dev/termination-log";
+/** The label by which the doctor's Services select its test pods. */
 const podLabel = "bramble.io/doctor-pod";
 const nobody = 65_534;
 

@@ -4,6 +4,7 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import type { SliceObject } from "../../protocol/board-link.ts";
 
+/** On Nodes: invites the board to become a voter. */
 const annotation = "bramble.io/voter";
 const invited = "invited";
 

@@ -6,6 +6,7 @@ import { ownValue } from "../../lib/own-value.ts";
 import type { NodeStatus } from "../../protocol/telemetry/node-telemetry.ts";
 import type { FleetView } from "./fleet-view.ts";
 
+/** On Nodes, by the board: its model. */
 const modelLabel = "bramble.io/board-model";
 
 export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "voters" | "presence">): NodeStatus {

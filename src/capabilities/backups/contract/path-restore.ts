@@ -6,6 +6,7 @@
 import { z } from "zod";
 import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 
+/** On a schedule: a request to restore paths of a board, as JSON. */
 export const restorePathsAnnotation = "bramble.io/restore-paths";
 
 const requestSchema = z.object({

@@ -15,6 +15,7 @@ const requestSchema = z.object({
 });
 export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 
+/** On claims: the backup that is to be restored, as JSON. */
 export const restoreOrder = defineJsonAnnotation("bramble.io/restore-from", requestSchema);
 
 /** The value of `copyingAnnotation`, shown with pods that wait. Earlier releases read the request from it: do not reword it. */

@@ -14,6 +14,7 @@ import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { isOpen, type RolloutHours } from "./hours.ts";
 
+/** A pod's condition: the board's answer to the announcement of a next version. */
 export const nextVersionCondition = "bramble.io/NextVersionReady";
 /** A board's time zone, such as `Europe/Berlin`. Absent on boards that are too old to answer announcements. */
 export const timeZoneAnnotation = "bramble.io/time-zone";

@@ -4,6 +4,7 @@
  */
 import type { Pod } from "../../../api/kinds/pod.ts";
 
+/** The scheduling gate of a pod that only shows why a board cannot fetch a new version's image. */
 export const noticeGate = "bramble.io/image-not-fetched";
 
 export function isNoticePod({ spec }: Pod): boolean {

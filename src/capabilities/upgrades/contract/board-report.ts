@@ -6,6 +6,7 @@ import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
 import { compareVersions, versionOfKubelet } from "../../../api/release-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
+/** On Nodes, by the board: its report on upgrades, trusted keys and reboots, as JSON. */
 export const upgradeAnnotation = "bramble.io/upgrade";
 /** The first release with the part `upgrade`. */
 const firstVersion = "0.6.0";

@@ -3,8 +3,9 @@
 import { durationMsOf } from "../../../lib/duration-text.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "./volume-names.ts";
 
-/** By default the pod's first container. */
+/** On pods: the container that runs the commands before and after a copy; by default the first. */
 const hookContainerAnnotation = "bramble.io/copy-hook-container";
+/** On pods: the time limit of the commands before and after a copy. */
 const hookTimeoutAnnotation = "bramble.io/copy-hook-timeout";
 
 const defaultTimeoutMs = 30_000;

@@ -10,6 +10,7 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
+/** On PersistentVolumes, by the leader: the boards that hold the volume and its copies, as JSON. */
 export const copyPlanAnnotation = "bramble.io/copy-plan";
 
 const names = z.array(z.string()).readonly();

@@ -4,10 +4,15 @@ import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { durationMsOf } from "../../../lib/duration-text.ts";
 
 export const copiedClassName = "local-copied";
+/** On claims and StorageClasses: how many other boards keep a copy. */
 export const copiesAnnotation = "bramble.io/copies";
+/** On claims and StorageClasses: the boards that may keep copies, as in `shed,kitchen`. */
 export const copyBoardsAnnotation = "bramble.io/copy-boards";
+/** With `"true"`, an empty volume may replace a copy or backup that has files. */
 export const copyEmptyAnnotation = "bramble.io/copy-empty";
+/** On claims and StorageClasses: the time between two copies. */
 const intervalAnnotation = "bramble.io/copy-interval";
+/** On claims and StorageClasses: how long a board may be away before a copy is promoted automatically. */
 const promoteAfterAnnotation = "bramble.io/promote-after";
 
 /** The condition of a claim that asks for copies: True while they are current. */

@@ -41,8 +41,9 @@ export const volumeReportAnnotation = "bramble.io/volumes";
 /** On PersistentVolumes: the provisioner that created them. */
 export const provisionedByAnnotation = "pv.kubernetes.io/provisioned-by";
 
-/** On pods: commands that run before and after each copy or backup of their claims (`copy-hooks.ts`). */
+/** On pods: a command that runs before each copy or backup of their claims. */
 export const beforeCopyAnnotation = "bramble.io/before-copy";
+/** On pods: a command that runs after each copy or backup of their claims. */
 export const afterCopyAnnotation = "bramble.io/after-copy";
 
 /** On PersistentVolumes that Bramble created, as `"true"`: the directory has existed, so it never begins empty by itself. */
