@@ -45,6 +45,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   #attached: BoardPods | undefined;
   #holds: Promise<ClaimHolds> | undefined;
   #hasEngine = false;
+  #hasSeenPods = false;
   #isStopping = false;
 
   constructor(board: BoardContext, ports: ClaimPorts) {
@@ -104,6 +105,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   podsChanged(pods: readonly Pod[], areAllKnown: boolean): void {
+    this.#hasSeenPods = true;
     const slice = this.#pods.slice();
     for (const pod of pods) {
       const { uid = "", namespace } = pod.metadata;
@@ -121,10 +123,10 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     this.#volumesOfPod.delete(uid);
   }
 
-  /** Before the agent has started, every volume counts as used. */
+  /** Until the agent has seen the engine's containers, every volume counts as used. */
   isUsed(volume: string, exceptPod?: string): boolean {
-    if (this.#attached === undefined) return true;
-    const { pods } = this.#attached.slice();
+    if (!this.#hasSeenPods) return true;
+    const { pods } = this.#pods.slice();
     return this.#volumesOfPod.entries().some(([uid, names]) => {
       const pod = pods.get(uid);
       return names.includes(volume) && uid !== exceptPod && (pod === undefined || !isPodFinished(pod));
