@@ -5,7 +5,8 @@ import type { ApiObject } from "../api/meta/object-meta.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { messageOf } from "../lib/errors.ts";
 import { forgetOldest } from "../lib/forget-oldest.ts";
-import type { ControllerContext } from "./controller-context.ts";
+import type { ApiClient } from "./api-client.ts";
+import type { Environment } from "./controller.ts";
 import { isNotFound } from "./refusal.ts";
 
 export interface EventDetails {
@@ -15,6 +16,7 @@ export interface EventDetails {
   readonly message: string;
 }
 
+type RecorderContext = Environment & { readonly client: ApiClient };
 type Subject = Pick<ApiObject, "apiVersion" | "kind" | "metadata">;
 
 interface Known {
@@ -32,14 +34,14 @@ const waitingMax = 500;
 /** Records the events of one component. Never throws or blocks; an event that cannot be written is lost. */
 export class EventRecorder {
   readonly #component: string;
-  readonly #context: Omit<ControllerContext, "informers">;
+  readonly #context: RecorderContext;
   readonly #known = new Map<string, Known>();
   readonly #allowances = new Map<string, { left: number; sinceMs: number }>();
   readonly #waiting: { readonly subject: Subject; readonly details: EventDetails; readonly atMs: number }[] = [];
   #writing = false;
   #lastNameMs = 0;
 
-  constructor(context: Omit<ControllerContext, "informers">, component: string) {
+  constructor(context: RecorderContext, component: string) {
     this.#context = context;
     this.#component = component;
   }

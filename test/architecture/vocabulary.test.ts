@@ -10,6 +10,12 @@ const banned: readonly { readonly words: RegExp; readonly use: string }[] = [
   { words: /\bsurroundings\b/, use: "Options, Context or Settings" },
   { words: /\b(seats?|seated)\b/, use: "membership" },
   { words: /\bpatience\b/, use: "timeout" },
+  {
+    words: /\b(image|repository|backup) keepers?\b/,
+    use: "storing board or repository board: a keeper has a volume's copy",
+  },
+  { words: /\b(identity|blob) claims?\b/, use: "identity token or reservation: a claim is a PersistentVolumeClaim" },
+  { words: /\b(card|board|identity) copy\b/, use: "clone: a copy is the replica of a volume" },
   { words: /\bails\b/, use: "problem" },
   { words: /^look (ms|every|again|later|after|until)\b|\b(cancel|on|path) (second )?look$/, use: "check" },
   { words: /^lead (\w+ )?to\b|^is led$/, use: "route, redirect or resolve: only a voter leads" },
@@ -50,6 +56,9 @@ it.each([
   ["rolloutPatienceMs", "timeout"],
   ["lookEveryMs", "check"],
   ["leadDnsTo", "route"],
+  ["imageKeepers", "storing board"],
+  ["IdentityClaim", "identity token"],
+  ["isCardCopy", "clone"],
   ["DiskRoom", "Space"],
   ["VoterWorkParts", "Options"],
 ])("%s is refused in favour of %s", (identifier, word) => {

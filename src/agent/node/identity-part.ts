@@ -3,7 +3,7 @@ import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
-import { addressIn, identityTokenAnnotation, judgeIdentityTokens, noTokens, tokenText } from "./identity-claim.ts";
+import { addressIn, identityTokenAnnotation, judgeIdentityTokens, noTokens, tokenText } from "./identity-token.ts";
 
 /** How long the fault is shown. A refused clone never reconnects, so the board cannot detect that it was fixed. */
 const shownMs = 120_000;

@@ -7,7 +7,7 @@ import {
   noTokens,
   type TokenVerdict,
   tokenText,
-} from "./identity-claim.ts";
+} from "./identity-token.ts";
 
 /** The Node, which each write gives a new revision. */
 class SharedNode {
