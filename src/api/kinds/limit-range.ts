@@ -104,7 +104,7 @@ function validateLimitRange({ spec: { limits } }: LimitRange): Cause[] {
   return causes;
 }
 
-/** Refuses resource names that no container can request, and ratios that none can reach. */
+/** Refuses resource names that no container can request. Warns of ratios that no container can reach. */
 function validateSubmittedItem(item: LimitRangeItem, path: string): Cause[] {
   const names = amounts.flatMap((field) =>
     Object.keys(item[field] ?? {}).flatMap((name) => validateText(name, labelKey, `${path}.${field}[${name}]`)),

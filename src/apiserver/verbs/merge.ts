@@ -93,7 +93,7 @@ export const mergeResize: Merge = (resource, submitted, current) => {
   return resource.prepareForUpdate(next, current);
 };
 
-/** Refuses a change of `resizePolicy`, which would otherwise seem to succeed but have no effect. */
+/** Refuses a request that changes only a `resizePolicy`. It would otherwise seem to succeed but have no effect. */
 function policyCauses(submitted: Pod, current: Pod): Cause[] {
   const isChanged = submitted.spec.containers.some(({ name, resizePolicy }) => {
     const before = current.spec.containers.find((container) => container.name === name);

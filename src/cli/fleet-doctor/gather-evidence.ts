@@ -208,7 +208,10 @@ function withError(attempt: Attempt, error: string | undefined): Outcome {
   return error === undefined ? attempt : { ...attempt, error: oneLine(error) };
 }
 
-/** Reads the boards again, to find new faults. A board that came back got no pods, so it keeps its old state. */
+/**
+ * Reads the boards again: one may have gone offline or reported a fault meanwhile. A board that came back got no pods,
+ * so it keeps its old state.
+ */
 async function boardsAtEnd(run: DoctorRun, nodes: readonly Node[]): Promise<readonly FleetBoard[]> {
   const now = new Map((await run.list(nodeResource)).map((node) => [node.metadata.name, node]));
   return nodes.flatMap((node) => (isNodeReady(node) ? (now.get(node.metadata.name) ?? []) : node)).map(boardOfNode);

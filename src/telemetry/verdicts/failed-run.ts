@@ -10,7 +10,7 @@ export interface FailedRun {
   readonly state: "failed" | "failing";
 }
 
-/** `jobs` are the CronJob's Jobs. Only a few are kept, so a later success is read from the CronJob's status. */
+/** `jobs` are the CronJob's Jobs. Only a few failed ones are kept, so the CronJob's status shows a later success. */
 export function failedRun({ spec, status }: CronJob, jobs: readonly Job[]): FailedRun | undefined {
   if (spec.suspend) return undefined;
   const createdMs = (job: Job) => parseTime(job.metadata.creationTimestamp ?? "") ?? 0;

@@ -60,7 +60,10 @@ export type GroupMember = z.infer<typeof groupMemberSchema>;
 export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
-  /** Writes nothing. Unreadable snapshots fail the job unless `mayBePartial`: 0.6.0 assumes a complete list. */
+  /**
+   * Writes nothing. Unreadable snapshots fail the job unless `mayBePartial` is set, because a leader of 0.6.0 assumes
+   * that every list is complete.
+   */
   z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
   z.object({ type: z.literal("serve"), repository }),

@@ -1,6 +1,7 @@
 /**
  * A claim that is recreated under its name, or starts empty again, has other data than before. So has a path with a new
- * directory, as on a reflashed board. New backups never expire the last backup of the former data. Pure.
+ * directory, as on a reflashed board. New backups do not expire the last backup of the former data, for up to
+ * `formerBackupsMax` former contents. Pure.
  */
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";

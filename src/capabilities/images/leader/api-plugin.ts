@@ -25,7 +25,7 @@ export const imagesApiPlugin: ApiPlugin = {
       [rule(["delete", "deletecollection"], "bramble.io", "imagepins")],
       ["edit"],
     ),
-    // A loaded image overrides every image of the same name, in all namespaces. So only this role may load images.
+    // A loaded image overrides every image of the same name, in all namespaces. So loading has a role of its own.
     clusterRole("bramble:image-loader", [
       rule([...readVerbs, ...writeVerbs], "bramble.io", "loadedimages"),
       rule(["list"], "", "nodes"),

@@ -2,7 +2,7 @@ import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import { ingressRoutes, type ServiceGuards } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 
-/** Warnings about the parts of an Ingress that the boards ignore. */
+/** Warnings about the parts of an Ingress that the boards ignore, if they serve it. */
 export function ingressWarnings(ingress: Ingress, serviceGuards: ServiceGuards): readonly string[] {
   const { ignored } = readIngressSettings(ingress.metadata);
   return [...ignored, ...new Set(ingressRoutes([ingress], serviceGuards).problems.map(({ message }) => message))];

@@ -37,7 +37,7 @@ import { refusedIngresses } from "./refused-ingresses.ts";
 /** Several Ingresses often change together, and every reload costs a process. */
 const gatherMs = 200;
 const problemCheckMs = 10_000;
-/** Only every nth probe queries the proxy; the others only check that the process exists. */
+/** While the proxy answers, only every nth probe queries it; the others only check that the process exists. */
 const probesPerQuestion = 6;
 const probeAnswerMs = 2_000;
 /** Each attempt may download the lists of all packages. */

@@ -1,6 +1,6 @@
 /**
  * Fetch first, switch later. The leader announces a DaemonSet's next version on the pod that it will replace. The board
- * fetches the images and answers with a pod condition. The leader deletes the pod once the condition is true.
+ * fetches the images and answers with a pod condition. The leader deletes the pod only when the condition is true.
  */
 
 import { z } from "zod";

@@ -147,7 +147,7 @@ export class SourceSync {
     });
   }
 
-  /** Uses the leader's rights, because the source's account may not list. Bypasses the cache, which may lag. */
+  /** Uses the leader's rights: the source's account may lack the right to list. Bypasses the cache, which may lag. */
   async #claimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
     const { client } = this.#context;
     const lists = await Promise.all([

@@ -1,4 +1,4 @@
-/** Applies the fleet's key changes to a board's trusted keys. Only the first key list is accepted unsigned. */
+/** Applies the fleet's key changes to a board's trusted keys. Only a board without keys accepts an unsigned list. */
 import { Buffer } from "node:buffer";
 import { type KeyList, readKeyList } from "../contract/key-list.ts";
 import type { TrustOrder } from "../contract/orders.ts";

@@ -84,7 +84,7 @@ export class VolumeDirectories implements DirectoryAccess {
     return true;
   }
 
-  /** Runs at the board's start: removes partly received data, and finishes interrupted replacements. */
+  /** Runs at the board's start: removes partly received data, and finishes or undoes interrupted replacements. */
   async clearInterrupted(): Promise<void> {
     for (const name of await namesIn(this.volumesDirectory)) {
       if (name.startsWith(incomingPrefix)) await this.removeIncoming(join(this.volumesDirectory, name));
@@ -133,7 +133,9 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /** Finishes a replacement that a power cut has interrupted. Call this before reading a volume's directory. */
+  /**
+   * Finishes or undoes a replacement that a power cut has interrupted. Call this before reading a volume's directory.
+   */
   settle(directory: string): Promise<void> {
     return this.#turns.run(directory, () => this.#settle(directory));
   }

@@ -131,7 +131,10 @@ async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: Bo
   }
 }
 
-/** Resolves when `to` has current and verified copies, or with false if the fleet cannot make copies. */
+/**
+ * Resolves with true when `to` has current and verified copies. Resolves with false if `to` runs a release that cannot
+ * verify copies, or if the boards do not answer the request.
+ */
 async function copyBeforeStop(
   session: ObjectSession,
   claims: readonly BoundClaim[],

@@ -11,9 +11,10 @@ export interface VolumeAccess {
   /** Whether a pod of the board uses the PersistentVolume or waits for it. Terminating pods count. */
   isUsed(volume: string): boolean;
   /**
-   * Runs each pod's hooks, pauses all writers of the data together, and runs `lastPass`. Always resumes the writers.
-   * Rejects if a hook fails, if a writer has started meanwhile, or after a pause of 60 s, without waiting for
-   * `lastPass`. The data that `lastPass` has read is valid only if this call resolves.
+   * Runs each pod's `before` hook, pauses all writers of the data together, and runs `lastPass`. Always resumes the
+   * writers, and then runs the `after` hooks. Rejects if a `before` hook fails, if a writer has started meanwhile, or
+   * after a pause of 60 s, without waiting for `lastPass`. The data that `lastPass` has read is valid only if this
+   * call resolves.
    */
   holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T>;
 }

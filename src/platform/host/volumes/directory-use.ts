@@ -22,7 +22,7 @@ export async function directoryUse(directory: string): Promise<DiskUse> {
   return { bytes, inodes };
 }
 
-/** An exact size, to record and display. It may take an hour, and rejects rather than count too little. */
+/** A size to record and display. It may take an hour. Unreadable files are left out; rejects if du prints no total. */
 export async function directoryBytes(directory: string): Promise<number> {
   const counting = runLongCommand(["du", "--summarize", "--one-file-system", "--block-size=1", "--", directory]);
   // du fails if a file cannot be read, although it prints a total.

@@ -61,7 +61,7 @@ export class DraftPod {
   }
 }
 
-/** One pod per service, in order. A service with `network_mode: service:vpn` joins the pod of `vpn`. */
+/** The pods, in the order of the services. A service with `network_mode: service:vpn` joins the pod of `vpn`. */
 export function draftPods(services: readonly Value[]): DraftPod[] {
   const ownerOf = (service: Value, seen: readonly Value[]): Value => {
     const mode = service.get("network_mode");

@@ -62,7 +62,7 @@ interface FileVolume {
   readonly below?: string | undefined;
 }
 
-/** Returns the name of the pod's volume. Files that contain keys go into a Secret. */
+/** Returns the name of the pod's volume. If any file seems to hold a credential, the whole volume is a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
   const { source, files, below } = volume;
   const texts = files.map(({ bytes }) => textOf(bytes));

@@ -20,6 +20,7 @@ export interface CopyState {
 export interface CopyResult extends CopyState {
   /** If false, the copy is unchanged, and any pause was only for another volume of the group. */
   readonly hasChanged: boolean;
+  /** The bytes that this board has sent. */
   readonly sentBytes: number;
   readonly heldMs: number;
   /** Set on the target, if it has checked its copy or has received it in full. */

@@ -8,7 +8,7 @@ export interface CopyBoard {
   /** The time offline, by the leader's monotonic clock; undefined while the board is Ready. */
   readonly awayMs: number | undefined;
   readonly isCordoned: boolean;
-  /** The claim's pods could run on this board. */
+  /** The claim's pods would start on this board: each has a controller that recreates it, and may run there. */
   readonly runsPods: boolean;
   /** An offline board's last report stays. Undefined until the board is in the plan, and from earlier releases. */
   readonly report: CopyReport | undefined;

@@ -127,7 +127,10 @@ function hasConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean 
   return report !== undefined && (report.hasData === true || report.format === undefined);
 }
 
-/** While the source is offline, all copies become stale without missing any data, so the earlier answer is kept. */
+/**
+ * While the source is not serving, all copies become stale. That does not show whether they lack data, so the earlier
+ * answer is kept.
+ */
 function isBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
   // A group is not copied while one of its volumes is missing.
