@@ -5,12 +5,12 @@ import { withCondition } from "../../../src/api/meta/condition.ts";
 import { formatTime } from "../../../src/api/meta/time.ts";
 import type { TimeZone } from "../../../src/api/rules/cron-job/time-zone.ts";
 import {
+  announcedVersion,
   isSwitchOverdue,
-  nextVersionOf,
   type Readiness,
   readinessCondition,
-  readinessOf,
-  waitForHours,
+  readNextVersionReadiness,
+  reasonToWaitForHours,
 } from "../../../src/capabilities/rollouts/contract/next-version.ts";
 import { wentBackReason } from "../../../src/capabilities/rollouts/contract/trial.ts";
 
@@ -65,12 +65,12 @@ export class ModelBoard {
     const ticks = this.#running === undefined ? 0 : this.#running.ticks++;
     if (image.startsWith("cuts-link") && ticks === 0) this.awayTicks = 3;
     const ran = ticks === 0 || isBad(image) ? withRun(pod, ticks, nowMs) : pod;
-    const next = nextVersionOf(ran);
+    const next = announcedVersion(ran);
     if (next === undefined) return ran;
     const wanted = next.images[0]?.image ?? "";
     const answer = this.#fetch(wanted) ??
-      waitForHours("switch", next.hours, time) ?? { reason: "Ready", message: "fetched" };
-    if (readinessOf(ran, next.version)?.reason === answer.reason) return ran;
+      reasonToWaitForHours("switch", next.hours, time) ?? { reason: "Ready", message: "fetched" };
+    if (readNextVersionReadiness(ran, next.version)?.reason === answer.reason) return ran;
     const conditions = withCondition(
       ran.status.conditions,
       readinessCondition(next.version, answer),

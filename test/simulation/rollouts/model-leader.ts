@@ -10,15 +10,15 @@ import { hashLabel, templateHash, versionOfPod } from "../../../src/api/rules/da
 import type { RolloutPolicy } from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
 import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
 import { switchHoursCheck } from "../../../src/capabilities/rollouts/contract/stages/switch-hours.ts";
-import { termsOf } from "../../../src/capabilities/rollouts/contract/stages/terms.ts";
+import { readRolloutSettings } from "../../../src/capabilities/rollouts/contract/stages/terms.ts";
 import {
   daemonSetRules,
   planAnnotations,
-  withTrial,
+  withTrialAnnotation,
 } from "../../../src/capabilities/rollouts/leader/daemon-set/fetch-first.ts";
-import { gateOf } from "../../../src/capabilities/rollouts/leader/stages/gate.ts";
+import { buildGate } from "../../../src/capabilities/rollouts/leader/stages/gate.ts";
 import { RolloutJudge } from "../../../src/capabilities/rollouts/leader/stages/judge.ts";
-import { undone } from "../../../src/capabilities/rollouts/leader/stages/undo.ts";
+import { rolledBackWorkload } from "../../../src/capabilities/rollouts/leader/stages/undo.ts";
 import { daemonSetView } from "../../../src/capabilities/rollouts/leader/stages/views.ts";
 import { AwayBoards } from "../../../src/controllers/away-boards.ts";
 import { planDaemonSet } from "../../../src/controllers/daemon-set/plan.ts";
@@ -53,7 +53,7 @@ export class ModelLeader {
     const stored = this.#stored;
     const { set, nodes } = stored;
     const pods = Array.from(stored.pods.values());
-    const terms = termsOf(set, () => stored.policy);
+    const terms = readRolloutSettings(set, () => stored.policy);
     const closedFor = switchHoursCheck(terms.hours, nowMs, this.#zones);
     const view = daemonSetView(set, stored.revisions, { nodes, podsOf: () => pods });
     const { status } = this.#judge.plan(
@@ -64,10 +64,10 @@ export class ModelLeader {
     if (dies()) return;
     const find = (version: string | undefined) => view.revisions.find((revision) => revision.version === version);
     const good = find(status.good);
-    if (status.phase === "Stopped" && good !== undefined) stored.set = undone(set, good, status);
+    if (status.phase === "Stopped" && good !== undefined) stored.set = rolledBackWorkload(set, good, status);
 
     for (const [name, node] of nodes) this.#away.note(name, node, nowMs);
-    const gate = { ...gateOf(status, terms), closedFor };
+    const gate = { ...buildGate(status, terms), closedFor };
     const plan = planDaemonSet({
       set,
       pods,
@@ -90,7 +90,7 @@ export class ModelLeader {
     for (const board of plan.create) {
       const target = plan.boards.find(({ name }) => name === board)?.target ?? { set, hash: plan.hash };
       const uid = `web-${stored.podsMade++}`;
-      const { metadata, spec, ...pod } = withTrial(podForBoard(target.set, board, target.hash, uid), gate);
+      const { metadata, spec, ...pod } = withTrialAnnotation(podForBoard(target.set, board, target.hash, uid), gate);
       stored.pods.set(board, {
         ...pod,
         metadata: { ...metadata, uid, creationTimestamp: formatTime(nowMs) },

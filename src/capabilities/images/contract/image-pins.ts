@@ -7,7 +7,7 @@ import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import { fullImageName, imageOrigins } from "../../../api/rules/images/image-name.ts";
 import { imagePinName, imageUsesOf, namespacePinName } from "../../../api/rules/images/pod-images.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import { nextPodOf, withNextPod } from "../../rollouts/contract/next-version.ts";
+import { announcedPodPlaceholder, withNextPod } from "../../rollouts/contract/next-version.ts";
 import type { ImagePin } from "./image-pin.ts";
 
 /** `<namespace>/<name>` of every pin that may concern the pod or its announced next version. */
@@ -39,7 +39,10 @@ export function isPinValid(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<
   const { metadata, spec } = pin;
   if (pods.filter(isPodActive).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;
-  if (pods.flatMap((pod) => nextPodOf(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))) return true;
+  if (
+    pods.flatMap((pod) => announcedPodPlaceholder(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))
+  )
+    return true;
   if (metadata.name !== namespacePinName(spec.image)) return false;
   const build = fullImageName(`${spec.image.replace(/@.*/, "")}@${spec.digest}`);
   return Iterator.from(nodes).some((node) => imagesOfNode(node).has(build));

@@ -6,7 +6,7 @@ import type { Informer } from "../../../client/informer.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
 import type { BoardLinks, ImageAnswer, ImageQuestion } from "../../../protocol/board-link.ts";
-import { nextPodOf, nextVersionOf } from "../../rollouts/contract/next-version.ts";
+import { announcedPodPlaceholder, announcedVersion } from "../../rollouts/contract/next-version.ts";
 import type { ImagePinner } from "./image-pinner.ts";
 
 export interface ImageAnswerOptions {
@@ -28,8 +28,8 @@ export async function answerImageQuestion(
     const pod = pods.cache.get(`${namespace}/${name}`);
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
     const isAhead = nextVersion !== undefined;
-    if (isAhead && nextVersionOf(pod)?.version !== nextVersion) throw new Error("this version is not announced");
-    const user = (isAhead ? nextPodOf(pod) : undefined) ?? pod;
+    if (isAhead && announcedVersion(pod)?.version !== nextVersion) throw new Error("this version is not announced");
+    const user = (isAhead ? announcedPodPlaceholder(pod) : undefined) ?? pod;
     const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
     if (use === undefined) throw new Error("the pod does not name this image");
     const { origin, digest, size } = (await pinner.pin(user, use, signal, isAhead)).spec;

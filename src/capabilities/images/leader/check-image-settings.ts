@@ -6,13 +6,13 @@ import { isConfigMap } from "../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { forbidden } from "../../../api/validation/cause.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";
-import { baseNameOf } from "../../rollouts/contract/values/variant.ts";
+import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
 import { imageSettingsMap, readImageSettings } from "../contract/image-settings.ts";
 
 function isImageSettings(object: ApiObject): object is ConfigMap {
   const { namespace, name } = object.metadata;
   return (
-    (baseNameOf(object) ?? name) === imageSettingsMap.name &&
+    (variantBaseName(object) ?? name) === imageSettingsMap.name &&
     namespace === imageSettingsMap.namespace &&
     isConfigMap(object)
   );

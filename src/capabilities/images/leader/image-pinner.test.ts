@@ -12,7 +12,7 @@ import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
 import { schedulerController } from "../../../scheduler/scheduler.ts";
-import { nextPodOf } from "../../rollouts/contract/next-version.ts";
+import { announcedPodPlaceholder } from "../../rollouts/contract/next-version.ts";
 import { imagePinResource } from "../contract/image-pin.ts";
 import { imagePinController } from "./image-pin/reconcile.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
@@ -109,7 +109,7 @@ it("a build that is fetched ahead holds until the next pod has started with it, 
   const use = { image: "shop:1", policy: "Always" };
   const next = JSON.stringify({ version: "", images: [use], pullSecrets: [] });
   const old = await createPod("old", "one", "Never", { nodeName: "b1" }, { [nextVersionAnnotation]: next });
-  await voters[0]?.pin(nextPodOf(old) ?? old, use, end.signal, true);
+  await voters[0]?.pin(announcedPodPlaceholder(old) ?? old, use, end.signal, true);
   registry.build = 2;
   const pins = async () => {
     server.clock.advance(30_000);

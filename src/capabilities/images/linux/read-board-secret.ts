@@ -3,8 +3,8 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
 import { labelValue } from "../../../api/validation/names.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
-import { contentOf, resolveValues } from "../../rollouts/contract/values/resolve.ts";
-import { boardOf, variantOfLabel } from "../../rollouts/contract/values/variant.ts";
+import { resolvedDataFields, resolveValues } from "../../rollouts/contract/values/resolve.ts";
+import { toBoard, variantOfLabel } from "../../rollouts/contract/values/variant.ts";
 
 /** Without a board, returns the Secret as stored. */
 export async function readBoardSecret(
@@ -23,5 +23,5 @@ export async function readBoardSecret(
   const node = items.length === 0 ? undefined : await client.find(nodeResource, { name: board }, signal);
   return node === undefined
     ? base
-    : { ...base, data: { ...contentOf(resolveValues(base, items, boardOf(node))).data } };
+    : { ...base, data: { ...resolvedDataFields(resolveValues(base, items, toBoard(node))).data } };
 }

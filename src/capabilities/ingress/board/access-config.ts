@@ -9,7 +9,7 @@ import type { ProxyPool } from "./proxy-plan.ts";
 const hopsMax = 4;
 
 /** Sets `txn.visitor` and `txn.scheme`, and the headers that pass them to the application. */
-export function identifyVisitor(trustedProxies: readonly string[]): readonly string[] {
+export function renderVisitorRules(trustedProxies: readonly string[]): readonly string[] {
   const isTrusting = trustedProxies.length > 0;
   const unlessSent = (header: string) => (isTrusting ? ` unless trusted { req.hdr(${header}) -m found }` : "");
   return [
@@ -40,7 +40,7 @@ function trustProxyHeaders(networks: readonly string[]): readonly string[] {
 
 const isAdmitted = "{ var(txn.admitted) -m found }";
 
-export function admitByAddress({
+export function renderAddressRules({
   allowedSources,
   deniedSources,
   isOneEnough,
@@ -62,21 +62,21 @@ export function admitByAddress({
   ];
 }
 
-/** HAProxy would match every IPv4 address against `::/0`. */
+/** Keeps IPv6 networks in a separate ACL, because HAProxy would match every IPv4 address against `::/0`. */
 function addressCondition(
   name: string,
   networks: readonly string[],
 ): { readonly acls: readonly string[]; readonly condition: string } {
-  const aclOf = (network: string) => (isIpv6Network(network) ? `${name}6` : name);
+  const aclName = (network: string) => (isIpv6Network(network) ? `${name}6` : name);
   const terms = networks.map((network) => (isIpv6Network(network) ? `${name}6 { var(txn.visitor) -m sub : }` : name));
   return {
-    acls: networks.map((network) => `acl ${aclOf(network)} var(txn.visitor) -m ip ${network}`),
+    acls: networks.map((network) => `acl ${aclName(network)} var(txn.visitor) -m ip ${network}`),
     condition: Array.from(new Set(terms)).join(" || "),
   };
 }
 
 /** The scripts can only grant access, so a request is refused if a script fails. */
-export function admitByIdentity({ settings: { access }, passwordList, signInPool }: ProxyPool): readonly string[] {
+export function renderIdentityRules({ settings: { access }, passwordList, signInPool }: ProxyPool): readonly string[] {
   const { password, signIn, isOneEnough } = access;
   const lines = (signIn?.headers ?? [])
     .flatMap((header) => new Set([header, header.replaceAll("-", "_")]).values().toArray())
@@ -88,11 +88,11 @@ export function admitByIdentity({ settings: { access }, passwordList, signInPool
     if (signIn === undefined || !isOneEnough) lines.push(demand);
     if (signIn !== undefined && !isOneEnough) lines.push("http-request unset-var(txn.admitted)");
   }
-  if (signIn !== undefined) lines.push(...askService(signIn, signInPool ?? ""));
+  if (signIn !== undefined) lines.push(...renderSignInRules(signIn, signInPool ?? ""));
   return password === undefined ? lines : [...lines, "http-request del-header Authorization"];
 }
 
-function askService(
+function renderSignInRules(
   { url: { host = "$http_host", port, target }, method, page = "-", headers }: SignInSettings,
   pool: string,
 ): readonly string[] {
@@ -104,7 +104,7 @@ function askService(
   ];
 }
 
-/** The users whose hashes HAProxy checks itself. */
+/** Renders the `userlist` sections, with the users whose hashes HAProxy can check without a script. */
 export function renderUserLists(lists: ReadonlyMap<string, Passwords>): string {
   return Array.from(lists, ([name, passwords]) => {
     const users = Array.from(passwords).filter(([, hash]) => isSystemHash(hash));

@@ -12,14 +12,14 @@ import type { BoardService, BoardServiceChange } from "../../../api/services/boa
 import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
 import type { FleetChange } from "../../../protocol/fleet-part.ts";
 import { servedIngresses } from "../contract/ingress-class.ts";
-import { certificateSecrets, nameOf, secretsOfIngress } from "../contract/ingress-routes.ts";
+import { certificateSecrets, ingressKey, secretsOfIngress } from "../contract/ingress-routes.ts";
 import type { SecretData } from "./proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "./proxy-plan.ts";
 
 export interface WantedProxy {
   /** `<namespace>/<name>`, the oldest first. */
   readonly ingresses: readonly string[];
-  /** The plan in which these Ingresses are left out. */
+  /** Returns the proxy's plan without these Ingresses. */
   readonly planWithout: (leftOut: ReadonlySet<string>) => ProxyPlan;
   /** By `<namespace>/<name>` of their Secrets. */
   readonly certificates: ReadonlyMap<string, SecretData>;
@@ -46,8 +46,8 @@ export class IngressView {
   fleetChanged({ upserts, removes }: FleetChange): boolean {
     const isTouched = [
       ...removes.flatMap((key) => [this.#ingresses.delete(key), this.#classes.delete(key)]),
-      ...upserts.map((object) => take(object, ingressResource, this.#ingresses)),
-      ...upserts.map((object) => take(object, ingressClassResource, this.#classes)),
+      ...upserts.map((object) => storeIfOfKind(object, ingressResource, this.#ingresses)),
+      ...upserts.map((object) => storeIfOfKind(object, ingressClassResource, this.#classes)),
     ];
     return isTouched.includes(true);
   }
@@ -57,7 +57,7 @@ export class IngressView {
     for (const service of upserts) this.#services.set(`${service.namespace}/${service.name}`, service);
   }
 
-  /** Takes all objects of the board's slice. */
+  /** Replaces the stored slice. `objects` is the whole slice, not a change. */
   sliceChanged(objects: readonly SliceObject[]): void {
     this.#slice = objects;
   }
@@ -74,7 +74,7 @@ export class IngressView {
     return servedIngresses(this.node?.metadata.labels, this.#ingresses.values(), Array.from(this.#classes.values()));
   }
 
-  /** Undefined where the board serves no Ingress. */
+  /** The desired state of the proxy; undefined if the board serves no Ingress. */
   get wanted(): WantedProxy | undefined {
     const { served } = this;
     if (served.length === 0) return undefined;
@@ -88,7 +88,7 @@ export class IngressView {
     const classes = Array.from(this.#classes.values());
     const sources = { services: new Map(this.#services), classes, secrets: new Map(held) };
     return {
-      ingresses: served.map(nameOf),
+      ingresses: served.map(ingressKey),
       planWithout: (leftOut) => planProxy(served, sources, leftOut),
       certificates: new Map(held.filter(([key]) => certified.has(key))),
       forwarded: new Map([...this.#portsOfPods(), ...this.#portsOfServices()]),
@@ -118,7 +118,11 @@ export class IngressView {
 }
 
 /** Stores `object` if it has the resource's kind, and returns whether it has. An invalid object is skipped. */
-function take<T extends ApiObject>(object: SliceObject, { kind, schema }: Resource<T>, held: Map<string, T>): boolean {
+function storeIfOfKind<T extends ApiObject>(
+  object: SliceObject,
+  { kind, schema }: Resource<T>,
+  held: Map<string, T>,
+): boolean {
   if (object.kind !== kind) return false;
   const parsed = schema.safeParse(object).data;
   if (parsed === undefined) held.delete(sliceKey(object));

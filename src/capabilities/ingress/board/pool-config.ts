@@ -5,9 +5,9 @@ import { parseAddress } from "../../../lib/ipv4.ts";
 import type { BackendProtocol, IngressSettings } from "../contract/ingress-settings.ts";
 import { hexEscaped } from "../contract/path-pattern.ts";
 import type { ExternalServer } from "../contract/service-port.ts";
-import { admitByAddress, admitByIdentity, identifyVisitor } from "./access-config.ts";
+import { renderAddressRules, renderIdentityRules, renderVisitorRules } from "./access-config.ts";
 import { type PoolCookie, type ProxyPool, type Rewrite, signInPrefix } from "./proxy-plan.ts";
-import { addressOf, type ServerSlots, slotName } from "./server-slots.ts";
+import { formatServerAddress, type ServerSlots, slotName } from "./server-slots.ts";
 
 export interface Listeners {
   readonly httpsPort: number | undefined;
@@ -22,7 +22,7 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
   const { name, settings, cookie, isByClient, external } = pool;
   const { connectSeconds, readSeconds } = settings;
   const servers = (slots.get(name) ?? []).map((server, index) => {
-    const place = server === undefined ? "0.0.0.0:1 disabled" : addressOf(server);
+    const place = server === undefined ? "0.0.0.0:1 disabled" : formatServerAddress(server);
     return `server ${slotName(index)} ${place}${serverOptions[settings.protocol]}`;
   });
   const byVisitor = pool.reach.trustedProxies.length > 0 ? "balance hdr(X-Real-IP)" : "balance source";
@@ -35,7 +35,9 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
     ...(readSeconds === undefined ? [] : [`timeout server ${readSeconds}s`, `timeout tunnel ${readSeconds}s`]),
     ...(isByClient && cookie === undefined ? [byVisitor, "hash-type consistent"] : ["balance random"]),
     ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
-    ...(external === undefined ? servers : [...routeToExternal(external), renderExternal(external, settings.protocol)]),
+    ...(external === undefined
+      ? servers
+      : [...routeToExternal(external), renderExternalServer(external, settings.protocol)]),
   ];
   return `\n${lines.join("\n  ")}\n`;
 }
@@ -53,13 +55,13 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
   const toHttps = `http-request redirect location https://%[var(txn.host)]${port}%[pathq] code 308 unless { var(txn.scheme) -m str https }`;
   return [
     ...gate,
-    ...identifyVisitor(reach.trustedProxies),
-    ...admitByAddress(settings.access),
+    ...renderVisitorRules(reach.trustedProxies),
+    ...renderAddressRules(settings.access),
     ...(redirects && httpsPort !== undefined ? [toHttps] : []),
     ...(appRoot === undefined
       ? []
       : [`http-request redirect location ${hexEscaped(appRoot.replaceAll("%", "%%"))} code 302 if { path / }`]),
-    ...admitByIdentity(pool),
+    ...renderIdentityRules(pool),
     ...(bodyBytesMax === undefined ? [] : limitBody(bodyBytesMax, settings.protocol)),
     ...(upstreamHost === undefined ? [] : [`http-request set-header Host ${upstreamHost}`]),
     ...(rewrite === undefined ? [] : [renderRewrite(rewrite)]),
@@ -71,19 +73,19 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
  * this board's local-only services, or a metadata server.
  */
 function routeToExternal({ host }: ExternalServer): readonly string[] {
-  const answer = (reason: string) =>
+  const respond503 = (reason: string) =>
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
   return [
     parseAddress(host) === undefined
       ? `http-request do-resolve(txn.external,names,ipv4) str(${host})`
       : `http-request set-var(txn.external) ipv4(${host})`,
-    `${answer("has no address")} unless { var(txn.external) -m found }`,
-    `${answer("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
+    `${respond503("has no address")} unless { var(txn.external) -m found }`,
+    `${respond503("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
     "http-request set-dst var(txn.external)",
   ];
 }
 
-/** Applications behind an Ingress use self-signed certificates. */
+/** Certificates are not verified, because applications behind an Ingress use self-signed ones. */
 const serverOptions = {
   http: "",
   https: " ssl verify none",
@@ -92,7 +94,7 @@ const serverOptions = {
 } as const;
 
 /** External servers often host several sites, and choose one by the TLS server name (SNI). */
-function renderExternal({ host, port }: ExternalServer, protocol: BackendProtocol): string {
+function renderExternalServer({ host, port }: ExternalServer, protocol: BackendProtocol): string {
   const name = protocol === "https" || protocol === "grpcs" ? ` sni str(${host})` : "";
   return `server ${slotName(0)} 0.0.0.0:${port}${serverOptions[protocol]}${name}`;
 }

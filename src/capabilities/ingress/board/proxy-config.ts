@@ -5,7 +5,7 @@
 
 import { hashName } from "../../../lib/hash-name.ts";
 import { anyHost } from "../contract/ingress-routes.ts";
-import { usualSettings } from "../contract/ingress-settings.ts";
+import { defaultIngressSettings } from "../contract/ingress-settings.ts";
 import { renderUserLists } from "./access-config.ts";
 import { noRoute, renderPool } from "./pool-config.ts";
 import { type ProxyCertificate, type ProxyPlan, signInPrefix } from "./proxy-plan.ts";
@@ -108,7 +108,7 @@ function renderConfig(
   const hasIpv6 = ipv6Address !== undefined && servesIpv6(plan);
   const headerBytes = plan.pools.reduce(
     (most, pool) => Math.max(most, pool.settings.headerBytesMax),
-    usualSettings.headerBytesMax,
+    defaultIngressSettings.headerBytesMax,
   );
   return `# Written by bramble, again with every change of an Ingress.
 global
@@ -190,42 +190,49 @@ type HostKind = (typeof hostKinds)[number];
  * out.
  */
 function renderRouting(directory: string, plan: ProxyPlan): string {
-  const set = (name: string, value: string, condition = "") =>
+  const setVariable = (name: string, value: string, condition = "") =>
     `  http-request set-var(txn.${name}) ${value}${condition === "" ? "" : ` if ${condition}`}\n`;
   let isFirst = true;
   const unlessFound = () => (isFirst ? "" : "!{ var(txn.pool) -m found }");
-  const find = (value: string) => {
-    const line = set("pool", value, unlessFound());
+  const renderPoolLookup = (value: string) => {
+    const line = setVariable("pool", value, unlessFound());
     isFirst = false;
     return line;
   };
-  const hasPath = (map: ReadonlyMap<string, string>, kind: HostKind) => map.keys().some((key) => kindOf(key) === kind);
+  const hasPath = (map: ReadonlyMap<string, string>, kind: HostKind) =>
+    map.keys().some((key) => hostKindOfKey(key) === kind);
   return [
     "  http-request deny deny_status 400 unless { req.hdr(host) -m reg ^[A-Za-z0-9._:[\\]-]*$ }\n",
-    set("host", "req.hdr(host),lower"),
+    setVariable("host", "req.hdr(host),lower"),
     // HAProxy 2.4 has no converter `host_only`.
-    set("host", "var(txn.host),regsub(:[0-9]*$,)", "{ var(txn.host) -m sub : }"),
-    set("host", "var(txn.host),regsub(\\.$,)", "{ var(txn.host) -m end . }"),
-    ...(plan.challenges.size > 0 ? answerChallenges(directory) : []),
-    set("path", "path,url_dec,url_enc"),
-    set("path", "path,url_dec,regsub(//+,/,g),url_enc", "{ var(txn.path) -m sub %2F%2F }"),
+    setVariable("host", "var(txn.host),regsub(:[0-9]*$,)", "{ var(txn.host) -m sub : }"),
+    setVariable("host", "var(txn.host),regsub(\\.$,)", "{ var(txn.host) -m end . }"),
+    ...(plan.challenges.size > 0 ? renderChallengeRules(directory) : []),
+    setVariable("path", "path,url_dec,url_enc"),
+    setVariable("path", "path,url_dec,regsub(//+,/,g),url_enc", "{ var(txn.path) -m sub %2F%2F }"),
     "  http-request deny deny_status 400 if { var(txn.path) -m sub %2F. %00 } { var(txn.path),concat(,,%2F) -m sub %2F..%2F %2F.%2F %00 }\n",
     ...hostKinds.flatMap((kind) => {
       const isExact = hasPath(plan.exact, kind);
       const isPrefix = hasPath(plan.prefixes, kind);
-      const isPattern = plan.patterns.keys().some((key) => kindOf(key.slice(1).replaceAll("\\", "")) === kind);
+      const isPattern = plan.patterns.keys().some((key) => hostKindOfKey(key.slice(1).replaceAll("\\", "")) === kind);
       const isNamed = isExact || isPattern || isPrefix || hasPath(plan.defaults, kind);
       return [
-        ...(kind === "wildcard" && isNamed ? [set("wildcard", "var(txn.host),regsub(^[^.]*,*)", unlessFound())] : []),
-        ...(kind === "any" && isNamed ? [set("any", `str(${anyHost})`, unlessFound())] : []),
-        ...(isExact ? [find(`var(txn.${kind}),concat(,txn.path),map_str(${directory}/exact.map)`)] : []),
-        ...(isPattern ? [find(`var(txn.${kind}),concat(,txn.path),url_dec,map_reg(${directory}/patterns.map)`)] : []),
-        ...(isPrefix ? [find(`var(txn.${kind}),concat(,txn.path,%2F),map_beg(${directory}/prefixes.map)`)] : []),
+        ...(kind === "wildcard" && isNamed
+          ? [setVariable("wildcard", "var(txn.host),regsub(^[^.]*,*)", unlessFound())]
+          : []),
+        ...(kind === "any" && isNamed ? [setVariable("any", `str(${anyHost})`, unlessFound())] : []),
+        ...(isExact ? [renderPoolLookup(`var(txn.${kind}),concat(,txn.path),map_str(${directory}/exact.map)`)] : []),
+        ...(isPattern
+          ? [renderPoolLookup(`var(txn.${kind}),concat(,txn.path),url_dec,map_reg(${directory}/patterns.map)`)]
+          : []),
+        ...(isPrefix
+          ? [renderPoolLookup(`var(txn.${kind}),concat(,txn.path,%2F),map_beg(${directory}/prefixes.map)`)]
+          : []),
       ];
     }),
     ...hostKinds
       .filter((kind) => hasPath(plan.defaults, kind))
-      .map((kind) => find(`var(txn.${kind}),map_str(${directory}/defaults.map)`)),
+      .map((kind) => renderPoolLookup(`var(txn.${kind}),map_str(${directory}/defaults.map)`)),
     // CGI programs would read this header as HTTP_PROXY, and send their own requests there (httpoxy).
     "  http-request del-header Proxy\n",
     // If no pool was found, the name is empty and HAProxy takes the default backend.
@@ -234,8 +241,7 @@ function renderRouting(directory: string, plan: ProxyPlan): string {
   ].join("");
 }
 
-/** The kind of host with which a map key begins. */
-function kindOf(key: string): HostKind {
+function hostKindOfKey(key: string): HostKind {
   if (!key.startsWith(anyHost)) return "host";
   return key.startsWith(`${anyHost}.`) ? "wildcard" : "any";
 }
@@ -253,7 +259,7 @@ resolvers names
  * Answers an ACME HTTP challenge (RFC 8555, section 8.3) with the received token and the account key's thumbprint. The
  * answer is useless to anybody else, because only the holder of that key can use it.
  */
-function answerChallenges(directory: string): readonly string[] {
+function renderChallengeRules(directory: string): readonly string[] {
   const condition = "{ path -m reg ^/\\.well-known/acme-challenge/[A-Za-z0-9_-]+$ } { var(txn.thumbprint) -m found }";
   return [
     `  http-request set-var(txn.thumbprint) var(txn.host),map_str(${directory}/challenges.map)\n`,

@@ -8,10 +8,10 @@ import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
-import { guardsOfService } from "../contract/foreign-guards.ts";
-import { classOf } from "../contract/ingress-class.ts";
-import { certifiedHosts, type IngressRoute, ingressRoutes, nameOf } from "../contract/ingress-routes.ts";
-import { type IngressSettings, usualSettings } from "../contract/ingress-settings.ts";
+import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
+import { findIngressClass } from "../contract/ingress-class.ts";
+import { certifiedHosts, type IngressRoute, ingressKey, ingressRoutes } from "../contract/ingress-routes.ts";
+import { defaultIngressSettings, type IngressSettings } from "../contract/ingress-settings.ts";
 import { orderedCertificates, thumbprintOf } from "../contract/ordered-certificates.ts";
 import type { Passwords } from "../contract/password-file.ts";
 import { readPasswords } from "../contract/password-file.ts";
@@ -21,7 +21,7 @@ import { type ExternalServer, externalServer, findServicePort } from "../contrac
 import type { SignInService } from "../contract/sign-in-service.ts";
 import { findSignInService } from "../contract/sign-in-service.ts";
 import type { RouteMaps, RoutePlace } from "./route-maps.ts";
-import { routeMaps } from "./route-maps.ts";
+import { buildRouteMaps } from "./route-maps.ts";
 
 export interface ProxyServer {
   readonly address: string;
@@ -46,7 +46,7 @@ export interface ProxyPool {
   /** Whether the client's address pins it to a server, as the Service's session affinity requests. */
   readonly isByClient: boolean;
   readonly servers: readonly ProxyServer[];
-  /** Answers in place of `servers`, for a Service of the type ExternalName. */
+  /** For a Service of the type ExternalName: the server that is used instead of `servers`. */
   readonly external?: ExternalServer;
 }
 
@@ -94,7 +94,7 @@ export type SecretData = Readonly<Record<string, string>>;
 export const signInPrefix = "sign_in.";
 
 const plainPool = {
-  settings: usualSettings,
+  settings: defaultIngressSettings,
   isClosed: false,
   reach: { servesIpv6: false, trustedProxies: [] },
   redirects: false,
@@ -117,16 +117,16 @@ export function planProxy(
   leftOut: ReadonlySet<string> = new Set(),
 ): ProxyPlan {
   const { services, classes = [] } = sources;
-  const kept = ingresses.filter((ingress) => !leftOut.has(nameOf(ingress)));
-  const guardsOf = ({ metadata }: Ingress, name: string) =>
-    guardsOfService(services.get(`${metadata.namespace ?? ""}/${name}`)?.annotations);
-  const { routes } = ingressRoutes(ingresses, guardsOf);
+  const kept = ingresses.filter((ingress) => !leftOut.has(ingressKey(ingress)));
+  const serviceRestrictions = ({ metadata }: Ingress, name: string) =>
+    serviceRestrictionKeys(services.get(`${metadata.namespace ?? ""}/${name}`)?.annotations);
+  const { routes } = ingressRoutes(ingresses, serviceRestrictions);
   const pools = new Map<string, ProxyPool>();
   const passwords = new Map<string, Passwords>();
   const places = routes.map((route): RoutePlace => {
-    const isLeftOut = leftOut.has(nameOf(route.ingress));
-    const guards = isLeftOut ? {} : guardsOfRoute(route, routes, sources);
-    const pool = isLeftOut ? leftOutPool : poolOf(route, guards, sources);
+    const isLeftOut = leftOut.has(ingressKey(route.ingress));
+    const guards = isLeftOut ? {} : resolveAuthentication(route, routes, sources);
+    const pool = isLeftOut ? leftOutPool : planPool(route, guards, sources);
     for (const each of guards.signIn === undefined ? [pool] : [pool, guards.signIn]) pools.set(each.name, each);
     if (guards.passwords !== undefined) passwords.set(guards.passwords.name, guards.passwords.users);
     // The proxy may have refused the pattern, so close every path that the pattern could match.
@@ -135,11 +135,11 @@ export function planProxy(
     return { host: route.host, path, pool: pool.name };
   });
   return {
-    ...routeMaps(places),
+    ...buildRouteMaps(places),
     pools: Array.from(pools.values()),
     passwords,
-    certificates: certificatesOf(kept),
-    challenges: challengesOf(kept, classes),
+    certificates: planCertificates(kept),
+    challenges: thumbprintsByHost(kept, classes),
   };
 }
 
@@ -153,7 +153,7 @@ interface Guards {
   readonly signIn?: ProxyPool;
 }
 
-function guardsOfRoute(
+function resolveAuthentication(
   route: IngressRoute,
   routes: readonly IngressRoute[],
   { services, secrets }: ProxySources,
@@ -172,14 +172,14 @@ function signInPool(asked: SignInService, services: ProxySources["services"]): P
   return {
     ...plainPool,
     name: `${signInPrefix}${hashName(canonicalJson(asked))}`,
-    settings: { ...usualSettings, protocol: asked.protocol },
+    settings: { ...defaultIngressSettings, protocol: asked.protocol },
     ...("external" in asked
       ? { external: asked.external }
-      : serversOf(services.get(`${asked.namespace}/${asked.service.name}`), asked.service)),
+      : findBackendServers(services.get(`${asked.namespace}/${asked.service.name}`), asked.service)),
   };
 }
 
-function poolOf(
+function planPool(
   route: IngressRoute,
   { passwords, signIn }: Guards,
   { services, classes = [] }: ProxySources,
@@ -187,7 +187,7 @@ function poolOf(
   const { ingress, settings, redirects, path, service: backend } = route;
   const namespace = ingress.metadata.namespace ?? "";
   const service = services.get(`${namespace}/${backend.name}`);
-  const { servesIpv6, trustedProxies } = classSettings(classOf(ingress, classes));
+  const { servesIpv6, trustedProxies } = classSettings(findIngressClass(ingress, classes));
   const lacksGuard = Boolean(settings.access.password && !passwords) || Boolean(settings.access.signIn && !signIn);
   const treatment = {
     settings,
@@ -196,18 +196,18 @@ function poolOf(
     ...(passwords && { passwordList: passwords.name }),
     ...(signIn && { signInPool: signIn.name }),
     redirects,
-    rewrite: rewriteOf(settings.rewriteTarget, path),
-    cookie: settings.isSticky ? cookieOf(route) : undefined,
+    rewrite: planRewrite(settings.rewriteTarget, path),
+    cookie: settings.isSticky ? planStickyCookie(route) : undefined,
     isByClient: service?.affinitySeconds !== undefined,
   };
   return {
     name: `${namespace}.${backend.name}.${backend.port.name ?? backend.port.number}.${hashName(canonicalJson(treatment))}`,
     ...treatment,
-    ...serversOf(service, backend),
+    ...findBackendServers(service, backend),
   };
 }
 
-function serversOf(
+function findBackendServers(
   service: BoardService | undefined,
   backend: IngressRoute["service"],
 ): Pick<ProxyPool, "servers" | "external"> {
@@ -219,15 +219,15 @@ function serversOf(
 }
 
 /** An Ingress with several Services needs one cookie for each, or they would overwrite each other. */
-function cookieOf({ ingress, settings, service }: IngressRoute): PoolCookie {
+function planStickyCookie({ ingress, settings, service }: IngressRoute): PoolCookie {
   const { defaultBackend, rules = [] } = ingress.spec;
   const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend))];
   const services = new Set(backends.flatMap((backend) => backend?.service?.name ?? []));
   const name = services.size > 1 ? `${settings.cookieName}-${service.name}` : settings.cookieName;
-  return { name, key: hashName(nameOf(ingress)) };
+  return { name, key: hashName(ingressKey(ingress)) };
 }
 
-function rewriteOf(target: string | undefined, path: RoutePath | undefined): Rewrite | undefined {
+function planRewrite(target: string | undefined, path: RoutePath | undefined): Rewrite | undefined {
   if (target === undefined || path === undefined) return undefined;
   const parts = target.split(/(\$\d)/).flatMap((part): Rewrite["parts"] => {
     if (!/^\$\d$/.test(part)) return part === "" ? [] : [encodePath(part).replaceAll("%2F", "/")];
@@ -238,18 +238,21 @@ function rewriteOf(target: string | undefined, path: RoutePath | undefined): Rew
   return { parts, elements: path.elements, ...(path.kind === "pattern" && { pattern: path.key }) };
 }
 
-function challengesOf(ingresses: readonly Ingress[], classes: readonly IngressClass[]): ReadonlyMap<string, string> {
+function thumbprintsByHost(
+  ingresses: readonly Ingress[],
+  classes: readonly IngressClass[],
+): ReadonlyMap<string, string> {
   return new Map(
     ingresses.flatMap((ingress) => {
-      const thumbprint = thumbprintOf(classOf(ingress, classes));
+      const thumbprint = thumbprintOf(findIngressClass(ingress, classes));
       if (thumbprint === undefined) return [];
       return orderedCertificates(ingress).flatMap(({ hosts }) => hosts.map((host) => [host, thumbprint] as const));
     }),
   );
 }
 
-/** One entry for each Secret, so that no certificate is loaded twice. */
-function certificatesOf(ingresses: readonly Ingress[]): readonly ProxyCertificate[] {
+/** Returns one entry for each Secret, so that no certificate is loaded twice. */
+function planCertificates(ingresses: readonly Ingress[]): readonly ProxyCertificate[] {
   const hosts = new Map<string | undefined, string[]>();
   for (const { host, ingress, secretName } of certifiedHosts(ingresses)) {
     const secret = secretName === undefined ? undefined : `${ingress.metadata.namespace ?? ""}/${secretName}`;

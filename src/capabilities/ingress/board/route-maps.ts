@@ -1,5 +1,5 @@
 /** Sorts hosts and paths into the tables that the proxy searches. */
-import { patternOfKey } from "../contract/path-pattern.ts";
+import { pathKeyToPattern } from "../contract/path-pattern.ts";
 import type { RoutePath } from "../contract/route-path.ts";
 
 export interface RoutePlace {
@@ -20,7 +20,7 @@ export interface RouteMaps {
   readonly defaults: ReadonlyMap<string, string>;
 }
 
-export function routeMaps(places: readonly RoutePlace[]): RouteMaps {
+export function buildRouteMaps(places: readonly RoutePlace[]): RouteMaps {
   const exact = new Map<string, string>();
   const prefixes = new Map<string, string>();
   const defaults = new Map<string, string>();
@@ -29,17 +29,17 @@ export function routeMaps(places: readonly RoutePlace[]): RouteMaps {
     else if (path.kind === "exact") exact.set(`${host}${path.key}`, pool);
     else if (path.kind === "prefix") prefixes.set(`${host}${path.key}%2F`, pool);
   }
-  return { exact, prefixes, patterns: patternsOf(places), defaults };
+  return { exact, prefixes, patterns: buildPatternMap(places), defaults };
 }
 
 /** As in ingress-nginx, the longest text comes first, whether it is a pattern or a prefix of the same host. */
-function patternsOf(places: readonly RoutePlace[]): ReadonlyMap<string, string> {
+function buildPatternMap(places: readonly RoutePlace[]): ReadonlyMap<string, string> {
   const hosts = new Set(places.flatMap(({ host, path }) => (path?.kind === "pattern" ? host : [])));
   const entries = places.flatMap(({ host, path, pool }) => {
     if (!hosts.has(host) || path === undefined || path.kind === "exact") return [];
-    const text = path.kind === "pattern" ? path.key : patternOfKey(path.key);
+    const text = path.kind === "pattern" ? path.key : pathKeyToPattern(path.key);
     const whole = path.kind === "pattern" ? `(?is:${text})` : `${text}(?:/|$)`;
-    return { key: `^${patternOfKey(host)}(?=/)${whole}`, length: text.length, pool };
+    return { key: `^${pathKeyToPattern(host)}(?=/)${whole}`, length: text.length, pool };
   });
   return new Map(entries.sort((one, other) => other.length - one.length).map(({ key, pool }) => [key, pool]));
 }

@@ -12,17 +12,17 @@ const freeSlotsMin = 2;
 
 /** An existing server keeps its slot, and so its connections. */
 export function assignSlots(before: ServerSlots, pools: readonly ProxyPool[]): ServerSlots {
-  return new Map(pools.map(({ name, servers }) => [name, slotsOf(before.get(name) ?? [], servers)]));
+  return new Map(pools.map(({ name, servers }) => [name, assignPoolSlots(before.get(name) ?? [], servers)]));
 }
 
-function slotsOf(
+function assignPoolSlots(
   before: readonly (ProxyServer | undefined)[],
   servers: readonly ProxyServer[],
 ): readonly (ProxyServer | undefined)[] {
-  const left = new Map(servers.map((server) => [addressOf(server), server]));
+  const left = new Map(servers.map((server) => [formatServerAddress(server), server]));
   const slots = before.map((held) => {
-    const server = held === undefined ? undefined : left.get(addressOf(held));
-    if (server !== undefined) left.delete(addressOf(server));
+    const server = held === undefined ? undefined : left.get(formatServerAddress(held));
+    if (server !== undefined) left.delete(formatServerAddress(server));
     return server;
   });
   const needed = 2 ** Math.ceil(Math.log2(servers.length + freeSlotsMin));
@@ -36,7 +36,11 @@ export function slotCommands(before: ServerSlots, after: ServerSlots): readonly 
   return Array.from(after).flatMap(([pool, slots]) =>
     slots.flatMap((server, index) => {
       const held = before.get(pool)?.[index];
-      if (server === undefined ? held === undefined : held !== undefined && addressOf(held) === addressOf(server))
+      if (
+        server === undefined
+          ? held === undefined
+          : held !== undefined && formatServerAddress(held) === formatServerAddress(server)
+      )
         return [];
       const name = `${pool}/${slotName(index)}`;
       const leave = held === undefined ? [] : [`set server ${name} state maint`];
@@ -51,6 +55,6 @@ export function slotName(index: number): string {
   return `s${index + 1}`;
 }
 
-export function addressOf({ address, port }: ProxyServer): string {
+export function formatServerAddress({ address, port }: ProxyServer): string {
   return `${address}:${port}`;
 }

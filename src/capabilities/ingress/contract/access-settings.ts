@@ -48,7 +48,7 @@ export interface ReadAccess {
   readonly faults: ReadonlyMap<string, string>;
 }
 
-/** `name`: the key without its prefix. */
+/** An annotation that restricts access. `name` is its key without the prefix. */
 export interface AccessAnnotation {
   readonly key: string;
   readonly name: string;
@@ -79,7 +79,7 @@ const allowlist: Reader = (value) => {
   return allowed.length === 0 ? "it is empty" : { allowed };
 };
 
-/** The headers that such snippets set are sent anyway. */
+/** Matches nginx snippets that only set headers which the proxy sends anyway. */
 const usualSnippet =
   /^(\s*proxy_set_header\s+X-(Forwarded-(Host|Method|Proto|Uri|For)|Original-\w+)\s+[$\w:/]+\s*;)*$/i;
 
@@ -148,10 +148,10 @@ export function readAccess(
       const key = keys.get(field);
       if (key !== undefined && !keys.has(needed)) faults.set(key, `${name} is missing`);
     }
-  return { access: accessOf(values), faults };
+  return { access: toAccessSettings(values), faults };
 }
 
-/** An incomplete restriction must not leave a site open. */
+/** Settings that require another setting. An incomplete restriction must not leave a site open. */
 const dependencies: readonly (readonly [field: keyof Values, needed: keyof Values, name: string])[] = [
   ["isBasic", "secretName", "auth-secret"],
   ["secretName", "isBasic", "auth-type"],
@@ -164,7 +164,7 @@ function areEquivalent(one: unknown, other: unknown): boolean {
   return sameJson(ordered(one), ordered(other));
 }
 
-function accessOf(values: Partial<Values>): AccessSettings {
+function toAccessSettings(values: Partial<Values>): AccessSettings {
   const { allowed, denied = [], isOneEnough = false, isBasic, secretName, isMap = false } = values;
   const { realm = "Authentication required", url, method = "GET", page, parameter = "rd", headers = [] } = values;
   return {

@@ -13,7 +13,7 @@ export const ipv6Annotation = "bramble.io/ipv6";
 const trustedProxiesAnnotation = "bramble.io/trusted-proxies";
 
 export interface ClassSettings {
-  /** In lower case. */
+  /** The names in `alsoServesAnnotation`, in lower case. */
   readonly otherNames: readonly string[];
   readonly servesIpv6: boolean;
   readonly trustedProxies: readonly string[];

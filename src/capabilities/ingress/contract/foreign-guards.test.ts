@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { guardsOfService } from "./foreign-guards.ts";
+import { serviceRestrictionKeys } from "./foreign-guards.ts";
 import { affectsSettings, readIngressSettings } from "./ingress-settings.ts";
 
 /** Lines of `key` or `key=value`. */
@@ -68,5 +68,5 @@ it("of a Service's annotations, only those for a proxy count", () => {
     traefik.ingress.kubernetes.io/service.serversscheme metallb.universe.tf/allow-shared-ip networking.istio.io/exportTo
     service.beta.kubernetes.io/load-balancer-source-ranges prometheus.io/scrape
   `);
-  expect(guardsOfService(Object.fromEntries([...others, ...guards.map((key) => [key, "x"])]))).toEqual(guards);
+  expect(serviceRestrictionKeys(Object.fromEntries([...others, ...guards.map((key) => [key, "x"])]))).toEqual(guards);
 });

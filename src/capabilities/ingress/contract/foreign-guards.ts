@@ -19,33 +19,33 @@ export const readPrefixes = ["nginx.ingress.kubernetes.io/", "ingress.bramble.io
 export const serveWithoutAnnotation = "ingress.bramble.io/serve-without";
 
 /** Matches whole words of a text such as `auth-tls-secret`. */
-const anyWord = (...patterns: readonly string[]) => new RegExp(`(^|-)(${patterns.join("|")})(-|$)`);
+const anyWordPattern = (...patterns: readonly string[]) => new RegExp(`(^|-)(${patterns.join("|")})(-|$)`);
 
-const tools = anyWord(
+const tools = anyWordPattern(
   "cert-manager|certmanager|external-dns|helm|argoproj|fluxcd|kubectl|kapp|kyverno|cattle|checksum|prometheus",
   "gethomepage|hajimari|forecastle|homer|flame|glance|gatus|kuma|stakater|emberstack|backstage",
 );
-const proxies = anyWord(
+const proxies = anyWordPattern(
   "ingress|nginx|traefik|haproxy|konghq|kong|(project)?contour|apisix|istio|pomerium|caddy|envoy|skipper|zalando",
   "(get)?ambassador|higress|ngrok|citrix|f5|bunkerweb|voyager|gloo|tyk|route-openshift|router-openshift",
 );
-const access = anyWord(
+const access = anyWordPattern(
   "[a-z]*auth[nz0-9]?|authenticat[a-z]+|authori[sz][a-z]+|authelia|authentik|oidc|openid|jwt|saml|sso|ldap|htpasswd|password",
   "(white|black|allow|deny|block)-?list(ed|ing)?|source-ranges?|(allowed|denied|blocked)-[a-z]+|acls?|waf[a-z0-9]*",
   "mtls|client-(ca|certs?|certificates?)|verify-client|middlewares?|snippets?|modsecurity|owasp",
 );
 /** These words restrict access in proxy annotations, but are ambiguous elsewhere. */
-const proxyAccess = anyWord(
+const proxyAccess = anyWordPattern(
   "allow|deny|block|access|restrict[a-z]*|satisfy|polic(y|ies)|plugins?|filters?|predicates?|cidrs?|security-groups?",
   "internal|private|tls-options?|entry-?points?|(permanent|temporal|request)-redirect|lua|config",
 );
 /** These names contain a word about access, but restrict nothing. */
-const exceptions = anyWord(
+const exceptions = anyWordPattern(
   "cors|limit-(white|allow)list|access-log|retry-policy|(tls|ssl)-(negotiation-)?policy|allow-http",
   "allow-(public-unauthenticated-access|websockets|spdy)",
 );
 /** Proxy settings unrelated to access: how to reach the application, and how to encrypt. */
-const harmless = anyWord(
+const harmless = anyWordPattern(
   "class|timeouts?|buffer(s|ing)?|size|retry|retries|keepalive|websockets?|grpc|http2|h2|protocols?|serversscheme",
   "serverstransport|ssl|tls|https|hsts|acme|cert|certificate|ciphers?|redirect|rewrites?|strip|app-root|regex|path-type",
   "pathmatcher|rule-type|priority|affinity|sticky|cookie|session|balance|lb|loadbalancer|load-balancer|weight|check",
@@ -58,7 +58,7 @@ const publicEntryPoints = /^((web|websecure|https?)\s*(,\s*|$))+$/i;
 
 /** Whether the annotation is a setting of a proxy whose settings Bramble does not read. */
 export function isForOtherProxy(key: string): boolean {
-  const { owner, name } = wordsOf(key);
+  const { owner, name } = splitAnnotationKey(key);
   if (tools.test(owner) || readPrefixes.some((prefix) => key.startsWith(prefix))) return false;
   // `kubernetes.io/ingress.class` chooses the proxy.
   return proxies.test(owner) && name !== "ingress-class";
@@ -66,17 +66,17 @@ export function isForOtherProxy(key: string): boolean {
 
 /** Whether an Ingress annotation that Bramble ignores may be an access restriction. */
 export function mayRestrictAccess(key: string, value: string): boolean {
-  const { owner, name } = wordsOf(key);
+  const { owner, name } = splitAnnotationKey(key);
   if (tools.test(owner) || restrictsNothing(name, value)) return false;
   if (access.test(`${owner}-${name}`)) return true;
   return (proxies.test(owner) && proxyAccess.test(name)) || (isForOtherProxy(key) && !harmless.test(name));
 }
 
 /** Keys of a Service's annotations by which a proxy may restrict access to it. Bramble obeys none of them. */
-export function guardsOfService(annotations: Annotations = {}): readonly string[] {
+export function serviceRestrictionKeys(annotations: Annotations = {}): readonly string[] {
   return Object.entries(annotations)
     .filter(([key, value]) => {
-      const { owner, name } = wordsOf(key);
+      const { owner, name } = splitAnnotationKey(key);
       if (!proxies.test(owner) || tools.test(owner) || restrictsNothing(name, value)) return false;
       return access.test(name) || proxyAccess.test(name);
     })
@@ -86,13 +86,13 @@ export function guardsOfService(annotations: Annotations = {}): readonly string[
 
 /** Whether the annotation tells another proxy to serve the site by HTTPS only. */
 export function asksForHttpsOnly(key: string, value: string): boolean {
-  const { owner, name } = wordsOf(key);
+  const { owner, name } = splitAnnotationKey(key);
   if (key === "kubernetes.io/ingress.allow-http") return value.trim() === "false";
   return proxies.test(owner) && /entry-?points$/.test(name) && /^(websecure|https)$/i.test(value.trim());
 }
 
 /** The keys in an Ingress's `serveWithoutAnnotation`. */
-export function waivedGuards(annotations: Annotations | undefined): readonly string[] {
+export function waivedRestrictionKeys(annotations: Annotations | undefined): readonly string[] {
   return (ownValue(annotations, serveWithoutAnnotation) ?? "").split(/[\s,]+/).filter((key) => key !== "");
 }
 
@@ -106,10 +106,10 @@ function restrictsNothing(name: string, value: string): boolean {
 }
 
 /** `Traefik.io/ipAllowList` has the owner `traefik-io` and the name `ip-allow-list`. Without a prefix, both are the key. */
-function wordsOf(key: string): { readonly owner: string; readonly name: string } {
+function splitAnnotationKey(key: string): { readonly owner: string; readonly name: string } {
   const [prefix = "", name = prefix] = key.split("/");
-  const dashed = (text: string) => text.toLowerCase().replace(/[^a-z0-9]+/g, "-");
+  const toKebabCase = (text: string) => text.toLowerCase().replace(/[^a-z0-9]+/g, "-");
   const parted = name.replace(/([a-z]{2})([A-Z][a-z])/g, "$1-$2");
   // Capital letters may separate words, or be arbitrary.
-  return { owner: dashed(prefix), name: access.test(dashed(name)) ? dashed(name) : dashed(parted) };
+  return { owner: toKebabCase(prefix), name: access.test(toKebabCase(name)) ? toKebabCase(name) : toKebabCase(parted) };
 }

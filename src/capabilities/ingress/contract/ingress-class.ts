@@ -24,28 +24,30 @@ export const defaultClassAnnotation = "ingressclass.kubernetes.io/is-default-cla
 export function defaultIngressClass(classes: readonly IngressClass[]): IngressClass | undefined {
   const [youngest] = classes
     .filter(({ metadata }) => ownValue(metadata.annotations, defaultClassAnnotation) === "true")
-    .sort((one, other) => byAge(other, one));
+    .sort((one, other) => compareOldestFirst(other, one));
   return youngest;
 }
 
-export function classOf(ingress: Ingress, classes: readonly IngressClass[]): IngressClass | undefined {
-  const name = classNameOf(ingress);
+export function findIngressClass(ingress: Ingress, classes: readonly IngressClass[]): IngressClass | undefined {
+  const name = requestedClassName(ingress);
   if (name === undefined) return defaultIngressClass(classes);
   const named = classes.find(({ metadata }) => metadata.name === name);
   if (named !== undefined) return named;
   const plain = name.trim().toLowerCase();
   if (classes.some(({ metadata }) => metadata.name === plain)) return undefined;
-  return classes.filter((each) => isOwnClass(each) && classSettings(each).otherNames.includes(plain)).sort(byAge)[0];
+  return classes
+    .filter((each) => isOwnClass(each) && classSettings(each).otherNames.includes(plain))
+    .sort(compareOldestFirst)[0];
 }
 
-function classNameOf({ metadata, spec }: Ingress): string | undefined {
+function requestedClassName({ metadata, spec }: Ingress): string | undefined {
   return spec.ingressClassName ?? ownValue(metadata.annotations, olderClassAnnotation);
 }
 
-/** Why nobody serves the Ingress, with the remedies. Undefined if it has a class, or names none. */
+/** Explains that the Ingress's class does not exist, with remedies. Undefined if it has a class, or names none. */
 export function missingClassMessage(ingress: Ingress, classes: readonly IngressClass[]): string | undefined {
-  const name = classNameOf(ingress);
-  if (name === undefined || classOf(ingress, classes) !== undefined) return undefined;
+  const name = requestedClassName(ingress);
+  if (name === undefined || findIngressClass(ingress, classes) !== undefined) return undefined;
   // The older annotation may name a controller that has no IngressClass.
   if (ingress.spec.ingressClassName === undefined && !/traefik|nginx/i.test(name)) return undefined;
   const own = classes.find(({ metadata }) => metadata.name === ownClassName);
@@ -76,15 +78,15 @@ export function servedIngresses(
   classes: readonly IngressClass[],
 ): readonly Ingress[] {
   return Array.from(ingresses)
-    .filter((ingress) => servesClass(labels, classOf(ingress, classes)))
-    .sort(byAge);
+    .filter((ingress) => servesClass(labels, findIngressClass(ingress, classes)))
+    .sort(compareOldestFirst);
 }
 
-/** The oldest first; by name within a second. */
-export function byAge(one: Ingress | IngressClass, other: Ingress | IngressClass): number {
-  return ageText(one) < ageText(other) ? -1 : 1;
+/** Objects that were created in the same second are ordered by namespace and name. */
+export function compareOldestFirst(one: Ingress | IngressClass, other: Ingress | IngressClass): number {
+  return ageSortKey(one) < ageSortKey(other) ? -1 : 1;
 }
 
-function ageText({ metadata }: Ingress | IngressClass): string {
+function ageSortKey({ metadata }: Ingress | IngressClass): string {
   return `${metadata.creationTimestamp ?? ""} ${metadata.namespace ?? ""}/${metadata.name}`;
 }

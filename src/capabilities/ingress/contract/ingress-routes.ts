@@ -1,7 +1,7 @@
 /** Lists the routes of a board's Ingresses, and the Ingresses that request something unsupported. */
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
 import type { IngressBackend } from "../../../api/kinds/networking/ingress-spec.ts";
-import { serveWithoutAnnotation, waivedGuards } from "./foreign-guards.ts";
+import { serveWithoutAnnotation, waivedRestrictionKeys } from "./foreign-guards.ts";
 import { type IngressSettings, readIngressSettings } from "./ingress-settings.ts";
 import { pathLengthMax, type RoutePath, readRoutePath } from "./route-path.ts";
 
@@ -33,7 +33,7 @@ export interface IngressRoutes {
   readonly problems: readonly IngressProblem[];
 }
 
-/** `guardsOfService` of the Service with this name in the Ingress's namespace. */
+/** Returns the annotation keys that may restrict access to this Service in the Ingress's namespace. */
 export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
 
 /** `ingresses` must be sorted oldest first. A host and path belong to the first Ingress that names them. */
@@ -41,8 +41,8 @@ export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: Serv
   const problems: IngressProblem[] = [];
   const holders = new Map<string, IngressRoute>();
   for (const ingress of ingresses) {
-    for (const route of routesOf(ingress, serviceGuards, problems)) {
-      const key = placeOf(route);
+    for (const route of routesOfIngress(ingress, serviceGuards, problems)) {
+      const key = routeKey(route);
       const holder = holders.get(key)?.ingress;
       if (holder === undefined) holders.set(key, route);
       // The default backend for all hosts is only a fallback, so many Ingresses may define it.
@@ -50,23 +50,27 @@ export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: Serv
         problems.push({
           ingress,
           reason: "PathTaken",
-          message: `${hostText(route.host)}${pathText(route.path)} is routed elsewhere by the older Ingress ${nameOf(holder)}: remove it from one of the two`,
+          message: `${describeHost(route.host)}${describePath(route.path)} is routed elsewhere by the older Ingress ${ingressKey(holder)}: remove it from one of the two`,
         });
     }
   }
   return { routes: Array.from(holders.values()), problems };
 }
 
-function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: IngressProblem[]): readonly IngressRoute[] {
+function routesOfIngress(
+  ingress: Ingress,
+  serviceGuards: ServiceGuards,
+  problems: IngressProblem[],
+): readonly IngressRoute[] {
   const { settings, unprotected, faults } = readIngressSettings(ingress.metadata);
-  const complain = (reason: string, message: string) => problems.push({ ingress, reason, message });
-  const waived = waivedGuards(ingress.metadata.annotations);
-  const unwaived = (keys: readonly string[]) => keys.filter((key) => !waived.includes(key));
-  const own = unwaived(unprotected);
+  const addProblem = (reason: string, message: string) => problems.push({ ingress, reason, message });
+  const waived = waivedRestrictionKeys(ingress.metadata.annotations);
+  const withoutWaivedKeys = (keys: readonly string[]) => keys.filter((key) => !waived.includes(key));
+  const own = withoutWaivedKeys(unprotected);
   const ofServices = new Map<string, readonly string[]>();
   const { defaultBackend, rules = [], tls = [] } = ingress.spec;
   if (settings.certificateIssuer !== undefined && !tls.some(({ secretName }) => secretName))
-    complain(
+    addProblem(
       "CertificateNotOrdered",
       "no certificate is ordered, because spec.tls names no Secret for it: add an entry with hosts and secretName",
     );
@@ -75,12 +79,12 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
   const routes: IngressRoute[] = [];
   const add = (host: string, path: RoutePath | undefined, { service, resource }: IngressBackend) => {
     if (service === undefined) {
-      complain("BackendNotSupported", `requests can be routed to Services only, not to a ${resource?.kind}`);
+      addProblem("BackendNotSupported", `requests can be routed to Services only, not to a ${resource?.kind}`);
       return;
     }
     const isCertified = certified.has(host) || certified.has(host.replace(/^[^.]+/, "*"));
     const redirects = settings.redirect === "always" || (settings.redirect === "certified" && isCertified);
-    const guards = unwaived(serviceGuards(ingress, service.name));
+    const guards = withoutWaivedKeys(serviceGuards(ingress, service.name));
     ofServices.set(service.name, guards);
     routes.push({ ingress, settings, isClosed: own.length + guards.length > 0, host, path, service, redirects });
   };
@@ -88,13 +92,13 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
     for (const each of http?.paths ?? []) {
       const path = readRoutePath(each, isPattern);
       if ((each.path ?? "").length > pathLengthMax)
-        complain(
+        addProblem(
           "PathNotSupported",
           `a path is not served, because it has more than ${pathLengthMax} characters: shorten it`,
         );
       else if (path !== undefined) add(host, path, each.backend);
       else
-        complain(
+        addProblem(
           "PathNotSupported",
           `the path ${JSON.stringify(each.path)} is not served, because it is no regular expression, or one with references, named groups or a look backwards: correct it`,
         );
@@ -102,20 +106,20 @@ function routesOf(ingress: Ingress, serviceGuards: ServiceGuards, problems: Ingr
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
     const [first] = http?.paths ?? [];
     // The redirect needs a route, even if no path matches `/`.
-    if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRoot(each, host)))
+    if (settings.appRoot !== undefined && first !== undefined && !routes.some((each) => isRootRoute(each, host)))
       add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
   }
   if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
   const closure = closedSiteMessage(own, faults, ofServices, waived);
-  if (closure !== undefined) complain("AccessNotRestricted", closure);
+  if (closure !== undefined) addProblem("AccessNotRestricted", closure);
   return routes;
 }
 
-function isRoot({ host, path }: IngressRoute, wanted: string): boolean {
+function isRootRoute({ host, path }: IngressRoute, wanted: string): boolean {
   return host === wanted && (path?.key === "" || path?.key === "%2F");
 }
 
-/** `own` and `ofServices`: keys of the annotations that close the site. Undefined if there are none. */
+/** Explains why requests are refused; undefined if `own` and `ofServices` hold no annotation keys. */
 function closedSiteMessage(
   own: readonly string[],
   faults: ReadonlyMap<string, string>,
@@ -167,19 +171,19 @@ export function secretsOfIngress(ingress: Ingress): readonly string[] {
   ];
 }
 
-function placeOf({ host, path }: IngressRoute): string {
+function routeKey({ host, path }: IngressRoute): string {
   return `${host} ${path?.kind} ${path?.key}`;
 }
 
-export function nameOf({ metadata }: Ingress): string {
+export function ingressKey({ metadata }: Ingress): string {
   return `${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
-function hostText(host: string): string {
+function describeHost(host: string): string {
   return host === anyHost ? "every host's " : host;
 }
 
-function pathText({ key }: RoutePath): string {
+function describePath({ key }: RoutePath): string {
   return decodeKey(key) || "/";
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { classOf, defaultIngressClass, servesClass } from "./ingress-class.ts";
+import { defaultIngressClass, findIngressClass, servesClass } from "./ingress-class.ts";
 import { ingressRoutes } from "./ingress-routes.ts";
 import { aClass, anIngress, aRule } from "./testing/ingresses.ts";
 
@@ -17,7 +17,7 @@ describe("the class of an Ingress", () => {
     ["that is the default", anIngress("a", { rules }), "bramble"],
     ["none if there is none of that name", anIngress("a", { rules }, older("traefik")), undefined],
   ])("is the one %s", (_, ingress, expected) => {
-    expect(classOf(ingress, [other, own])?.metadata.name).toBe(expected);
+    expect(findIngressClass(ingress, [other, own])?.metadata.name).toBe(expected);
   });
 
   it("is the youngest of several defaults", () => {

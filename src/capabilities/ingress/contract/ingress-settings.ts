@@ -19,7 +19,7 @@ import {
   mayRestrictAccess,
   readPrefixes,
   serveWithoutAnnotation,
-  waivedGuards,
+  waivedRestrictionKeys,
 } from "./foreign-guards.ts";
 import { pathLengthMax } from "./route-path.ts";
 
@@ -72,7 +72,7 @@ export interface ReadSettings {
   readonly faults: ReadonlyMap<string, string>;
 }
 
-export const usualSettings: IngressSettings = {
+export const defaultIngressSettings: IngressSettings = {
   redirect: "certified",
   bodyBytesMax: undefined,
   connectSeconds: undefined,
@@ -99,27 +99,27 @@ type Reader = (value: string) => Read;
 const aPath = `a path that begins with /, of at most ${pathLengthMax} characters`;
 
 const readers: Readonly<Record<string, Reader>> = {
-  "ssl-redirect": (value) => booleanSetting(value, (isSet) => ({ redirect: isSet ? "certified" : "never" })),
-  "force-ssl-redirect": (value) => booleanSetting(value, (isSet) => (isSet ? { redirect: "always" } : {})),
+  "ssl-redirect": (value) => parseBooleanSetting(value, (isSet) => ({ redirect: isSet ? "certified" : "never" })),
+  "force-ssl-redirect": (value) => parseBooleanSetting(value, (isSet) => (isSet ? { redirect: "always" } : {})),
   "proxy-body-size": (value) => {
-    const bytes = byteCount(value);
+    const bytes = parseByteSize(value);
     return bytes === undefined
       ? "a size such as 8m, or 0 for no limit"
       : { bodyBytesMax: bytes === 0 ? undefined : bytes };
   },
   "proxy-buffer-size": (value) => {
-    const bytes = byteCount(value);
+    const bytes = parseByteSize(value);
     if (bytes === undefined) return "a size such as 128k";
     return bytes > headerBytesLimit
       ? { headerBytesMax: headerBytesLimit, limit: `the maximum of ${headerBytesLimit >> 10}k` }
-      : { headerBytesMax: Math.max(bytes, usualSettings.headerBytesMax) };
+      : { headerBytesMax: Math.max(bytes, defaultIngressSettings.headerBytesMax) };
   },
   "app-root": (value) => (/^\/(?!\/)[!-~]+$/.test(value) && value.length <= pathLengthMax ? { appRoot: value } : aPath),
   "proxy-connect-timeout": (value) => seconds(value, timeoutSecondsMax, (connectSeconds) => ({ connectSeconds })),
   "proxy-read-timeout": (value) => seconds(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
   "rewrite-target": (value) =>
     value.startsWith("/") && !/[?#\s]/.test(value) && value.length <= pathLengthMax ? { rewriteTarget: value } : aPath,
-  "use-regex": (value) => booleanSetting(value, (usesPatterns) => ({ usesPatterns })),
+  "use-regex": (value) => parseBooleanSetting(value, (usesPatterns) => ({ usesPatterns })),
   affinity: (value) => (value === "cookie" ? { isSticky: true } : "cookie"),
   "session-cookie-name": (value) =>
     /^[\w-]{1,64}$/.test(value) ? { cookieName: value } : "letters, digits, - and _, at most 64",
@@ -151,13 +151,13 @@ export function readIngressSettings({
   annotations = {},
   namespace = "",
 }: Pick<ObjectMeta, "annotations" | "namespace">): ReadSettings {
-  let settings = usualSettings;
+  let settings = defaultIngressSettings;
   const ignored: string[] = [];
   const unprotected: string[] = [];
   const guards: AccessAnnotation[] = [];
   // Other proxies' annotations come first and Bramble's own last, so that Bramble's take precedence.
   const entries = Object.entries(annotations)
-    .sort(byKey)
+    .sort(compareKeysDescending)
     .sort(([one], [other]) => prefixIndex(one) - prefixIndex(other));
   for (const [key, value] of entries) {
     const name = prefixIndex(key) < 0 ? "" : key.slice(key.indexOf("/") + 1);
@@ -174,7 +174,7 @@ export function readIngressSettings({
     else if (name !== "") ignored.push(`${key} has no effect: it is not supported`);
     else if (isForOtherProxy(key)) ignored.push(`${key} has no effect: it is for another Ingress controller`);
   }
-  const { access, faults } = readAccess(guards, namespace, waivedGuards(annotations));
+  const { access, faults } = readAccess(guards, namespace, waivedRestrictionKeys(annotations));
   return { settings: { ...settings, access }, ignored, unprotected: [...unprotected, ...faults.keys()], faults };
 }
 
@@ -187,12 +187,12 @@ function prefixIndex(key: string): number {
   return readPrefixes.findIndex((prefix) => key.startsWith(prefix));
 }
 
-/** By name, so that `force-ssl-redirect` and `ssl-redirect` give the same result in either order. */
-function byKey([one]: readonly [string, string], [other]: readonly [string, string]): number {
+/** A fixed order makes `force-ssl-redirect` and `ssl-redirect` give the same result in any manifest. */
+function compareKeysDescending([one]: readonly [string, string], [other]: readonly [string, string]): number {
   return one < other ? 1 : -1;
 }
 
-function booleanSetting(
+function parseBooleanSetting(
   value: string,
   use: (isSet: boolean) => Partial<IngressSettings>,
 ): Partial<IngressSettings> | string {
@@ -205,7 +205,7 @@ function seconds(value: string, max: number, use: (seconds: number) => Partial<I
   return count > max ? { ...use(max), limit: `the maximum of ${max} seconds` } : use(count);
 }
 
-function byteCount(value: string): number | undefined {
+function parseByteSize(value: string): number | undefined {
   const [, digits = "", unit = ""] = /^(\d{1,9})([kmg]?)$/i.exec(value) ?? [];
   const factor = { "": 1, k: 1024, m: 1024 ** 2, g: 1024 ** 3 }[unit.toLowerCase()];
   return digits === "" || factor === undefined ? undefined : Number(digits) * factor;

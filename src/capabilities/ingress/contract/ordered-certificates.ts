@@ -29,7 +29,7 @@ export function orderedCertificates({ metadata, spec }: Ingress): readonly Order
   );
 }
 
-/** Undefined unless the annotation is a key's SHA-256 hash in base64url (RFC 7638). */
+/** Returns the class's thumbprint; undefined unless it is a SHA-256 hash in base64url (RFC 7638). */
 export function thumbprintOf(ingressClass: IngressClass | undefined): string | undefined {
   const text = ownValue(ingressClass?.metadata.annotations, thumbprintAnnotation) ?? "";
   return /^[\w-]{43}$/.test(text) ? text : undefined;

@@ -23,7 +23,7 @@ export function isSystemHash(hash: string): boolean {
   return systemHash.test(hash);
 }
 
-/** `data` is the Secret's, or undefined if it is missing. On failure returns cause and remedy, never a hash. */
+/** Parses a Secret's `data` (undefined if the Secret is missing). On failure returns a message without any hash. */
 export function readPasswords(
   data: Readonly<Record<string, string>> | undefined,
   { secretName, isMap }: PasswordSettings,
@@ -38,7 +38,7 @@ export function readPasswords(
     const lines = isMap
       ? Object.entries(data).map(([user, hash]) => `${user}:${text(hash).trim()}`)
       : text(file ?? "").split(/\r\n?|\n/);
-    const read = readLines(lines);
+    const read = parsePasswordLines(lines);
     return typeof read === "string" ? `in Secret ${secretName}, ${read}` : read;
   } catch (error) {
     if (error instanceof UnreadableTextError) return `in Secret ${secretName}, ${error.message}`;
@@ -46,7 +46,7 @@ export function readPasswords(
   }
 }
 
-function readLines(lines: readonly string[]): Passwords | string {
+function parsePasswordLines(lines: readonly string[]): Passwords | string {
   const passwords = new Map<string, string>();
   for (const [index, line] of lines.entries()) {
     if (/^\s*(#|$)/.test(line)) continue;

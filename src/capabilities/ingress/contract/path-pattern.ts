@@ -13,7 +13,7 @@ const tokens = new RegExp(
   "guy",
 );
 
-/** Undefined unless the text is a regular expression in that portable syntax. */
+/** Returns the pattern encoded for the proxy; undefined unless it is a regular expression in portable syntax. */
 export function readPathPattern(text: string): string | undefined {
   // Patterns ignore case anyway.
   const source = text.replace(/^\^?(\(\?i\))?\^?/, "");
@@ -28,12 +28,12 @@ export function readPathPattern(text: string): string | undefined {
   );
 }
 
-/** Matches the path that `key` (of a `RoutePath`) stands for, once it is decoded. */
-export function patternOfKey(key: string): string {
+/** Returns a regular expression that matches the decoded form of a `RoutePath.key`. */
+export function pathKeyToPattern(key: string): string {
   return key.replace(/[.*]/g, "\\$&").replaceAll("%2F", "/").replaceAll("%", "\\x");
 }
 
-/** `\x41` for each byte. */
+/** Writes each UTF-8 byte as an escape such as `\x41`. */
 export function hexEscaped(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 }

@@ -31,23 +31,23 @@ const endings: readonly (readonly [ending: string, captures: readonly Capture[]]
   ["/.*", []],
 ];
 
-/** `isPattern`: the path may be a regular expression. Returns undefined for one that is not understood. */
+/** Parses a path, as a regular expression if `isPattern`. Returns undefined for an unsupported expression. */
 export function readRoutePath({ path = "", pathType }: IngressPath, isPattern: boolean): RoutePath | undefined {
   if (pathType === "Exact") return { kind: "exact", ...canonicalPath(path), captures: [] };
   if (!isPattern) {
-    // Other controllers write a prefix in this way.
+    // Other Ingress controllers write a prefix as `/path/*`.
     const plain = pathType === "ImplementationSpecific" ? path.replace(/\/\*$/, "") : path;
-    return prefixOf(plain, []);
+    return toPrefixPath(plain, []);
   }
   const pattern = path.replace(/^\^/, "").replace(/(?<!\|)\$$/, "");
   const [ending = "", captures = []] = endings.find(([each]) => pattern.endsWith(each)) ?? [];
   const literal = pattern.slice(0, pattern.length - ending.length);
-  if (!/[\\^$*+?()[\]{}|]/.test(literal)) return prefixOf(literal, captures);
+  if (!/[\\^$*+?()[\]{}|]/.test(literal)) return toPrefixPath(literal, captures);
   const key = readPathPattern(path);
   return key === undefined ? undefined : { kind: "pattern", key, elements: 0, captures: [] };
 }
 
-function prefixOf(path: string, captures: readonly Capture[]): RoutePath {
+function toPrefixPath(path: string, captures: readonly Capture[]): RoutePath {
   const { key, elements } = canonicalPath(path);
   return { kind: "prefix", key: key.replace(/%2F$/, ""), elements, captures };
 }
@@ -61,7 +61,7 @@ function canonicalPath(path: string): Pick<RoutePath, "key" | "elements"> {
 export function encodePath(path: string): string {
   return path
     .split(/((?:%[0-9a-f]{2})+)/i)
-    .map((part, index) => (index % 2 === 1 ? minimallyEncoded(part) : encodeText(part)))
+    .map((part, index) => (index % 2 === 1 ? normalizePercentEncoding(part) : encodeText(part)))
     .join("");
 }
 
@@ -72,8 +72,8 @@ function encodeText(text: string): string {
   );
 }
 
-/** The same bytes, encoded only where they must be. */
-function minimallyEncoded(encoded: string): string {
+/** Decodes the escapes of letters, digits and `-._~`, and writes the other escapes in upper case. */
+function normalizePercentEncoding(encoded: string): string {
   return encoded.toUpperCase().replace(/%([0-9A-F]{2})/g, (same, digits: string) => {
     const character = String.fromCharCode(Number.parseInt(digits, 16));
     return /[\w.~-]/.test(character) ? character : same;

@@ -28,7 +28,7 @@ export function findSignInService(
   if (zone !== undefined) return `there is no Service ${namespace}/${name}: create it, or correct the address`;
 
   const path = target.replace(/[?$].*/, "");
-  const route = port === 80 || port === 443 ? routeOf(routes, host ?? from.host, path) : undefined;
+  const route = port === 80 || port === 443 ? findBestRoute(routes, host ?? from.host, path) : undefined;
   if (route === undefined)
     return host === undefined
       ? `no Ingress routes ${path} of this host: create one that leads to the sign-in service`
@@ -42,14 +42,14 @@ export function findSignInService(
 }
 
 /** Searches only the paths of exactly this host. */
-function routeOf(routes: readonly IngressRoute[], host: string, path: string): IngressRoute | undefined {
+function findBestRoute(routes: readonly IngressRoute[], host: string, path: string): IngressRoute | undefined {
   const key = encodePath(path);
-  const fitOf = (route: IngressRoute) => {
+  const matchScore = (route: IngressRoute) => {
     if (route.host !== host || route.path === undefined) return 0;
     if (route.path.kind === "exact") return route.path.key === key ? Number.POSITIVE_INFINITY : 0;
     return route.path.kind === "prefix" && `${key}%2F`.startsWith(`${route.path.key}%2F`)
       ? route.path.key.length + 1
       : 0;
   };
-  return routes.filter((route) => fitOf(route) > 0).sort((one, other) => fitOf(other) - fitOf(one))[0];
+  return routes.filter((route) => matchScore(route) > 0).sort((one, other) => matchScore(other) - matchScore(one))[0];
 }

@@ -32,21 +32,21 @@ export function readAuthUrl(text: string): { readonly url: AuthUrl } | string {
     port: port === undefined ? undefined : Number(port),
     target: target.startsWith("/") ? target : `/${target}`,
   };
-  return faultIn(plain) ?? { url };
+  return findUrlError(plain) ?? { url };
 }
 
 /** Parses the value of `auth-signin`, or returns why it is invalid. */
 export function readSignInUrl(text: string): { readonly page: string } | string {
   const page = withoutBraces(text);
   if (!/^((https?|\$scheme):\/)?\//i.test(page)) return "it must be an address such as https://auth.example.org/";
-  return faultIn(page) ?? { page };
+  return findUrlError(page) ?? { page };
 }
 
 function withoutBraces(text: string): string {
   return text.replace(/\$\{(\w+)\}/g, "$$$1");
 }
 
-function faultIn(url: string): string | undefined {
+function findUrlError(url: string): string | undefined {
   if (url.length > urlLengthMax) return `it has more than ${urlLengthMax} characters`;
   if (/[^!-~]/.test(url)) return "it has a space, or a character that must be encoded";
   const unknown = url.match(/\$\w*/g)?.find((variable) => !variables.includes(variable.slice(1)));

@@ -10,17 +10,17 @@ import {
   ownController,
   usualOtherClasses,
 } from "../contract/ingress-class.ts";
-import { classOfIngress } from "./class-of-ingress.ts";
-import { warnOfIngresses } from "./warn-of-ingresses.ts";
+import { setDefaultIngressClass } from "./class-of-ingress.ts";
+import { warnAboutIgnoredSettings } from "./warn-of-ingresses.ts";
 
 export const ingressApiPlugin: ApiPlugin = {
   kindRules: [{ resource: ingressClassResource, validateSubmitted: validateClassSettings, causesBefore: "spec." }],
-  admission: { beforeDefaults: [classOfIngress, warnOfIngresses] },
-  firstObjects: ownClass,
+  admission: { beforeDefaults: [setDefaultIngressClass, warnAboutIgnoredSettings] },
+  firstObjects: initialIngressClass,
 };
 
 /** A fleet of an earlier release may already have a default class, which stays the default. */
-async function ownClass(fleet: StartingFleet): Promise<readonly FirstObject[]> {
+async function initialIngressClass(fleet: StartingFleet): Promise<readonly FirstObject[]> {
   const isDefault = defaultIngressClass(await fleet.list(ingressClassResource)) === undefined;
   const reach = { [alsoServesAnnotation]: usualOtherClasses.join(","), [ipv6Annotation]: "true" };
   const annotations = { [defaultClassAnnotation]: String(isDefault), ...(fleet.isNew && reach) };

@@ -6,7 +6,7 @@ import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { defaultIngressClass, olderClassAnnotation } from "../contract/ingress-class.ts";
 
-export const classOfIngress: MutatingStep = async ({ fleet }, { operation, subresource, object }) => {
+export const setDefaultIngressClass: MutatingStep = async ({ fleet }, { operation, subresource, object }) => {
   if (operation !== "CREATE" || subresource !== undefined || !isIngress(object)) return object;
   const isNamed = object.spec.ingressClassName !== undefined;
   if (isNamed || ownValue(object.metadata.annotations, olderClassAnnotation) !== undefined) return object;

@@ -11,7 +11,7 @@ import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
 import { versionsOf } from "../../../client/define-controller.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { guardsOfService } from "../contract/foreign-guards.ts";
+import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";
 import { secretsOfIngress } from "../contract/ingress-routes.ts";
 import { affectsSettings } from "../contract/ingress-settings.ts";
@@ -40,7 +40,7 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
       share(ingressResource, ingressForBoards);
       share(ingressClassResource, ingressClassForBoards);
     },
-    serviceAnnotations: ({ metadata }) => guardsOfService(metadata.annotations),
+    serviceAnnotations: ({ metadata }) => serviceRestrictionKeys(metadata.annotations),
     hasProxy: ({ metadata }) => Boolean(metadata.annotations?.[ingressPortsAnnotation]),
   };
 }

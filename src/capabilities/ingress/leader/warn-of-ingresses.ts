@@ -8,14 +8,17 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../api/resource.ts";
 import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
 import { type ObjectStore, readCollection } from "../../../apiserver/storage/object-store.ts";
-import { guardsOfService } from "../contract/foreign-guards.ts";
-import { classOf, isOwnClass, missingClassMessage } from "../contract/ingress-class.ts";
-import { nameOf } from "../contract/ingress-routes.ts";
+import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
+import { findIngressClass, isOwnClass, missingClassMessage } from "../contract/ingress-class.ts";
+import { ingressKey } from "../contract/ingress-routes.ts";
 import { ingressWarnings } from "../contract/ingress-warnings.ts";
 
 /** For an update, returns only the new warnings. */
-export const warnOfIngresses: MutatingStep = (context, { subresource, namespace, object, oldObject, warn }) => {
-  const isGuarded = isService(object) && guardsOfService(object.metadata.annotations).length > 0;
+export const warnAboutIgnoredSettings: MutatingStep = (
+  context,
+  { subresource, namespace, object, oldObject, warn },
+) => {
+  const isGuarded = isService(object) && serviceRestrictionKeys(object.metadata.annotations).length > 0;
   if (subresource !== undefined || !(isIngress(object) || isGuarded)) return object;
   return addedWarnings(context.fleet, namespace, object, oldObject).then((warnings) => {
     for (const text of warnings) warn(text);
@@ -33,22 +36,23 @@ async function addedWarnings(
     (await readCollection(fleet, resource, within)).map((found) => found.object);
   const classes = (await read(ingressClassResource, undefined)).filter(isIngressClass);
   const stored = await read(serviceResource, namespace);
-  const warningsOf = (ingress: Ingress, services: readonly ApiObject[]) => {
-    const guardsOf = (_: Ingress, name: string) =>
-      guardsOfService(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
-    if (isOwnClass(classOf(ingress, classes))) return ingressWarnings(ingress, guardsOf);
+  const listWarnings = (ingress: Ingress, services: readonly ApiObject[]) => {
+    const serviceRestrictions = (_: Ingress, name: string) =>
+      serviceRestrictionKeys(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
+    if (isOwnClass(findIngressClass(ingress, classes))) return ingressWarnings(ingress, serviceRestrictions);
     return [missingClassMessage(ingress, classes) ?? []].flat();
   };
-  const added = (now: readonly string[], before: readonly string[]) => now.filter((text) => !before.includes(text));
+  const onlyNewWarnings = (now: readonly string[], before: readonly string[]) =>
+    now.filter((text) => !before.includes(text));
   if (isIngress(object)) {
-    const before = oldObject !== undefined && isIngress(oldObject) ? warningsOf(oldObject, stored) : [];
-    return added(warningsOf(object, stored), before);
+    const before = oldObject !== undefined && isIngress(oldObject) ? listWarnings(oldObject, stored) : [];
+    return onlyNewWarnings(listWarnings(object, stored), before);
   }
   return (await read(ingressResource, namespace))
     .filter(isIngress)
     .flatMap((ingress) =>
-      added(warningsOf(ingress, [object, ...stored]), warningsOf(ingress, stored)).map(
-        (text) => `Ingress ${nameOf(ingress)}: ${text}`,
+      onlyNewWarnings(listWarnings(ingress, [object, ...stored]), listWarnings(ingress, stored)).map(
+        (text) => `Ingress ${ingressKey(ingress)}: ${text}`,
       ),
     );
 }

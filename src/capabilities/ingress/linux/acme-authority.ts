@@ -20,7 +20,7 @@ import {
   OrderError,
 } from "../leader/certificates/certificate-authority.ts";
 import { readCertificate } from "./certificates.ts";
-import { orderFailure } from "./order-failure.ts";
+import { toOrderError } from "./order-failure.ts";
 
 const program = "lego";
 const timeoutMs = 5 * 60_000;
@@ -46,7 +46,7 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
     textOf: (base64) => Buffer.from(base64, "base64").toString(),
     factsOf: ({ data = {} }) => {
       const read = readCertificate(data);
-      return read.kind === "usable" ? factsIn(read.pem) : undefined;
+      return read.kind === "usable" ? readHostsAndValidity(read.pem) : undefined;
     },
     async order(order, signal) {
       if (!isInstalled(program)) {
@@ -55,8 +55,8 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
           throw new OrderError(messageOf(error));
         });
       }
-      await untilBoardsAnswer(order, clock, signal);
-      return orderWith(directory, order, signal);
+      await waitForChallengeResponses(order, clock, signal);
+      return orderWithLego(directory, order, signal);
     },
   };
 }
@@ -73,7 +73,7 @@ function thumbprintOf(accountKey: string): string | undefined {
   }
 }
 
-function factsIn(pem: string): CertificateFacts {
+function readHostsAndValidity(pem: string): CertificateFacts {
   const { subjectAltName = "", validFromDate, validToDate } = new X509Certificate(pem);
   return {
     hosts: Array.from(subjectAltName.matchAll(/DNS:([^,\s]+)/g), ([, host = ""]) => host),
@@ -82,7 +82,7 @@ function factsIn(pem: string): CertificateFacts {
   };
 }
 
-async function orderWith(
+async function orderWithLego(
   runDirectory: string,
   { issuer, accountKey, hosts }: CertificateOrder,
   signal: AbortSignal,
@@ -117,7 +117,7 @@ async function orderWith(
     });
     const { status, error, output, stderr } = await finishProcess(lego);
     signal.throwIfAborted();
-    if (status !== 0) throw error ?? orderFailure(`${output}${stderr}`.slice(-outputLengthMax), directory, hosts);
+    if (status !== 0) throw error ?? toOrderError(`${output}${stderr}`.slice(-outputLengthMax), directory, hosts);
     const issued = join(place, "certificates");
     const names = await readdir(issued);
     const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
@@ -128,7 +128,7 @@ async function orderWith(
 }
 
 /** Waits until the boards answer challenges, or until a timeout. */
-async function untilBoardsAnswer(
+async function waitForChallengeResponses(
   { boards, hosts, accountKey }: CertificateOrder,
   clock: Clock,
   signal: AbortSignal,
@@ -136,14 +136,14 @@ async function untilBoardsAnswer(
   const expected = `bramble.${thumbprintOf(accountKey)}`;
   const deadlineMs = clock.monotonicMs() + boardsAnswerWithinMs;
   const [host = ""] = hosts;
-  const ask = (board: string) =>
+  const fetchTestChallenge = (board: string) =>
     fetchShortBody(
       `http://${board}/.well-known/acme-challenge/bramble`,
       { headers: { host }, stallMs: 2_000, signal },
       200,
     );
   while (clock.monotonicMs() < deadlineMs) {
-    const answers = await Promise.all(boards.map(ask));
+    const answers = await Promise.all(boards.map(fetchTestChallenge));
     if (answers.every((answer) => answer === expected)) return;
     await delay(clock, askEveryMs, signal);
   }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { anIngress, aRule } from "../contract/testing/ingresses.ts";
-import { problemsOf } from "./ingress-part.ts";
+import { proxyProblemsForIngress } from "./ingress-part.ts";
 
 it("what the proxy refuses is reported on the Ingress at fault alone", () => {
   const state = {
@@ -11,7 +11,7 @@ it("what the proxy refuses is reported on the Ingress at fault alone", () => {
   };
   const reasons = ["odd", "weak", "sound"].map((name) => {
     const ingress = anIngress(name, { rules: [aRule(name, "web")], tls: [{ secretName: name }] });
-    return problemsOf(ingress, state).map(({ reason }) => reason);
+    return proxyProblemsForIngress(ingress, state).map(({ reason }) => reason);
   });
   expect(reasons).toEqual([["IngressRefused"], ["CertificateRefused"], []]);
 });

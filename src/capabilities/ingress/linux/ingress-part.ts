@@ -5,7 +5,7 @@ import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { type BoardPartContext, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
 import { IngressView } from "../board/ingress-view.ts";
-import { certificateSecrets, nameOf } from "../contract/ingress-routes.ts";
+import { certificateSecrets, ingressKey } from "../contract/ingress-routes.ts";
 import { IngressProxy, type ProxyProblem, type ProxyState } from "./ingress-proxy.ts";
 
 /** An in-memory directory, because it holds private keys. */
@@ -25,40 +25,40 @@ async function startIngress(context: BoardPartContext): Promise<RunningPart> {
     nameServer: `${serviceRangeOf(serviceCidr).dnsAddress}:53`,
     httpPort: board.ingressPorts.http || undefined,
     httpsPort: board.ingressPorts.https || undefined,
-    onState: stateReporter(context, view),
+    onState: createStateReporter(context, view),
   });
   // The proxy of an earlier process may still be serving Ingresses.
   if (proxy.ports.length > 0) reporter.node.annotate({ [ingressPortsAnnotation]: proxy.ports.join(",") });
   // The proxy of an earlier process keeps running until the Services are known.
   let hasServices = false;
-  const want = () => hasServices && proxy.want(view.wanted);
-  desired.followFleetPart((change) => view.fleetChanged(change) && want());
+  const updateDesiredProxy = () => hasServices && proxy.want(view.wanted);
+  desired.followFleetPart((change) => view.fleetChanged(change) && updateDesiredProxy());
   desired.followSlice(({ objects }) => {
     view.sliceChanged(objects);
-    want();
+    updateDesiredProxy();
   });
   desired.services.subscribe((change) => {
     view.servicesChanged(change);
     hasServices = true;
-    want();
+    updateDesiredProxy();
   });
   return proxy;
 }
 
 /** Shows the ports on the Node, and each problem on the Ingresses that it concerns. */
-function stateReporter({ node, reporter }: BoardPartContext, view: IngressView): (state: ProxyState) => void {
+function createStateReporter({ node, reporter }: BoardPartContext, view: IngressView): (state: ProxyState) => void {
   let reported = "";
   return (state) => {
     const { ports } = state;
     const { served } = view;
     const problems = served.flatMap((ingress) =>
-      problemsOf(ingress, state).map((problem) => ({ ingress, ...problem })),
+      proxyProblemsForIngress(ingress, state).map((problem) => ({ ingress, ...problem })),
     );
     const told = problems.map(({ ingress, message }) => [ingress.metadata.uid, message]);
     const text = JSON.stringify([ports, told, served.map(({ metadata }) => metadata.uid)]);
     if (text === reported) return;
     reported = text;
-    // A board that never served an Ingress needs no annotation that says so.
+    // A board that has never served an Ingress gets no empty annotation.
     const shown = view.node?.metadata.annotations?.[ingressPortsAnnotation];
     if (ports.length > 0 || shown !== undefined) reporter.node.annotate({ [ingressPortsAnnotation]: ports.join(",") });
     for (const { ingress, reason, message } of problems) {
@@ -74,14 +74,14 @@ function stateReporter({ node, reporter }: BoardPartContext, view: IngressView):
   };
 }
 
-/** The problem of the whole proxy, and those of this Ingress alone. */
-export function problemsOf(ingress: Ingress, state: ProxyState): readonly ProxyProblem[] {
+/** Returns the problem of the whole proxy, if any, and the problems of this Ingress. */
+export function proxyProblemsForIngress(ingress: Ingress, state: ProxyState): readonly ProxyProblem[] {
   const problems = state.problem === undefined ? [] : [state.problem];
-  const refusal = state.refusedIngresses.get(nameOf(ingress));
+  const refusal = state.refusedIngresses.get(ingressKey(ingress));
   if (refusal !== undefined)
     problems.push({
       reason: "IngressRefused",
-      message: `requests get 503, because the proxy refuses Ingress ${nameOf(ingress)} (${refusal}): correct or remove the annotation or rule that this names`,
+      message: `requests get 503, because the proxy refuses Ingress ${ingressKey(ingress)} (${refusal}): correct or remove the annotation or rule that this names`,
     });
   for (const secret of new Set(certificateSecrets(ingress))) {
     const fault = state.refusedCertificates.get(secret);

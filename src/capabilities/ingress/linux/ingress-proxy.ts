@@ -20,27 +20,27 @@ import type { SecretData } from "../board/proxy-plan.ts";
 import { assignSlots, type ServerSlots, slotCommands } from "../board/server-slots.ts";
 import { readCertificate } from "./certificates.ts";
 import { isPortFree } from "./free-ports.ts";
-import { contentDigest, type ProxyContent, useFiles, writeFiles, writeServers } from "./proxy-files.ts";
+import { activateFiles, contentDigest, type ProxyContent, writeAndCheckFiles, writeServers } from "./proxy-files.ts";
 import {
+  createProxyError,
   endFrozenProxy,
-  proxyFailure,
   proxyPaths,
   proxyVersion,
   reloadProxy,
   startProxy,
-  untilEnded,
+  waitForExit,
 } from "./proxy-process.ts";
 import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
-import { changeServers, workerOf } from "./proxy-socket.ts";
+import { changeServers, queryWorkerPid } from "./proxy-socket.ts";
 import { refusedIngresses } from "./refused-ingresses.ts";
 
 /** Several Ingresses often change together, and every reload costs a process. */
 const gatherMs = 200;
 const problemCheckMs = 10_000;
 /** While the proxy answers, only every nth probe queries it; the others only check that the process exists. */
-const probesPerQuestion = 6;
+const probesPerQuery = 6;
 const probeAnswerMs = 2_000;
-/** Each attempt may download the lists of all packages. */
+/** The backoff for installing HAProxy. It is long, because each attempt may download all package lists. */
 const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };
 
 const proxyFailed: Fault = {
@@ -115,7 +115,7 @@ export class IngressProxy {
     );
   }
 
-  /** Finds the proxy of an earlier process. */
+  /** Adopts the HAProxy that an earlier bramble process started, if it still runs. */
   static async open(options: IngressProxyOptions): Promise<IngressProxy> {
     const record = await readProxyRecord(options.directory);
     return new IngressProxy(options, record !== undefined && isRunning(record) ? record : undefined);
@@ -141,7 +141,7 @@ export class IngressProxy {
     });
   }
 
-  /** Leaves the proxy running. */
+  /** Stops supervising HAProxy, but leaves it running. */
   stop(): Promise<void> {
     this.#cancelGather?.();
     return this.#loop.stop();
@@ -153,9 +153,9 @@ export class IngressProxy {
     if (proxy === undefined) return undefined;
     if (!isRunning(proxy)) return "haproxy had ended";
     this.#probes += 1;
-    if (this.#probes % probesPerQuestion !== 0 && !this.#silence.isSuspect) return undefined;
+    if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
-    if ((await workerOf(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
+    if ((await queryWorkerPid(join(directory, proxyPaths.socket), probeAnswerMs)) !== undefined) this.#silence.end();
     else if (this.#silence.miss([proxy.pid, ...childrenOf(proxy.pid)], askedMs, clock.monotonicMs()))
       return "haproxy was frozen";
     return undefined;
@@ -168,11 +168,13 @@ export class IngressProxy {
     if (this.#record !== undefined && !isRunning(this.#record)) this.#record = undefined;
     if (this.#record !== undefined && wanted !== undefined && wanted === this.#served) return {};
     this.#served = undefined;
-    const taken = await (wanted === undefined ? this.#end() : this.#serve(wanted)).catch((error: unknown) => {
-      this.#report({ reason: proxyFailed.reason, message: messageOf(error) });
-      throw error;
-    });
-    this.#report(taken && { reason: taken.reason, message: `${taken.message}: ${taken.remedy}` });
+    const taken = await (wanted === undefined ? this.#removeProxy() : this.#serveIngresses(wanted)).catch(
+      (error: unknown) => {
+        this.#reportState({ reason: proxyFailed.reason, message: messageOf(error) });
+        throw error;
+      },
+    );
+    this.#reportState(taken && { reason: taken.reason, message: `${taken.message}: ${taken.remedy}` });
     if (taken !== undefined) return { faults: [taken], againMs: problemCheckMs };
     this.#served = wanted;
     return {};
@@ -193,7 +195,7 @@ export class IngressProxy {
     });
   }
 
-  #report(problem: ProxyProblem | undefined): void {
+  #reportState(problem: ProxyProblem | undefined): void {
     this.#options.onState({
       ports: this.ports,
       problem,
@@ -202,43 +204,43 @@ export class IngressProxy {
     });
   }
 
-  async #end(): Promise<undefined> {
+  async #removeProxy(): Promise<undefined> {
     this.#refused = undefined;
     this.#refusedCertificates = new Map();
     const { directory, clock } = this.#options;
     await removeIngressProxy(directory);
-    if (this.#record !== undefined) await untilEnded(this.#record, clock);
+    if (this.#record !== undefined) await waitForExit(this.#record, clock);
     this.#record = undefined;
   }
 
-  async #serve({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
+  async #serveIngresses({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
     const { directory, address, nameServer, httpPort, httpsPort } = this.#options;
     if (!isInstalled("haproxy")) await this.#install();
-    const taken = await this.#takenPorts(forwarded);
-    const free = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
-    const ports = [free(httpPort), free(httpsPort)].flatMap((port) => port ?? []);
-    const ipv6 = servesIpv6(planWithout(new Set())) ? await this.#ipv6(ports) : {};
+    const taken = await this.#findPortsInUse(forwarded);
+    const portIfFree = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
+    const ports = [portIfFree(httpPort), portIfFree(httpsPort)].flatMap((port) => port ?? []);
+    const ipv6 = servesIpv6(planWithout(new Set())) ? await this.#chooseIpv6Address(ports) : {};
     const settings = {
       ipv6Address: ipv6.address,
       socket: join(directory, proxyPaths.socket),
       ...(address !== undefined && { address }),
       nameServer,
-      httpPort: free(httpPort),
-      httpsPort: free(httpsPort),
+      httpPort: portIfFree(httpPort),
+      httpsPort: portIfFree(httpsPort),
     };
     const usable = usableCertificates(certificates);
     const contentWithout: ContentWithout = (leftOut) => {
       const plan = planWithout(new Set(leftOut));
-      return { plan, slots: assignSlots(slotsOf(this.#record), plan.pools), certificates: usable, settings };
+      return { plan, slots: assignSlots(slotsFromRecord(this.#record), plan.pools), certificates: usable, settings };
     };
     if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
-    else await this.#end();
-    if (taken.size > 0) return portsTaken(taken);
-    return ipv6.taken === undefined ? undefined : portsTaken(new Map([[ipv6.taken, "for IPv6, another program"]]));
+    else await this.#removeProxy();
+    if (taken.size > 0) return portsInUseFault(taken);
+    return ipv6.taken === undefined ? undefined : portsInUseFault(new Map([[ipv6.taken, "for IPv6, another program"]]));
   }
 
   /** The IPv6 address to listen on, or the taken port that prevents it. Neither on a board without IPv6. */
-  async #ipv6(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
+  async #chooseIpv6Address(ports: readonly number[]): Promise<{ readonly address?: string; readonly taken?: number }> {
     const { ipv6Address: address = "::" } = this.#options;
     if (!(await isPortFree(0, address))) return {};
     for (const port of ports) {
@@ -257,84 +259,84 @@ export class IngressProxy {
     const whole = contentWithout([]);
     if (this.#refused !== undefined && this.#refused.digest !== contentDigest(whole)) this.#refused = undefined;
     if (this.#refused === undefined) {
-      if ((await this.#apply(whole, ports)) === undefined) return;
+      if ((await this.#applyContent(whole, ports)) === undefined) return;
       this.#refused = { digest: contentDigest(whole), ingresses: await this.#findRefused(names, contentWithout) };
     }
-    const fault = await this.#apply(contentWithout(this.#refused.ingresses.keys()), ports);
+    const fault = await this.#applyContent(contentWithout(this.#refused.ingresses.keys()), ports);
     if (fault === undefined) return;
     this.#refused = undefined;
-    throw await proxyFailure(`refuses the configuration (${fault})`);
+    throw await createProxyError(`refuses the configuration (${fault})`);
   }
 
   /** Rejects if HAProxy refuses even a configuration without any Ingress. */
   async #findRefused(names: readonly string[], contentWithout: ContentWithout): Promise<ReadonlyMap<string, string>> {
     const faultWithout = async (leftOut: Iterable<string>) =>
-      (await writeFiles(this.#options.directory, this.#spareFiles, contentWithout(leftOut))).fault;
+      (await writeAndCheckFiles(this.#options.directory, this.#spareDirectory, contentWithout(leftOut))).fault;
     const fault = await faultWithout(names);
-    if (fault !== undefined) throw await proxyFailure(`refuses the configuration (${fault})`);
+    if (fault !== undefined) throw await createProxyError(`refuses the configuration (${fault})`);
     const version = await proxyVersion();
     const refused = await refusedIngresses(names, faultWithout);
     return new Map(Array.from(refused, ([name, reason]) => [name, `${version}: ${reason}`]));
   }
 
   /** The directory that the running proxy does not read. */
-  get #spareFiles(): string {
+  get #spareDirectory(): string {
     return this.#record?.files === "a" ? "b" : "a";
   }
 
-  /** Returns HAProxy's reason if it refuses the content. Nothing has changed then. */
-  async #apply(content: ProxyContent, ports: readonly number[]): Promise<string | undefined> {
+  /** Applies the content. If HAProxy refuses it, changes nothing and returns HAProxy's reason. */
+  async #applyContent(content: ProxyContent, ports: readonly number[]): Promise<string | undefined> {
     const digest = contentDigest(content);
     if (this.#record?.digest === digest && (await this.#changeServers(this.#record, content))) return undefined;
-    const files = this.#spareFiles;
-    const { fault, refusedCertificates } = await writeFiles(this.#options.directory, files, content);
+    const files = this.#spareDirectory;
+    const { fault, refusedCertificates } = await writeAndCheckFiles(this.#options.directory, files, content);
     if (fault !== undefined) return fault;
     const hasIpv6 = content.settings.ipv6Address !== undefined && servesIpv6(content.plan);
-    await this.#load({ ports: [...ports], hasIpv6, digest, files, slots: recordedSlots(content.slots) });
+    await this.#startOrReload({ ports: [...ports], hasIpv6, digest, files, slots: slotsToRecord(content.slots) });
     this.#refusedCertificates = refusedCertificates;
     return undefined;
   }
 
-  /** Returns whether the running proxy has the content's servers now. */
+  /** Updates the servers of the running proxy without a reload. Returns whether that succeeded. */
   async #changeServers(running: ProxyRecord, content: ProxyContent): Promise<boolean> {
     const { directory, log } = this.#options;
-    const commands = slotCommands(slotsOf(running), content.slots);
+    const commands = slotCommands(slotsFromRecord(running), content.slots);
     if (commands.length === 0) return true;
-    const slots = recordedSlots(content.slots);
+    const slots = slotsToRecord(content.slots);
     await writeServers(directory, running.files, content);
     // Clear the digest first, so that the next attempt reloads if only some commands arrive.
-    await this.#remember({ ...running, digest: "", slots });
+    await this.#saveRecord({ ...running, digest: "", slots });
     try {
       await changeServers(content.settings.socket, commands, content.slots);
     } catch (error) {
       log.warn("haproxy did not take a change of pods, and is reloaded", { cause: messageOf(error) });
       return false;
     }
-    await this.#remember({ ...running, slots });
+    await this.#saveRecord({ ...running, slots });
     return true;
   }
 
-  async #load(next: Omit<ProxyRecord, "pid" | "startedAt">): Promise<void> {
+  async #startOrReload(next: Omit<ProxyRecord, "pid" | "startedAt">): Promise<void> {
     const { directory, clock, log } = this.#options;
     const running = this.#record;
-    await useFiles(directory, next.files);
+    await activateFiles(directory, next.files);
     try {
       if (running === undefined) {
         const started = await startProxy(directory, clock);
-        await this.#remember({ ...started, ...next });
+        await this.#saveRecord({ ...started, ...next });
         log.info("this board serves Ingresses", { ports: next.ports });
       } else {
         await reloadProxy(running, directory, clock);
-        await this.#remember({ ...running, ...next });
+        await this.#saveRecord({ ...running, ...next });
       }
     } catch (error) {
-      if (running !== undefined) await useFiles(directory, running.files);
+      if (running !== undefined) await activateFiles(directory, running.files);
       throw error;
     }
   }
 
   /** The ports that something other than the proxy holds, with their holders. */
-  async #takenPorts(forwarded: ReadonlyMap<number, string>): Promise<ReadonlyMap<number, string>> {
+  async #findPortsInUse(forwarded: ReadonlyMap<number, string>): Promise<ReadonlyMap<number, string>> {
     const { address, httpPort, httpsPort } = this.#options;
     const taken = new Map<number, string>();
     for (const port of [httpPort, httpsPort]) {
@@ -346,7 +348,7 @@ export class IngressProxy {
     return taken;
   }
 
-  async #remember(record: ProxyRecord): Promise<void> {
+  async #saveRecord(record: ProxyRecord): Promise<void> {
     this.#record = record;
     await writeProxyRecord(this.#options.directory, record);
   }
@@ -368,7 +370,7 @@ function usableCertificates(certificates: ReadonlyMap<string, SecretData>): Read
   );
 }
 
-function portsTaken(taken: ReadonlyMap<number, string>): Fault {
+function portsInUseFault(taken: ReadonlyMap<number, string>): Fault {
   const uses = Array.from(taken, ([port, holder]) => `${holder} uses port ${port}`).join(", and ");
   return {
     reason: "PortTaken",
@@ -379,12 +381,12 @@ function portsTaken(taken: ReadonlyMap<number, string>): Fault {
   };
 }
 
-function slotsOf(record: ProxyRecord | undefined): ServerSlots {
+function slotsFromRecord(record: ProxyRecord | undefined): ServerSlots {
   return new Map(
     Object.entries(record?.slots ?? {}).map(([pool, servers]) => [pool, servers.map((server) => server ?? undefined)]),
   );
 }
 
-function recordedSlots(slots: ServerSlots): ProxyRecord["slots"] {
+function slotsToRecord(slots: ServerSlots): ProxyRecord["slots"] {
   return Object.fromEntries(Array.from(slots, ([pool, servers]) => [pool, servers.map((server) => server ?? null)]));
 }

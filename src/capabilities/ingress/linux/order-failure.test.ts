@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { orderFailure } from "./order-failure.ts";
+import { toOrderError } from "./order-failure.ts";
 
 const directory = "https://acme.example.org/dir";
 const hosts = ["www.a.example.org", "a.example.org"];
@@ -33,13 +33,13 @@ it.each([
     "the order failed: no idea",
   ],
 ])("the reason is said in plain words: %s", (_, output, expected) => {
-  expect(orderFailure(output, directory, hosts).message).toBe(expected);
+  expect(toOrderError(output, directory, hosts).message).toBe(expected);
 });
 
 it("a limit names the time of the next order", () => {
   const output =
     "acme: error: 429 :: POST :: https://acme.example.org/new-order :: urn:ietf:params:acme:error:rateLimited :: too many certificates (5) already issued for this exact set of domains in the last 168h0m0s, retry after 2026-01-02 12:34:56 UTC: see https://example.org/limits";
-  const { message, notBeforeMs } = orderFailure(output, directory, hosts);
+  const { message, notBeforeMs } = toOrderError(output, directory, hosts);
   expect(message).toMatch(/^its limit is reached \(too many certificates/);
   expect(notBeforeMs).toBe(Date.parse("2026-01-02T12:34:56Z"));
 });

@@ -8,22 +8,23 @@ interface Problem {
   readonly detail: string;
 }
 
-const customersAlone = "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
+const accountRequiredMessage =
+  "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
 const detailLengthMax = 300;
 
 /** `output` is all that lego printed, `directory` is the authority's URL, and `hosts` are the ordered hosts. */
-export function orderFailure(output: string, directory: string, hosts: readonly string[]): OrderError {
+export function toOrderError(output: string, directory: string, hosts: readonly string[]): OrderError {
   // A stale nonce is not the cause, because lego retries after it.
-  const problems = problemsIn(output, hosts).filter(({ type }) => type !== "badNonce");
-  if (problems.length === 0) return new OrderError(connectionFailure(output, directory));
-  return new OrderError(Array.from(new Set(problems.map(explain))).join("; "), retryTime(output));
+  const problems = parseAcmeProblems(output, hosts).filter(({ type }) => type !== "badNonce");
+  if (problems.length === 0) return new OrderError(explainConnectionFailure(output, directory));
+  return new OrderError(Array.from(new Set(problems.map(explainAcmeProblem))).join("; "), parseRetryTime(output));
 }
 
 /**
  * Finds the authority's own words, which lego passes on: `… urn:ietf:params:acme:error:dns :: no such name`. A problem is about
  * the host that its line names first, or else about any of them.
  */
-function problemsIn(output: string, hosts: readonly string[]): readonly Problem[] {
+function parseAcmeProblems(output: string, hosts: readonly string[]): readonly Problem[] {
   return output.split("\n").flatMap((line) => {
     const [, type, detail = ""] = /urn:ietf:params:acme:error:(\w+)[\s:"]*(.*)/.exec(line) ?? [];
     if (type === undefined) return [];
@@ -33,11 +34,11 @@ function problemsIn(output: string, hosts: readonly string[]): readonly Problem[
   });
 }
 
-function explain({ host, type, detail }: Problem): string {
+function explainAcmeProblem({ host, type, detail }: Problem): string {
   const answer = `(${detail})`;
   switch (type) {
     case "connection":
-      if (/resolve/.test(detail)) return explain({ host, type: "dns", detail });
+      if (/resolve/.test(detail)) return explainAcmeProblem({ host, type: "dns", detail });
       return `it cannot reach http://${host}/ ${answer}: let port 80 of this name's address lead to a board`;
     case "dns":
       return `it finds no address of ${host} ${answer}: create the name at your DNS provider`;
@@ -51,22 +52,22 @@ function explain({ host, type, detail }: Problem): string {
     case "rateLimited":
       return `its limit is reached ${answer}`;
     case "externalAccountRequired":
-      return customersAlone;
+      return accountRequiredMessage;
     default:
       return `it refuses the order ${answer}`;
   }
 }
 
-/** `… retry after 2026-01-01 12:34:56 UTC: see …` */
-function retryTime(output: string): number | undefined {
+/** Reads the time from a text such as `… retry after 2026-01-01 12:34:56 UTC: see …`. */
+function parseRetryTime(output: string): number | undefined {
   const [, date, time] = /retry after (\d{4}-\d\d-\d\d)[ T](\d\d:\d\d:\d\d)/.exec(output) ?? [];
   return date === undefined ? undefined : Date.parse(`${date}T${time}Z`);
 }
 
-function connectionFailure(output: string, directory: string): string {
+function explainConnectionFailure(output: string, directory: string): string {
   const lines = output.split("\n").filter((line) => line.trim() !== "");
   const message = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "").slice(0, detailLengthMax);
-  if (/External Account Binding/i.test(message)) return customersAlone;
+  if (/External Account Binding/i.test(message)) return accountRequiredMessage;
   if (/x509: /.test(message))
     return `the certificate of ${directory} cannot be verified (${message}): put that of its authority into ca-bundle of the issuer`;
   if (/dial tcp|no such host|timeout|connection refused|EOF/i.test(message))

@@ -6,7 +6,7 @@ import { runCommand } from "../../../platform/host/run-command.ts";
 import { certificateFile, type ProxySettings, renderProxy } from "../board/proxy-config.ts";
 import type { ProxyPlan } from "../board/proxy-plan.ts";
 import type { ServerSlots } from "../board/server-slots.ts";
-import { configurationFault, proxyPaths } from "./proxy-process.ts";
+import { findConfigurationError, proxyPaths } from "./proxy-process.ts";
 
 const ownCertificateDays = 3650;
 
@@ -29,14 +29,14 @@ export function contentDigest({ plan, slots, certificates, settings }: ProxyCont
 /** Rewrites only the configuration file, with the current servers. */
 export async function writeServers(directory: string, files: string, content: ProxyContent): Promise<void> {
   const place = join(directory, files);
-  const rendered = render(place, content).get(basename(proxyPaths.config)) ?? "";
+  const rendered = renderFiles(place, content).get(basename(proxyPaths.config)) ?? "";
   await replaceFile(join(place, basename(proxyPaths.config)), rendered);
 }
 
 export interface CheckedFiles {
   /** Why HAProxy refuses the files; undefined if it accepts them. */
   readonly fault: string | undefined;
-  /** HAProxy's reasons by Secret. */
+  /** Why HAProxy refused each certificate, by `<namespace>/<name>` of its Secret. */
   readonly refusedCertificates: ReadonlyMap<string, string>;
 }
 
@@ -44,18 +44,22 @@ export interface CheckedFiles {
  * Writes everything into the new directory `files`. Certificates that HAProxy refuses are left out, so that one bad
  * certificate does not block all changes.
  */
-export async function writeFiles(directory: string, files: string, content: ProxyContent): Promise<CheckedFiles> {
+export async function writeAndCheckFiles(
+  directory: string,
+  files: string,
+  content: ProxyContent,
+): Promise<CheckedFiles> {
   const place = join(directory, files);
   const certificates = new Map(content.certificates);
   const refused = new Map<string, string>();
   for (;;) {
     await rm(place, { recursive: true, force: true });
     await mkdir(place, { recursive: true, mode: 0o700 });
-    const texts = new Map(render(place, { ...content, certificates }));
+    const texts = new Map(renderFiles(place, { ...content, certificates }));
     for (const [secret, pem] of certificates) texts.set(certificateFile(secret), pem);
-    texts.set(certificateFile(undefined), await ownCertificate(directory));
+    texts.set(certificateFile(undefined), await ensureFallbackCertificate(directory));
     for (const [name, text] of texts) await writeFile(join(place, name), text, { mode: 0o600 });
-    const fault = await configurationFault(join(place, basename(proxyPaths.config)));
+    const fault = await findConfigurationError(join(place, basename(proxyPaths.config)));
     if (fault === undefined) return { fault, refusedCertificates: refused };
     const culprit = Array.from(certificates.keys()).find((secret) => fault.includes(`/${certificateFile(secret)}`));
     if (culprit === undefined) return { fault, refusedCertificates: refused };
@@ -64,15 +68,15 @@ export async function writeFiles(directory: string, files: string, content: Prox
   }
 }
 
-/** From now on the proxy reads these files when it starts or reloads. */
-export async function useFiles(directory: string, files: string): Promise<void> {
+/** Points the link `current` to these files. The proxy reads them at its next start or reload. */
+export async function activateFiles(directory: string, files: string): Promise<void> {
   const link = join(directory, "current");
   await rm(`${link}.new`, { force: true });
   await symlink(files, `${link}.new`);
   await rename(`${link}.new`, link);
 }
 
-function render(place: string, { plan, slots, certificates, settings }: ProxyContent) {
+function renderFiles(place: string, { plan, slots, certificates, settings }: ProxyContent) {
   return renderProxy(plan, slots, new Set(certificates.keys()), { ...settings, directory: place });
 }
 
@@ -82,7 +86,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
 }
 
 /** The fallback certificate for hosts without one. Browsers show a warning, but can proceed. */
-async function ownCertificate(directory: string): Promise<string> {
+async function ensureFallbackCertificate(directory: string): Promise<string> {
   const path = join(directory, certificateFile(undefined));
   const known = await readFile(path, "utf8").catch(() => undefined);
   if (known !== undefined) return known;

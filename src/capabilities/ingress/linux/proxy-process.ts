@@ -12,7 +12,7 @@ import {
 } from "../../../platform/host/lasting-process.ts";
 import { programVersion } from "../../../platform/host/program-version.ts";
 import { CommandError, runCommand } from "../../../platform/host/run-command.ts";
-import { workerOf } from "./proxy-socket.ts";
+import { queryWorkerPid } from "./proxy-socket.ts";
 
 const program = "haproxy";
 /** Needs the 2.4 updates that added `option idle-close-on-response`. */
@@ -28,23 +28,23 @@ const logBytesMax = 256 << 10;
 export const proxyPaths = { config: "current/haproxy.cfg", log: "proxy.log", socket: "proxy.sock" } as const;
 
 /** Resolves with the reason why HAProxy would refuse the configuration; undefined if it is valid. */
-export async function configurationFault(path: string): Promise<string | undefined> {
+export async function findConfigurationError(path: string): Promise<string | undefined> {
   try {
     await runCommand([program, "-c", "-f", path]);
     return undefined;
   } catch (error) {
-    if (error instanceof CommandError && !error.isKilled) return reasonIn(error.stderr);
+    if (error instanceof CommandError && !error.isKilled) return extractFailureReason(error.stderr);
     throw error;
   }
 }
 
-/** `haproxy 2.6.12` */
+/** Returns a text such as `haproxy 2.6.12`. */
 export function proxyVersion(): Promise<string> {
   return programVersion([program, "-v"]);
 }
 
 /** The error for a failure that no Ingress causes. `what` follows the program's name in the message. */
-export async function proxyFailure(what: string): Promise<Error> {
+export async function createProxyError(what: string): Promise<Error> {
   return new Error(
     `${await proxyVersion()} ${what}. Bramble needs ${program} ${oldestVersion} or newer: if it is older or damaged, run apt-get install --reinstall ${program}`,
   );
@@ -54,16 +54,17 @@ export async function proxyFailure(what: string): Promise<Error> {
 export async function startProxy(directory: string, clock: Clock): Promise<LastingProcess> {
   const log = await open(join(directory, proxyPaths.log), "a", 0o600);
   try {
-    const before = await stateBefore(directory);
+    const before = await readStateBeforeLoad(directory);
     const child = spawnLasting([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
     const failed = new Promise<never>((_, reject) => {
       child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
     });
     failed.catch(() => {});
     const started = child.pid === undefined ? await failed : await identifyProcess(child.pid);
-    if (started === undefined) throw await proxyFailure(`ended (${reasonIn(await readLog(directory, before))})`);
+    if (started === undefined)
+      throw await createProxyError(`ended (${extractFailureReason(await readLog(directory, before))})`);
     try {
-      await untilLoaded(started, directory, before, clock);
+      await waitUntilLoaded(started, directory, before, clock);
     } catch (error) {
       killProxy(started);
       throw error;
@@ -81,7 +82,7 @@ export async function startProxy(directory: string, clock: Clock): Promise<Lasti
 export async function reloadProxy(proxy: LastingProcess, directory: string, clock: Clock): Promise<void> {
   const path = join(directory, proxyPaths.log);
   if ((await stat(path)).size > logBytesMax) await truncate(path);
-  const before = await stateBefore(directory);
+  const before = await readStateBeforeLoad(directory);
   const signal = () => isRunning(proxy) && process.kill(proxy.pid, "SIGUSR2");
   signal();
   // HAProxy ignores the signal while it finishes the previous load, and logs every reload that it begins.
@@ -89,9 +90,9 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
     void readLog(directory, before).then((log) => log === "" && signal());
   });
   try {
-    await untilLoaded(proxy, directory, before, clock);
+    await waitUntilLoaded(proxy, directory, before, clock);
   } catch (error) {
-    const isSilent = (await workerOf(join(directory, proxyPaths.socket))) === undefined;
+    const isSilent = (await queryWorkerPid(join(directory, proxyPaths.socket))) === undefined;
     if (isSilent || activityOf(proxy.pid) === "stopped") killProxy(proxy);
     throw error;
   } finally {
@@ -100,7 +101,7 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
 }
 
 /** Waits a while for a stopping proxy to exit. Until then, its ports would seem to belong to another program. */
-export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<void> {
+export async function waitForExit(proxy: LastingProcess, clock: Clock): Promise<void> {
   const deadlineMs = clock.monotonicMs() + endsWithinMs;
   while (isRunning(proxy) && clock.monotonicMs() < deadlineMs) await delay(clock, pauseMs);
 }
@@ -109,7 +110,7 @@ export async function untilEnded(proxy: LastingProcess, clock: Clock): Promise<v
 export async function endFrozenProxy(proxy: LastingProcess, clock: Clock): Promise<void> {
   const workers = childrenOf(proxy.pid).flatMap((pid) => identifyProcess(pid) ?? []);
   killProxy(proxy);
-  for (const each of [proxy, ...workers]) await untilEnded(each, clock);
+  for (const each of [proxy, ...workers]) await waitForExit(each, clock);
 }
 
 /** Also kills the workers, which would otherwise keep the ports. */
@@ -122,21 +123,26 @@ interface StateBefore {
   readonly worker: string | undefined;
 }
 
-async function stateBefore(directory: string): Promise<StateBefore> {
+async function readStateBeforeLoad(directory: string): Promise<StateBefore> {
   const { size } = await stat(join(directory, proxyPaths.log));
-  return { logBytes: size, worker: await workerOf(join(directory, proxyPaths.socket)) };
+  return { logBytes: size, worker: await queryWorkerPid(join(directory, proxyPaths.socket)) };
 }
 
 /** The configuration is loaded when a new worker answers. */
-async function untilLoaded(proxy: LastingProcess, directory: string, before: StateBefore, clock: Clock): Promise<void> {
+async function waitUntilLoaded(
+  proxy: LastingProcess,
+  directory: string,
+  before: StateBefore,
+  clock: Clock,
+): Promise<void> {
   const deadlineMs = clock.monotonicMs() + loadsWithinMs;
   while (isRunning(proxy) && clock.monotonicMs() <= deadlineMs) {
-    const worker = await workerOf(join(directory, proxyPaths.socket));
+    const worker = await queryWorkerPid(join(directory, proxyPaths.socket));
     if (worker !== undefined && worker !== before.worker) return;
     await delay(clock, pauseMs);
   }
   const what = isRunning(proxy) ? `did not load its configuration within ${loadsWithinMs / 1000} s` : "ended";
-  throw await proxyFailure(`${what} (${reasonIn(await readLog(directory, before))})`);
+  throw await createProxyError(`${what} (${extractFailureReason(await readLog(directory, before))})`);
 }
 
 async function readLog(directory: string, { logBytes }: StateBefore): Promise<string> {
@@ -144,8 +150,8 @@ async function readLog(directory: string, { logBytes }: StateBefore): Promise<st
   return log.subarray(logBytes).toString();
 }
 
-/** The first lines of the form `[ALERT]    (4711) : reason`, or else the last lines. */
-function reasonIn(output: string): string {
+/** Returns the first three reasons in lines such as `[ALERT]    (4711) : reason`, or else the last three lines. */
+function extractFailureReason(output: string): string {
   const alerts = Array.from(output.matchAll(/^\[ALERT\].*?\(\d+\) : (.*)$/gm), ([, alert = ""]) => alert);
   const lines = alerts.length > 0 ? alerts.slice(0, 3) : output.trim().split("\n").slice(-3);
   return lines.map((line) => line.slice(0, reasonLengthMax)).join("; ") || "it gives no reason";

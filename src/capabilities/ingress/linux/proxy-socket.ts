@@ -1,32 +1,32 @@
 /** Talks to the running HAProxy. Only its listings are read: the answers to other commands differ between versions. */
 import { createConnection } from "node:net";
-import { addressOf, type ServerSlots, slotName } from "../board/server-slots.ts";
+import { formatServerAddress, type ServerSlots, slotName } from "../board/server-slots.ts";
 
 const answersWithinMs = 5_000;
 /** The bit of `srv_admin_state` that `state maint` sets. */
 const inMaintenance = 1;
 
-/** The process that serves requests; undefined if none answers. Each load of a configuration starts another one. */
-export async function workerOf(socket: string, timeoutMs = answersWithinMs): Promise<string | undefined> {
-  return /^Pid: (\d+)$/m.exec(await ask(socket, "show info", timeoutMs).catch(() => ""))?.[1];
+/** Returns the pid of HAProxy's worker; undefined if none answers. Each reload starts a new worker. */
+export async function queryWorkerPid(socket: string, timeoutMs = answersWithinMs): Promise<string | undefined> {
+  return /^Pid: (\d+)$/m.exec(await sendCommand(socket, "show info", timeoutMs).catch(() => ""))?.[1];
 }
 
 /** Sends the commands, and rejects unless the servers then are those of `expected`. */
 export async function changeServers(socket: string, commands: readonly string[], expected: ServerSlots): Promise<void> {
-  for (const command of commands) await ask(socket, command);
-  const serving = servingServers(await ask(socket, "show servers state"));
+  for (const command of commands) await sendCommand(socket, command);
+  const serving = parseActiveServers(await sendCommand(socket, "show servers state"));
   for (const [pool, servers] of expected) {
     for (const [index, server] of servers.entries()) {
       const name = `${pool}/${slotName(index)}`;
       const found = serving.get(name);
-      const wanted = server && addressOf(server);
+      const wanted = server && formatServerAddress(server);
       if (found !== wanted) throw new Error(`${name} is ${found ?? "unused"} and should be ${wanted ?? "unused"}`);
     }
   }
 }
 
 /** Addresses by `<pool>/<slot>`. The listing names its columns in a line that begins with `#`. */
-function servingServers(listing: string): ReadonlyMap<string, string> {
+function parseActiveServers(listing: string): ReadonlyMap<string, string> {
   const rows = listing.split("\n").map((line) => line.trim().split(/\s+/));
   const columns = rows.find(([first]) => first === "#")?.slice(1) ?? [];
   const serving = new Map<string, string>();
@@ -39,7 +39,7 @@ function servingServers(listing: string): ReadonlyMap<string, string> {
   return serving;
 }
 
-function ask(path: string, command: string, timeoutMs = answersWithinMs): Promise<string> {
+function sendCommand(path: string, command: string, timeoutMs = answersWithinMs): Promise<string> {
   return new Promise((resolve, reject) => {
     const socket = createConnection(path);
     let answer = "";

@@ -14,12 +14,17 @@ import {
   type AlertReceiver,
   alertReceiverResource,
   alertSubjects,
+  allowedUrlSchemes,
   type ReceiverType,
   receiverTypes,
-  schemesOf,
   testAnnotation,
 } from "../contract/alert-receiver.ts";
-import { awaitLeader, type CredentialFlags, credentialOptions, writeDestination } from "./destination-objects.ts";
+import {
+  addCredentialOptions,
+  type CredentialFlags,
+  waitForLeaderResult,
+  writeDestination,
+} from "./destination-objects.ts";
 
 interface AddFlags extends AdministratorFiles, CredentialFlags {
   readonly name?: string;
@@ -35,8 +40,8 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
   const alerts = program.command("alerts").description("choose who is told of problems");
   const command = (name: string, description: string) =>
     administratorOptions(alerts.command(name).description(description));
-  const clientOf = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
-  credentialOptions(command("add", "add or replace a receiver, and send it a test message"))
+  const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
+  addCredentialOptions(command("add", "add or replace a receiver, and send it a test message"))
     .addArgument(new Argument("<type>").choices(receiverTypes))
     .argument("<url>", "as in https://ntfy.example/my-topic or mqtt://192.168.1.5")
     .option("--name <name>", "the receiver's name; by default its type", nameValue("--name"))
@@ -53,7 +58,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     .option("--namespace <names...>", "only problems in these namespaces")
     .option("--board <names...>", "only problems on these boards")
     .action(async (type: ReceiverType, url: string, flags: AddFlags) =>
-      addReceiver(await clientOf(flags), type, url, flags, io),
+      addReceiver(await connectClient(flags), type, url, flags, io),
     );
   command("list", "show the receivers, and whether alerts reach them").action(async (flags: AdministratorFiles) => {
     const session = await ObjectSession.open(await actions.connect(flags), io, {});
@@ -67,7 +72,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
   command("test", "send a test message from the leader")
     .argument("[name]", "a receiver; by default all")
     .action(async (name: string | undefined, flags: AdministratorFiles) => {
-      const client = await clientOf(flags);
+      const client = await connectClient(flags);
       await testReceivers(client, await selectReceivers(client, name), io);
     });
   command("silence", "begin no alerts for a while; `bramble cordon` silences one board")
@@ -76,12 +81,12 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     )
     .argument("[name]", "a receiver; by default all")
     .action(async (durationMs: number, name: string | undefined, flags: AdministratorFiles) =>
-      silence(await clientOf(flags), name, durationMs, io),
+      silenceReceivers(await connectClient(flags), name, durationMs, io),
     );
   command("remove", "remove a receiver")
     .argument("<name>")
     .action(async (name: string, flags: AdministratorFiles) => {
-      await (await clientOf(flags)).delete(alertReceiverResource, { name });
+      await (await connectClient(flags)).delete(alertReceiverResource, { name });
       io.out(`${name} is removed\n`);
     });
 }
@@ -104,7 +109,7 @@ async function addReceiver(
   const receiver = await writeDestination(
     client,
     alertReceiverResource,
-    { name, url, schemes: schemesOf(type), spec },
+    { name, url, schemes: allowedUrlSchemes(type), spec },
     flags,
   );
   io.out(`the receiver ${name} is saved\n`);
@@ -118,7 +123,7 @@ async function testReceivers(client: ApiClient, receivers: readonly AlertReceive
   await Promise.all(
     receivers.map(async ({ metadata: { name } }) => {
       await client.mergePatch(alertReceiverResource, { name }, { metadata: { annotations: { [testAnnotation]: id } } });
-      const { error } = await awaitLeader(io, async () => {
+      const { error } = await waitForLeaderResult(io, async () => {
         const { test } = (await client.get(alertReceiverResource, { name })).status;
         return test?.id === id ? test : undefined;
       });
@@ -129,7 +134,12 @@ async function testReceivers(client: ApiClient, receivers: readonly AlertReceive
   if (failed.length > 0) throw new UsageError(failed.sort().join("; "));
 }
 
-async function silence(client: ApiClient, name: string | undefined, durationMs: number, io: CliContext): Promise<void> {
+async function silenceReceivers(
+  client: ApiClient,
+  name: string | undefined,
+  durationMs: number,
+  io: CliContext,
+): Promise<void> {
   const silencedUntil = durationMs === 0 ? null : formatTime(io.nowMs() + durationMs);
   for (const { metadata, spec } of await selectReceivers(client, name)) {
     if (spec.type === "heartbeat") continue;

@@ -10,7 +10,7 @@ import { poll } from "../../../cli/poll.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
-import { destinationNamespace, urlFault } from "../contract/destination.ts";
+import { destinationNamespace, findUrlError } from "../contract/destination.ts";
 
 export interface CredentialFlags {
   readonly user?: string;
@@ -24,7 +24,7 @@ const answerMsMax = 30_000;
 const askEveryMs = 250;
 const fileBytesMax = 256 * 1024;
 
-export function credentialOptions(command: Command): Command {
+export function addCredentialOptions(command: Command): Command {
   return command
     .option("--user <name>", "user to sign in as")
     .option("--password-file <file>", "file with the password; - for standard input")
@@ -50,7 +50,7 @@ export async function writeDestination<T extends ApiObject>(
   { name, url, schemes, spec }: DestinationDraft,
   flags: CredentialFlags,
 ): Promise<T> {
-  const fault = urlFault(url, schemes);
+  const fault = findUrlError(url, schemes);
   if (fault !== undefined) throw new UsageError(`the address ${fault}`);
   const stringData = {
     ...(/^http|@/i.test(url) && { url }),
@@ -66,7 +66,7 @@ export async function writeDestination<T extends ApiObject>(
     metadata: { name },
     spec: { ...spec, secretName, ...(!stringData.url && { url }) },
   });
-  const secretWith = (ownerReferences: readonly object[]) =>
+  const secretWithOwners = (ownerReferences: readonly object[]) =>
     parseOrRefuse(secretResource, {
       apiVersion: "v1",
       kind: "Secret",
@@ -74,15 +74,15 @@ export async function writeDestination<T extends ApiObject>(
       metadata: { name: secretName, namespace: destinationNamespace, ownerReferences },
     });
   // Write the Secret first, so that the leader never tries the new address without its credentials.
-  if (secretName !== undefined) await put(client, secretResource, secretWith([]));
-  const written = await put(client, resource, object);
+  if (secretName !== undefined) await createOrReplace(client, secretResource, secretWithOwners([]));
+  const written = await createOrReplace(client, resource, object);
   if (secretName !== undefined)
-    await put(client, secretResource, secretWith([{ ...type, name, uid: written.metadata.uid }]));
+    await createOrReplace(client, secretResource, secretWithOwners([{ ...type, name, uid: written.metadata.uid }]));
   return written;
 }
 
 /** Polls `read` until it returns a value. Throws `UsageError`. */
-export async function awaitLeader<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
+export async function waitForLeaderResult<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
   const timeoutError = () =>
     new UsageError(
       `the leader has not tried it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
@@ -90,7 +90,7 @@ export async function awaitLeader<T>(io: CliContext, read: () => Promise<T | und
   return poll(io, { everyMs: askEveryMs, timeoutMs: answerMsMax, timeoutError }, read);
 }
 
-async function put<T extends ApiObject>(client: ApiClient, resource: Resource<T>, object: T): Promise<T> {
+async function createOrReplace<T extends ApiObject>(client: ApiClient, resource: Resource<T>, object: T): Promise<T> {
   const known = await client.find(resource, object.metadata);
   return known === undefined ? client.create(resource, object) : client.update(resource, object);
 }

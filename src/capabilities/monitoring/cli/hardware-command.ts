@@ -15,18 +15,18 @@ export function addHardwareCommand(program: Command, actions: CliActions & Monit
     .addOption(formatOption())
     .action(async (board: string | undefined, flags: AdministratorFiles & { output: OutputFormat }) => {
       const hardware =
-        board === undefined ? await actions.hardware() : await hardwareOf(await actions.connect(flags), board);
-      io.out(flags.output === "json" ? `${JSON.stringify(hardware, null, 2)}\n` : hardwareText(hardware));
+        board === undefined ? await actions.hardware() : await fetchBoardHardware(await actions.connect(flags), board);
+      io.out(flags.output === "json" ? `${JSON.stringify(hardware, null, 2)}\n` : formatHardware(hardware));
     });
 }
 
 /** Throws `ApiError`. */
-export async function hardwareOf({ api }: FleetConnection, board: string): Promise<BoardHardware> {
+export async function fetchBoardHardware({ api }: FleetConnection, board: string): Promise<BoardHardware> {
   const path = `/api/v1/nodes/${encodeURIComponent(board)}/proxy/hardware`;
   return boardHardwareSchema.parse(successBody(await api.request({ method: "GET", path })));
 }
 
-function hardwareText({
+function formatHardware({
   model,
   revision,
   processor,

@@ -11,7 +11,12 @@ import { oneLine } from "../../../lib/one-line.ts";
 import { telemetryRoot } from "../../../protocol/telemetry/topics.ts";
 import { brokerSchemes, deliveringCondition } from "../contract/destination.ts";
 import { telemetryExportResource } from "../contract/telemetry-export.ts";
-import { awaitLeader, type CredentialFlags, credentialOptions, writeDestination } from "./destination-objects.ts";
+import {
+  addCredentialOptions,
+  type CredentialFlags,
+  waitForLeaderResult,
+  writeDestination,
+} from "./destination-objects.ts";
 
 interface PublishFlags extends AdministratorFiles, CredentialFlags {
   readonly name: string;
@@ -24,7 +29,7 @@ const nameOption = () =>
     .default("broker");
 
 export function addPublishCommands(telemetry: Command, actions: CliActions, io: CliContext): void {
-  credentialOptions(
+  addCredentialOptions(
     administratorOptions(telemetry.command("publish").description("publish the topics on your own broker")),
   )
     .argument("<url>", "as in mqtt://192.168.1.5 or mqtts://broker.example:8883")
@@ -55,7 +60,7 @@ async function publish(
   // Clear the old conditions, so that the next result belongs to the new settings.
   if (known !== undefined)
     await client.mergePatchStatus(telemetryExportResource, written.metadata, { status: { conditions: null } });
-  const { status, message = "" } = await awaitLeader(io, async () =>
+  const { status, message = "" } = await waitForLeaderResult(io, async () =>
     findCondition((await client.get(telemetryExportResource, { name })).status.conditions, deliveringCondition),
   );
   if (status !== "True")

@@ -25,11 +25,11 @@ import { inParallel } from "../../../lib/in-parallel.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 import { votersPath } from "../../../protocol/operations-exchange.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
-import { hardwareOf } from "./hardware-command.ts";
+import { fetchBoardHardware } from "./hardware-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
-import { secretsRemover } from "./without-secrets.ts";
+import { createSecretRedactor } from "./without-secrets.ts";
 
-/** By the file's name. */
+/** The functions that read the report's files, by file name. */
 type Parts = Readonly<Record<string, () => unknown>>;
 
 /** Limited because each board starts a process to read its hardware. */
@@ -53,15 +53,15 @@ async function writeReport(
   const time = formatTime(io.nowMs());
   const folder = `bramble-report-${time.replace(/[-:]/g, "")}`;
   const gaps: string[] = [];
-  const attempt = <T>(what: string, read: () => Promise<T>) =>
+  const readOrNoteMissing = <T>(what: string, read: () => Promise<T>) =>
     read().catch((thrown: unknown) => void gaps.push(`${what}: ${messageOf(thrown)}`));
-  const fleet = await attempt("the fleet", async () => fleetParts(await actions.connect(files)));
+  const fleet = await readOrNoteMissing("the fleet", async () => fleetReportParts(await actions.connect(files)));
   const texts = new Map<string, string>();
   await inParallel(
-    Object.entries({ ...boardParts(actions, files), ...fleet?.parts }),
+    Object.entries({ ...localReportParts(actions, files), ...fleet?.parts }),
     partsAtOnce,
     async ([name, read]) => {
-      const value = await attempt(name, async () => read());
+      const value = await readOrNoteMissing(name, async () => read());
       if (value !== undefined)
         texts.set(name, typeof value === "string" ? value : `${JSON.stringify(value, null, 2)}\n`);
     },
@@ -71,7 +71,7 @@ async function writeReport(
     .map((gap) => `missing: ${gap}\n`)
     .join("");
   texts.set("about.txt", `bramble ${io.version}\nwritten ${time}\n${missing}`);
-  const withoutSecrets = secretsRemover(fleet?.secrets ?? []);
+  const withoutSecrets = createSecretRedactor(fleet?.secrets ?? []);
   const path = file ?? `${folder}.tar.gz`;
   await actions.writeArchive(
     path,
@@ -83,7 +83,7 @@ async function writeReport(
   );
 }
 
-function boardParts(actions: CliActions & MonitoringActions, { dataDir }: AdministratorFiles): Parts {
+function localReportParts(actions: CliActions & MonitoringActions, { dataDir }: AdministratorFiles): Parts {
   return {
     "this-board/hardware.json": async () => withoutNetworkNames(await actions.hardware()),
     "this-board/health.json": async () =>
@@ -95,11 +95,11 @@ function boardParts(actions: CliActions & MonitoringActions, { dataDir }: Admini
 }
 
 /** Collects nothing from the fleet if the user may not read Secrets, since their values could not be redacted. */
-async function fleetParts(
+async function fleetReportParts(
   fleet: FleetConnection,
 ): Promise<{ readonly parts: Parts; readonly secrets: readonly string[] }> {
   const client = new ApiClient(fleet.api);
-  // This voter's own state, so that a fleet without a leader can be reported, too.
+  // Read this voter's local state, so that the report also works without a leader.
   const own = { resourceVersion: "0" };
   const get = async (path: string) => successBody(await fleet.api.request({ method: "GET", path }));
   const [secrets, { items: nodes }] = await Promise.all([
@@ -143,7 +143,7 @@ async function fleetParts(
     ...Object.fromEntries(
       ready.map(({ metadata: { name } }) => [
         `fleet/hardware/${name}.json`,
-        async () => withoutNetworkNames(await hardwareOf(fleet, name)),
+        async () => withoutNetworkNames(await fetchBoardHardware(fleet, name)),
       ]),
     ),
   };

@@ -40,13 +40,13 @@ export function addUplinkCommand(program: Command, actions: CliActions, io: CliC
       });
       answers.sort((one, other) => one.board.localeCompare(other.board));
       if (flags.output === "json") return io.out(`${JSON.stringify(answers, null, 2)}\n`);
-      io.out(uplinkText(answers));
+      io.out(formatUplinkTable(answers));
       for (const { board, problem } of answers)
         if (problem !== undefined) io.err(`Warning: ${board}: ${oneLine(problem)}\n`);
     });
 }
 
-function uplinkText(answers: readonly Answer[]): string {
+function formatUplinkTable(answers: readonly Answer[]): string {
   const cells = (bytes: readonly number[]) => [...bytes, bytes.reduce((sum, each) => sum + each, 0)].map(byteText);
   const counted = answers.filter((answer) => "bytes" in answer);
   const sums = purposes.map((purpose) => counted.reduce((sum, { bytes }) => sum + bytes[purpose], 0));

@@ -14,8 +14,8 @@ const patterns: readonly (readonly [RegExp, string])[] = [
   [/((?:password|passwd|secret|token|api[_-]?key)=)[^\s&"\\]+/gi, `$1${hidden}`],
 ];
 
-/** `values` are those of the fleet's Secrets. They are also found inside JSON and URLs. */
-export function secretsRemover(values: Iterable<string>): (text: string) => string {
+/** Returns a function that hides credentials and the given Secret `values`, also inside JSON and URLs. */
+export function createSecretRedactor(values: Iterable<string>): (text: string) => string {
   const forms = Array.from(values, (value) => value.trim().toWellFormed())
     .filter(({ length }) => length >= valueLengthMin)
     .flatMap((value) => [value, JSON.stringify(value).slice(1, -1), encodeURIComponent(value)]);

@@ -136,7 +136,7 @@ export const alertReceiverResource: Resource<AlertReceiver> = defineResource<Ale
       description: "The number of alerts that have not ended.",
       cell: ({ status }) => status.alerts?.filter(({ endsAt }) => endsAt === undefined).length ?? 0,
     },
-    { name: "Silenced until", description: "No alert begins before this time.", cell: silenceText },
+    { name: "Silenced until", description: "No alert begins before this time.", cell: formatSilenceEnd },
     ageColumn,
     deliveryColumn,
   ],
@@ -145,18 +145,18 @@ export const alertReceiverResource: Resource<AlertReceiver> = defineResource<Ale
   validate: validateReceiver,
 });
 
-function silenceText({ spec: { silencedUntil } }: AlertReceiver, nowMs: number): string {
+function formatSilenceEnd({ spec: { silencedUntil } }: AlertReceiver, nowMs: number): string {
   return silencedUntil !== undefined && Date.parse(silencedUntil) > nowMs ? silencedUntil : "<none>";
 }
 
-export function schemesOf(type: ReceiverType): readonly string[] {
+export function allowedUrlSchemes(type: ReceiverType): readonly string[] {
   return type === "mqtt" ? brokerSchemes : webSchemes;
 }
 
 function validateReceiver({ spec }: AlertReceiver): Cause[] {
   const { type, topic, intervalSeconds: seconds, match } = spec;
   const causes = [
-    ...validateDestination(spec, schemesOf(type)),
+    ...validateDestination(spec, allowedUrlSchemes(type)),
     ...validateEach(match?.namespaces, "spec.match.namespaces", (name, path) => validateText(name, dnsLabel, path)),
     ...validateEach(match?.nodes, "spec.match.nodes", (name, path) => validateText(name, dnsSubdomain, path)),
   ];

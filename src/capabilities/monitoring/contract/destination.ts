@@ -30,7 +30,7 @@ export const brokerSchemes = ["mqtt", "mqtts"] as const;
 const urlLengthMax = 2_048;
 
 /** Why `url` cannot be used; undefined if it can. Never repeats the text, which may be a secret. */
-export function urlFault(url: string, schemes: readonly string[]): string | undefined {
+export function findUrlError(url: string, schemes: readonly string[]): string | undefined {
   const [, scheme = "", authority = ""] = /^([a-z]+):\/\/([^/?#]*)\S*$/i.exec(url) ?? [];
   const [, port = "1"] = /^(?:.*@)?(?:[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/i.exec(authority) ?? [undefined, "0"];
   if (url.length > urlLengthMax) return `must be no more than ${urlLengthMax} characters`;
@@ -50,7 +50,7 @@ export function validateDestination({ url, secretName }: DestinationSpec, scheme
       ...causes,
       forbidden("spec.url", "must not contain a user or password: put them into the Secret of `secretName`"),
     ];
-  const fault = urlFault(url, schemes);
+  const fault = findUrlError(url, schemes);
   return fault === undefined ? causes : [...causes, invalid("spec.url", url.slice(0, 200), fault)];
 }
 

@@ -8,17 +8,17 @@ import type { TelemetryExport } from "../contract/telemetry-export.ts";
 
 type Outlet = AlertReceiver | TelemetryExport;
 
-export function receiverTroubleId(name: string): string {
+export function receiverProblemId(name: string): string {
   return `receiver.${name}`;
 }
 
-export function outletTrouble({
+export function findDeliveryProblem({
   kind,
   metadata: { name },
   status,
 }: Outlet): readonly [id: string, Trouble | undefined] {
   const isReceiver = kind === "AlertReceiver";
-  const id = isReceiver ? receiverTroubleId(name) : `export.${name}`;
+  const id = isReceiver ? receiverProblemId(name) : `export.${name}`;
   const condition = findCondition(status.conditions, deliveringCondition);
   if (condition?.status !== "False") return [id, undefined];
   const command = isReceiver ? `bramble alerts test ${name}` : `bramble describe telemetryexport ${name}`;

@@ -9,7 +9,7 @@ export interface Destination {
   readonly username?: string | undefined;
   readonly password?: string | undefined;
   readonly token?: string | undefined;
-  /** Trusted instead of the system's authorities. */
+  /** CA certificates that replace the system's trust store. */
   readonly caPem?: string | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface BrokerSessionOptions {
 export interface BrokerSession {
   /** Resolves when the broker accepts the message. Rejects with the broker's reason otherwise. */
   deliver(topic: string, payload: string, isRetained: boolean): Promise<void>;
-  /** Never waits. Ends the session if the broker does not keep up. */
+  /** Sends without waiting for an acknowledgement. Ends the session if the broker reads too slowly. */
   send(topic: string, payload: Uint8Array, isRetained: boolean): void;
   /** The topics that have retained messages. Empty if the broker does not reveal them. */
   retainedTopics(filters: readonly string[]): Promise<readonly string[]>;

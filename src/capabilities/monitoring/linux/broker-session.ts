@@ -7,11 +7,11 @@ import { messageOf } from "../../../lib/errors.ts";
 import { systemClock } from "../../../platform/host/system-clock.ts";
 import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
 import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
-import { placeOf, unreachable } from "./connect-options.ts";
+import { connectionError, socketOptionsFor } from "./connect-options.ts";
 
 /** The broker publishes the last will after 1.5 times this interval. */
 const keepAliveSeconds = 10;
-/** More than all topics of a large fleet. */
+/** The limit for unsent data. All topics of a large fleet together are smaller. */
 const unsentBytesMax = 8 * 1024 * 1024;
 /** Retained messages follow a subscription at once; nothing marks their end. */
 const quietMs = 500;
@@ -20,7 +20,7 @@ const retainedTopicsMax = 100_000;
 /** Reason codes of both versions for wrong credentials and missing rights. */
 const refusals: ReadonlySet<unknown> = new Set([4, 5, 0x86, 0x87]);
 
-/** Aborting ends the session, also an open one. */
+/** Connects with MQTT 5, or else 3.1.1. Aborting `signal` ends the session, even after it has opened. */
 export async function connectBroker(
   destination: Destination,
   options: BrokerSessionOptions,
@@ -47,7 +47,7 @@ class Session implements BrokerSession {
   #error: Error | undefined;
 
   constructor(destination: Destination, { clientId, will }: BrokerSessionOptions, version: 4 | 5, signal: AbortSignal) {
-    const { isSecure, ...place } = placeOf(destination);
+    const { isSecure, ...place } = socketOptionsFor(destination);
     const { username, password = destination.token } = destination;
     this.#destination = destination;
     this.#hasWill = will !== undefined;
@@ -85,7 +85,7 @@ class Session implements BrokerSession {
       this.#socket.once("close", () => {
         signal.removeEventListener("abort", stop);
         this.#client.end(true);
-        resolve(unreachable(destination, this.#error ?? new Error("it has closed the connection")).message);
+        resolve(connectionError(destination, this.#error ?? new Error("it has closed the connection")).message);
       }),
     );
     this.opened = this.#unlessEnded(new Promise((resolve) => this.#client.once("connect", () => resolve(this))));
@@ -93,7 +93,7 @@ class Session implements BrokerSession {
 
   async deliver(topic: string, payload: string, retain: boolean): Promise<void> {
     const published = this.#client.publishAsync(topic, payload, { qos: 1, retain }).catch((thrown: unknown) => {
-      throw unreachable(
+      throw connectionError(
         this.#destination,
         isRefusal(thrown) ? new Error(`this user may not publish on ${topic}`) : (this.#error ?? thrown),
       );

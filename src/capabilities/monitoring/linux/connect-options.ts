@@ -4,7 +4,7 @@ import type { ConnectionOptions } from "node:tls";
 import { messageOf, mostSpecificError } from "../../../lib/errors.ts";
 import type { Destination } from "../leader/ports.ts";
 
-const usualPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
+const defaultPorts: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "mqtt:": 1883, "mqtts:": 8883 };
 
 export interface Place extends ConnectionOptions {
   readonly host: string;
@@ -12,12 +12,12 @@ export interface Place extends ConnectionOptions {
   readonly isSecure: boolean;
 }
 
-export function placeOf({ url, address, caPem }: Destination): Place {
+export function socketOptionsFor({ url, address, caPem }: Destination): Place {
   const { protocol, hostname, port } = new URL(url);
   const name = hostname.replace(/^\[|\]$/g, "");
   return {
     host: address ?? name,
-    port: Number(port) || (usualPorts[protocol] ?? 0),
+    port: Number(port) || (defaultPorts[protocol] ?? 0),
     isSecure: protocol.endsWith("s:"),
     ...(isIP(name) === 0 && { servername: name }),
     ...(caPem !== undefined && { ca: caPem }),
@@ -37,7 +37,7 @@ const causes: Readonly<Record<string, string>> = {
 const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 
 /** The same cause always gives the same text, because each new text is written to the fleet's state. */
-export function unreachable({ url }: Destination, thrown: unknown): Error {
+export function connectionError({ url }: Destination, thrown: unknown): Error {
   const error = mostSpecificError(thrown);
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const cause = unknownAuthority.test(code)

@@ -3,7 +3,7 @@ import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { alertReceiverResource } from "../contract/alert-receiver.ts";
 import { telemetryExportResource } from "../contract/telemetry-export.ts";
 import { serveDestinations } from "../leader/destinations/serve-destinations.ts";
-import { outletTrouble } from "../leader/outlet-troubles.ts";
+import { findDeliveryProblem } from "../leader/outlet-troubles.ts";
 
 export const monitoringTelemetry: TelemetryExtension = ({ informers, follow }) => {
   const receivers = follow(alertReceiverResource);
@@ -11,7 +11,7 @@ export const monitoringTelemetry: TelemetryExtension = ({ informers, follow }) =
   const openCarrier = async () => (await import("./outside-carrier.ts")).outsideCarrier;
   return {
     findInFleet(found) {
-      for (const outlet of [...receivers.values(), ...brokers.values()]) found.note(...outletTrouble(outlet));
+      for (const outlet of [...receivers.values(), ...brokers.values()]) found.note(...findDeliveryProblem(outlet));
     },
     lead(context, signal) {
       const client = context.clientAs("system:bramble-alerts");

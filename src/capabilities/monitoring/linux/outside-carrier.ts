@@ -4,7 +4,7 @@ import { request as httpsRequest } from "node:https";
 import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
-import { placeOf, unreachable } from "./connect-options.ts";
+import { connectionError, socketOptionsFor } from "./connect-options.ts";
 
 export const outsideCarrier: Carrier = { request, connect: connectBroker };
 
@@ -13,7 +13,7 @@ function request(
   { method, headers, body }: WebRequest,
   signal: AbortSignal,
 ): Promise<WebAnswer> {
-  const { isSecure, ...place } = placeOf(destination);
+  const { isSecure, ...place } = socketOptionsFor(destination);
   const { host, pathname, search } = new URL(destination.url);
   return new Promise<WebAnswer>((resolve, reject) => {
     const sent = (isSecure ? httpsRequest : httpRequest)({
@@ -36,7 +36,7 @@ function request(
     sent.once("close", () => reject(new Error("it has closed the connection")));
     sent.end(body);
   }).catch((thrown: unknown) => {
-    throw unreachable(destination, thrown);
+    throw connectionError(destination, thrown);
   });
 }
 

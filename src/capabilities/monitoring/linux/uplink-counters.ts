@@ -16,12 +16,12 @@ export interface Uplink {
 }
 
 export function renderUplinkTable({ link, lans, meshPort, controlPorts }: Uplink): string {
-  const near = (field: string) =>
+  const excludeLocalRanges = (field: string) =>
     [...new Set([...lans, "0.0.0.0", "169.254.0.0/16", "224.0.0.0/3"])]
       .map((range) => `ip ${field} != ${range}`)
       .join(" ");
-  const inward = `iifname ${JSON.stringify(link)} ${near("saddr")}`;
-  const outward = `oifname ${JSON.stringify(link)} ${near("daddr")}`;
+  const inward = `iifname ${JSON.stringify(link)} ${excludeLocalRanges("saddr")}`;
+  const outward = `oifname ${JSON.stringify(link)} ${excludeLocalRanges("daddr")}`;
   const ports = `{ ${[...new Set(controlPorts)].join(", ")} }`;
   const chain = (hook: string, rules: readonly string[]) =>
     `\tchain ${hook} {\n\t\ttype filter hook ${hook} priority 100; policy accept;\n${rules.map((rule) => `\t\t${rule}\n`).join("")}\t}\n`;
@@ -43,15 +43,20 @@ const listingSchema = z.object({
   nftables: z.array(z.object({ counter: z.object({ name: z.string(), bytes: z.number() }).optional() })),
 });
 
-/** The bytes since the last call; undefined if there is no table. */
+/** Reads and resets the kernel's byte counters. Returns undefined if the nftables table does not exist. */
 export async function takeUplinkCounts(run: RunCommand): Promise<WireBytes | undefined> {
   const listing = await unlessAbsent(run, table, ["nft", "--json", "reset", "counters", "table", "ip", name]);
   const counters = listingSchema
     .parse(JSON.parse(listing || '{"nftables":[]}'))
     .nftables.flatMap(({ counter }) => counter ?? []);
-  const of = (wanted: string) => counters.find((counter) => counter.name === wanted)?.bytes ?? 0;
+  const counterBytes = (wanted: string) => counters.find((counter) => counter.name === wanted)?.bytes ?? 0;
   if (counters.length === 0) return undefined;
-  return { own: of("own"), mesh: of("mesh"), control: of("control"), forwarded: of("forwarded") };
+  return {
+    own: counterBytes("own"),
+    mesh: counterBytes("mesh"),
+    control: counterBytes("control"),
+    forwarded: counterBytes("forwarded"),
+  };
 }
 
 export async function removeUplinkTable(run: RunCommand): Promise<void> {

@@ -18,13 +18,13 @@ import { runCommand } from "../../../platform/host/run-command.ts";
 import { writeDurably } from "../../../platform/host/write-durably.ts";
 import { type UplinkUse, uplinkUseSchema } from "../../../protocol/telemetry/node-telemetry.ts";
 import {
-  byPurpose,
+  addToMonthlyUse,
   noBytes,
   noPayload,
   noWireBytes,
   type PayloadBytes,
-  totalOf,
-  withBytes,
+  splitBytesByPurpose,
+  totalBytes,
 } from "../board/uplink/plan.ts";
 import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
@@ -55,14 +55,14 @@ async function startUplink(context: Context) {
   const { board, clock, services } = context;
   const path = join(board.directory.path, "uplink.json");
   const isOwnHome = board.identity.voterId !== undefined && board.identity.sharedBroker === undefined;
-  let use = withBytes(await readUse(path), noBytes, clock.nowMs());
+  let use = addToMonthlyUse(await readSavedUsage(path), noBytes, clock.nowMs());
   let payload: Record<keyof PayloadBytes, number> = { ...noPayload };
   let unsavedBytes = 0;
   let dueAtMs = 0;
   let applied: string | undefined;
   let problem: string | undefined;
 
-  async function count(table: string | undefined): Promise<void> {
+  async function collectCounters(table: string | undefined): Promise<void> {
     let wire = noWireBytes;
     try {
       const counted = (table ?? applied) === undefined ? undefined : await takeUplinkCounts(runCommand);
@@ -74,10 +74,10 @@ async function startUplink(context: Context) {
       problem = `the kernel does not count packets: ${messageOf(thrown)}`.slice(0, 1_000);
     }
     applied = table;
-    const more = byPurpose(wire, payload, isOwnHome);
+    const more = splitBytesByPurpose(wire, payload, isOwnHome);
     payload = { ...noPayload };
-    unsavedBytes += totalOf(more);
-    use = withBytes(use, more, clock.nowMs());
+    unsavedBytes += totalBytes(more);
+    use = addToMonthlyUse(use, more, clock.nowMs());
     dueAtMs = clock.monotonicMs() + countMs;
   }
 
@@ -87,8 +87,9 @@ async function startUplink(context: Context) {
   }
 
   const reconcile = async () => {
-    const table = tableFor(context);
-    if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax) await count(table);
+    const table = desiredCounterTable(context);
+    if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax)
+      await collectCounters(table);
     if (unsavedBytes > unsavedBytesMax) await save();
     return { againMs: untilNext(clock, routeCheckMs) };
   };
@@ -110,7 +111,7 @@ async function startUplink(context: Context) {
     async stop() {
       await loop.stop();
       // The kernel's counters are lost in a reboot.
-      await count(applied);
+      await collectCounters(applied);
       if (unsavedBytes > 0)
         await save().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));
     },
@@ -118,11 +119,11 @@ async function startUplink(context: Context) {
 }
 
 /** If the file cannot be read, the count restarts at zero. */
-async function readUse(path: string): Promise<UplinkUse> {
+async function readSavedUsage(path: string): Promise<UplinkUse> {
   return jsonAs(uplinkUseSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
 }
 
-function tableFor({ board: { identity } }: Context): string | undefined {
+function desiredCounterTable({ board: { identity } }: Context): string | undefined {
   const link = defaultLink(kernelText("/proc/self/net/route"));
   if (link === undefined) return undefined;
   const { api, mqtt, telemetry, wireguard } = identity.ports;

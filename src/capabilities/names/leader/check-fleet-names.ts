@@ -11,13 +11,15 @@ import { forbidden } from "../../../api/validation/cause.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";
 import { objectKey } from "../../../apiserver/storage/object-key.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { baseNameOf } from "../../rollouts/contract/values/variant.ts";
+import { variantBaseName } from "../../rollouts/contract/values/variant.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";
 
 function isFleetNames(object: ApiObject): object is ConfigMap {
   const { namespace, name } = object.metadata;
   return (
-    (baseNameOf(object) ?? name) === fleetNamesMap.name && namespace === fleetNamesMap.namespace && isConfigMap(object)
+    (variantBaseName(object) ?? name) === fleetNamesMap.name &&
+    namespace === fleetNamesMap.namespace &&
+    isConfigMap(object)
   );
 }
 

@@ -28,38 +28,39 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
     if (hasStopped) return;
     rollouts = openRollouts(host, options, keptRecords);
     host.readSliceAgain();
-    if (hasEngine) rollouts.goingBack.begin();
+    if (hasEngine) rollouts.localRollback.begin();
     for (const [uid, pod] of context.slice().pods) if (isInRollout(pod)) host.wake(uid);
   }
 
   async function stop(): Promise<void> {
     hasStopped = true;
     rollouts?.nextVersions.end();
-    await rollouts?.goingBack.end();
+    await rollouts?.localRollback.end();
   }
 
   board.desired.slice.follow(() =>
     board.reporter.node.annotate({ [timeZoneAnnotation]: options.localTime.zoneName() }),
   );
-  board.desired.isInStep.subscribe(() => rollouts?.goingBack.wake());
+  board.desired.isInStep.subscribe(() => rollouts?.localRollback.wake());
   return {
     async start() {
       keptRecords = await board.sliceStore.loadKept();
       await loadIfNeeded();
     },
-    adjustSlice: (view) => rollouts?.goingBack.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
+    adjustSlice: (view) => rollouts?.localRollback.withStandIns(rollouts.nextVersions.withOverduePods(view)) ?? view,
     hasAdded: isStandIn,
-    contextFor: (uid) => rollouts?.goingBack.contextFor(uid),
+    contextFor: (uid) => rollouts?.localRollback.contextFor(uid),
     // A stand-in starts after its DaemonSet's pods have ended, and the next pod starts after the stand-in has ended.
     mustWait: (pod, other) =>
       (isStandIn(pod.uid) ? other.isEnding : isStandIn(other.uid)) && other.workload === pod.workload,
-    waitReason: (uid) => rollouts?.goingBack.problemAhead(uid),
+    waitReason: (uid) => rollouts?.localRollback.prefetchProblem(uid),
     condition: {
       type: nextVersionCondition,
       isLasting: false,
-      of: (pod) => rollouts?.nextVersions.answerOf(pod.metadata.uid ?? ""),
+      of: (pod) => rollouts?.nextVersions.nextVersionConditionFor(pod.metadata.uid ?? ""),
     },
-    neededImages: () => (rollouts ? [...rollouts.nextVersions.neededImages, ...rollouts.goingBack.neededImages] : []),
+    neededImages: () =>
+      rollouts ? [...rollouts.nextVersions.neededImages, ...rollouts.localRollback.neededImages] : [],
     sliceChanged(view) {
       loadIfNeeded().catch((err: unknown) => {
         hasBegunLoading = false;
@@ -67,15 +68,15 @@ export function rolloutsExtension(host: ExtensionHost, options: RolloutsOptions)
       });
       if (!hasEngine) return;
       rollouts?.nextVersions.update(view);
-      rollouts?.goingBack.wake();
+      rollouts?.localRollback.wake();
     },
     engineReady() {
       hasEngine = true;
       rollouts?.nextVersions.update(context.slice());
-      rollouts?.goingBack.begin();
+      rollouts?.localRollback.begin();
     },
-    podSeen: (pod, status) => rollouts?.goingBack.podSeen(pod, status),
-    podGone: (uid) => rollouts?.goingBack.podGone(uid),
+    podSeen: (pod, status) => rollouts?.localRollback.podSeen(pod, status),
+    podGone: (uid) => rollouts?.localRollback.podGone(uid),
     beforeShutDown: stop,
     stop,
   };

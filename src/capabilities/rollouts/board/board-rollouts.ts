@@ -2,13 +2,13 @@
 
 import type { ExtensionHost } from "../../../agent/extension.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { GoingBack } from "./going-back.ts";
+import { LocalRollback } from "./going-back.ts";
 import { KeptSets } from "./kept-sets.ts";
 import { type LocalTime, NextVersions } from "./next-versions.ts";
 
 export interface BoardRollouts {
   readonly nextVersions: NextVersions;
-  readonly goingBack: GoingBack;
+  readonly localRollback: LocalRollback;
 }
 
 export interface RolloutsOptions {
@@ -27,6 +27,6 @@ export function openRollouts(
   const isLinked = () => desired.isInStep.value && !options.lacksLeader();
   return {
     nextVersions: new NextVersions(host, options.localTime),
-    goingBack: new GoingBack(host, new KeptSets(sliceStore, keptRecords), isLinked),
+    localRollback: new LocalRollback(host, new KeptSets(sliceStore, keptRecords), isLinked),
   };
 }

@@ -1,4 +1,4 @@
-/** Saves the last good pod of each DaemonSet, and runs it as a stand-in when `planStanding` decides so. */
+/** Saves each DaemonSet's last good pod, and runs it as a stand-in when `planLocalRollback` decides so. */
 
 import type { AgentContext } from "../../../agent/agent-context.ts";
 import { isEngineAway } from "../../../agent/engine/engine-away.ts";
@@ -15,34 +15,34 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { trialOf } from "../contract/trial.ts";
-import { daemonSetOf, withKeptValues, withStandIn } from "./good-pod.ts";
+import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import { ImagePrefetch } from "./images-ahead.ts";
 import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
-import { firstStanding, isOnTrial, livePods, planStanding, type SetFacts, type Verdict } from "./plan.ts";
+import { firstStanding, isOnTrial, livePods, planLocalRollback, type SetFacts, type Verdict } from "./plan.ts";
 import { PodHistories } from "./pod-courses.ts";
 import { standInUid } from "./stand-in-uid.ts";
-import { imagesProblem, verdictStatus } from "./statuses.ts";
+import { imageFetchProblem, rolledBackPodStatus } from "./statuses.ts";
 
 const checkMs = 3 * pulseMs;
 const logLinesMax = 10;
 const logBytesMax = 2_048;
 
-export class GoingBack {
+export class LocalRollback {
   readonly #context: AgentContext;
   readonly #host: ExtensionHost;
   readonly #keptSets: KeptSets;
   readonly #isLinked: () => boolean;
   readonly #loop: PartLoop;
-  readonly #courses: PodHistories;
+  readonly #histories: PodHistories;
   /** The current state. It matches the disk unless writes fail. */
   #sets: Sets;
   /** The slice's pods by their DaemonSets. */
   #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
   /** Image prefetches for pods that wait for a stand-in to end, by pod uid. */
-  readonly #ahead = new Map<string, ImagePrefetch>();
+  readonly #prefetches = new Map<string, ImagePrefetch>();
   /** When each state was first seen, by a key that names the state. */
   #sinceMs: ReadonlyMap<string, number> = new Map();
-  /** The uids of pods whose verdict has been reported. */
+  /** The uids of the pods whose rollback has been reported. */
   #reported: ReadonlySet<string> = new Set();
   #wasEverLinked = false;
   #hasBegun = false;
@@ -55,19 +55,19 @@ export class GoingBack {
     this.#keptSets = keptSets;
     this.#isLinked = isLinked;
     this.#sets = keptSets.stored;
-    this.#courses = new PodHistories(context, () => board.desired.slice.value);
+    this.#histories = new PodHistories(context, () => board.desired.slice.value);
     const part = { name: "rollouts", failure, isReportedElsewhere: isEngineAway, reconcile: () => this.#reconcile() };
     this.#loop = new PartLoop(part, { ...context, health: board.health });
   }
 
-  /** The view with the stand-ins, and without the pods that the board has ended. */
+  /** Adds the stand-in pods to the view, and removes the pods that the board has rolled back. */
   withStandIns(view: SliceView): SliceView {
-    this.#pods = Map.groupBy(view.pods.values(), daemonSetOf);
+    this.#pods = Map.groupBy(view.pods.values(), owningDaemonSetKey);
     let shown = view;
     for (const { good, standing } of this.#sets.values()) {
       const { verdict, hasStandIn, standIns } = standing;
       if (verdict) shown = { ...shown, pods: new Map(Array.from(shown.pods).filter(([uid]) => uid !== verdict.uid)) };
-      if (hasStandIn) shown = withStandIn(shown, good, standInUid(good.pod.metadata.uid, standIns));
+      if (hasStandIn) shown = addStandInPod(shown, good, standInUid(good.pod.metadata.uid, standIns));
     }
     return shown;
   }
@@ -79,7 +79,7 @@ export class GoingBack {
     if (good === undefined) return undefined;
     return {
       ...this.#context,
-      slice: () => withKeptValues(this.#context.slice(), good),
+      slice: () => withSavedConfiguration(this.#context.slice(), good),
       keptImage(reference) {
         const { id, digest } = good.images.find(({ image }) => image === reference) ?? {};
         return id === undefined ? undefined : { id, ...(digest !== undefined && { digest }) };
@@ -99,20 +99,20 @@ export class GoingBack {
   }
 
   podSeen(pod: Pod, status: PodStatus | undefined): void {
-    const set = trialOf(pod) && daemonSetOf(pod);
+    const set = trialOf(pod) && owningDaemonSetKey(pod);
     if (set === undefined) return;
-    const isNews = this.#courses.seen(pod, status, this.#sets.get(set)?.good);
+    const isNews = this.#histories.recordStatus(pod, status, this.#sets.get(set)?.good);
     if (this.#hasBegun && (isNews || !this.#sets.has(set))) this.#loop.wake();
   }
 
   podGone(uid: string): void {
-    this.#courses.forget(uid);
+    this.#histories.forget(uid);
     this.wake();
   }
 
-  problemAhead(uid: string): Problem | undefined {
-    const state = this.#ahead.get(uid)?.state;
-    return state && imagesProblem(state);
+  prefetchProblem(uid: string): Problem | undefined {
+    const state = this.#prefetches.get(uid)?.state;
+    return state && imageFetchProblem(state);
   }
 
   /** The IDs and names of images that must not be removed. */
@@ -126,29 +126,29 @@ export class GoingBack {
 
   async end(): Promise<void> {
     await this.#loop.stop();
-    for (const images of this.#ahead.values()) images.end();
+    for (const images of this.#prefetches.values()) images.end();
   }
 
   async #reconcile(): Promise<Outcome> {
     const known = this.#pods;
-    const sets = await this.#decide(await this.#withGoodPods());
+    const sets = await this.#planDaemonSets(await this.#collectGoodPods());
     try {
       await this.#keptSets.save(sets);
     } finally {
       // A pod that has arrived meanwhile may have started, and no stand-in must start beside it.
       if (known !== this.#pods) this.#loop.wake();
       // Apply the decision even if the write fails: after a power cut the board just decides again.
-      else this.#takeEffect(sets);
+      else this.#applyDecisions(sets);
     }
     const isPending = Array.from(sets).some(([name, { standing }]) => {
-      const live = livePods(this.#podsOf(name), standing);
+      const live = livePods(this.#podsOfDaemonSet(name), standing);
       return standing.hasStandIn || standing.verdict !== undefined || live.length === 0 || live.some(isOnTrial);
     });
     const faults = Array.from(sets).flatMap(([name, set]) => (set.standing.hasStandIn ? standInFault(name, set) : []));
     return { faults, againMs: isPending ? untilNext(this.#context.clock, checkMs) : undefined };
   }
 
-  async #withGoodPods(): Promise<Sets> {
+  async #collectGoodPods(): Promise<Sets> {
     const sets = new Map(this.#sets);
     for (const [name, pods] of this.#pods) {
       const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
@@ -156,13 +156,13 @@ export class GoingBack {
       const good = livePods(pods, standing).filter((pod) => trialOf(pod) !== undefined && !isOnTrial(pod));
       // If two pods are good, as during a surge, the one that is already saved stays until it ends.
       const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
-      const next = pod && (await this.#courses.asGoodPod(pod));
+      const next = pod && (await this.#histories.snapshotGoodPod(pod));
       if (next !== undefined) sets.set(name, { good: next, standing });
     }
     return sets;
   }
 
-  async #decide(before: Sets): Promise<Sets> {
+  async #planDaemonSets(before: Sets): Promise<Sets> {
     const nowMs = this.#context.clock.monotonicMs();
     const earlier = this.#sinceMs;
     const sinceMs = new Map<string, number>();
@@ -176,8 +176,8 @@ export class GoingBack {
     const link = { isUp, wasEverUp: this.#wasEverLinked, forMs: lastedMs(isUp ? "linked" : "away") };
     const sets = new Map<string, KeptSet>();
     for (const [name, { good, standing }] of before) {
-      const pods = this.#podsOf(name);
-      const courses = new Map(pods.map((pod) => [pod, this.#courses.courseOf(pod, standing.hasStandIn)]));
+      const pods = this.#podsOfDaemonSet(name);
+      const courses = new Map(pods.map((pod) => [pod, this.#histories.podHistory(pod, standing.hasStandIn)]));
       const { verdict } = standing;
       const facts: SetFacts = {
         good: good.pod,
@@ -185,18 +185,21 @@ export class GoingBack {
         link,
         vacantMs: lastedMs(`vacant ${name}`, pods.length === 0),
         backMs: lastedMs(`back ${name}`, verdict !== undefined && !this.#host.isOnBoard(verdict.uid)),
-        courseOf: (pod) => courses.get(pod) ?? this.#courses.courseOf(pod, false),
-        hasImages: ({ metadata }) => this.#ahead.get(metadata.uid ?? "")?.state === "there",
+        podHistory: (pod) => courses.get(pod) ?? this.#histories.podHistory(pod, false),
+        hasImages: ({ metadata }) => this.#prefetches.get(metadata.uid ?? "")?.state === "there",
       };
-      const next = planStanding(standing, facts);
+      const next = planLocalRollback(standing, facts);
       if (next !== undefined)
-        sets.set(name, { good, standing: { ...next, verdict: next.verdict && (await this.#withLog(next.verdict)) } });
+        sets.set(name, {
+          good,
+          standing: { ...next, verdict: next.verdict && (await this.#addLogToVerdict(next.verdict)) },
+        });
     }
     return sets;
   }
 
   /** Adds the end of the pod's log to the verdict. Must run before the pod's containers are removed. */
-  async #withLog(verdict: Verdict): Promise<Verdict> {
+  async #addLogToVerdict(verdict: Verdict): Promise<Verdict> {
     if (verdict.log !== undefined) return verdict;
     const { runtime } = this.#context;
     const read = async () => {
@@ -208,24 +211,24 @@ export class GoingBack {
     return { ...verdict, log: (await read().catch(() => "")).trimEnd() };
   }
 
-  #takeEffect(sets: Sets): void {
+  #applyDecisions(sets: Sets): void {
     const decisions = (of: Sets) => Array.from(of, ([name, { standing }]) => [name, standing]);
     const isNews = !sameJson(decisions(sets), decisions(this.#sets));
     // Include the sets that are dropped now because the leader has deleted their pods.
     this.#reportVerdicts([...sets.values(), ...this.#sets.values()]);
     this.#sets = sets;
-    this.#fetchForSuccessors();
+    this.#prefetchForNextPods();
     if (isNews) this.#host.readSliceAgain();
   }
 
-  #fetchForSuccessors(): void {
+  #prefetchForNextPods(): void {
     const waiting = Array.from(this.#sets).flatMap(([name, { standing }]) =>
-      standing.hasStandIn ? livePods(this.#podsOf(name), standing) : [],
+      standing.hasStandIn ? livePods(this.#podsOfDaemonSet(name), standing) : [],
     );
-    for (const [uid, images] of this.#ahead) {
+    for (const [uid, images] of this.#prefetches) {
       if (waiting.some(({ metadata }) => metadata.uid === uid)) continue;
       images.end();
-      this.#ahead.delete(uid);
+      this.#prefetches.delete(uid);
     }
     for (const pod of waiting) {
       const { uid = "" } = pod.metadata;
@@ -233,8 +236,8 @@ export class GoingBack {
         this.#host.wake(uid);
         this.wake();
       };
-      const images = this.#ahead.get(uid) ?? new ImagePrefetch(this.#context, undefined, onChange);
-      this.#ahead.set(uid, images);
+      const images = this.#prefetches.get(uid) ?? new ImagePrefetch(this.#context, undefined, onChange);
+      this.#prefetches.set(uid, images);
       images.update(pod, true);
     }
   }
@@ -251,14 +254,14 @@ export class GoingBack {
       reported.add(uid);
       if (pod === undefined || isDone) continue;
       const { namespace = "default", name } = pod.metadata;
-      const status = verdictStatus(verdict, clock.nowMs());
+      const status = rolledBackPodStatus(verdict, clock.nowMs());
       report({ type: "podStatus", namespace, name, uid, status });
       events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${status.message}`);
     }
     this.#reported = reported;
   }
 
-  #podsOf(set: string): readonly Pod[] {
+  #podsOfDaemonSet(set: string): readonly Pod[] {
     return this.#pods.get(set) ?? [];
   }
 }

@@ -1,4 +1,4 @@
-/** The last good pod of a DaemonSet as a board keeps it, and the stand-in that is made from it. Pure. */
+/** The saved last good pod of a DaemonSet, and the stand-in: a local pod that the board makes from it. Pure. */
 import { z } from "zod";
 import type { BoardSlice } from "../../../agent/desired-state.ts";
 import { type SliceView, viewSlice } from "../../../agent/slice/slice-view.ts";
@@ -25,13 +25,13 @@ export const goodPodSchema = z.object({
 export type GoodPod = z.infer<typeof goodPodSchema>;
 
 /** The pod's DaemonSet, such as `default/sensor`; undefined for a pod of another controller. */
-export function daemonSetOf(pod: Pod): string | undefined {
+export function owningDaemonSetKey(pod: Pod): string | undefined {
   const owner = controllerOf(pod);
   return owner?.kind === "DaemonSet" ? `${pod.metadata.namespace}/${owner.name}` : undefined;
 }
 
 /** Strips the fields that change while the pod runs, and those that depend on the fleet. */
-export function podToKeep({ apiVersion, kind, metadata, spec }: Pod): Pod {
+export function stripPodForSaving({ apiVersion, kind, metadata, spec }: Pod): Pod {
   const { name, namespace, uid, labels, ownerReferences, creationTimestamp } = metadata;
   const { [nextVersionAnnotation]: _next, [trialAnnotation]: _trial, ...annotations } = metadata.annotations ?? {};
   const { ephemeralContainers: _ephemeral, readinessGates: _gates, ...kept } = spec;
@@ -46,16 +46,16 @@ export function podToKeep({ apiVersion, kind, metadata, spec }: Pod): Pod {
   };
 }
 
-export function valuesOf(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
+export function objectsReferencedByPod(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
   const { namespace = "" } = pod.metadata;
-  const keys = referencesOf(podToKeep(pod)).flatMap(({ kind, name }) => [
+  const keys = referencesOf(stripPodForSaving(pod)).flatMap(({ kind, name }) => [
     `${kind} ${namespace}/${name}`,
     ...(kind === "PersistentVolumeClaim" ? [`PersistentVolume /${view.claim(namespace, name)?.spec.volumeName}`] : []),
   ]);
   return objects.filter((object) => keys.includes(sliceKey(object)));
 }
 
-export function policiesOf(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
+export function networkPolicyObjects(pod: Pod, { objects, view }: BoardSlice): readonly SliceObject[] {
   const { namespace = "" } = pod.metadata;
   const policies = view.networkPolicies.filter((policy) => selectsPod(policy, pod));
   if (policies.length === 0) return [];
@@ -66,18 +66,18 @@ export function policiesOf(pod: Pod, { objects, view }: BoardSlice): readonly Sl
   return objects.filter((object) => keys.includes(sliceKey(object)));
 }
 
-export const versionOf = memoize(({ pod, values, policies, images }: GoodPod): string => {
+export const goodPodDigest = memoize(({ pod, values, policies, images }: GoodPod): string => {
   const objects = [...values, ...policies].map((object) => `${sliceKey(object)} ${object.metadata.resourceVersion}`);
   return contentVersion([pod.metadata.uid, objects.toSorted(), images.map(({ id }) => id).toSorted()]);
 });
 
-const keptView = memoize(({ values, policies }: GoodPod) =>
+const savedObjectsView = memoize(({ values, policies }: GoodPod) =>
   viewSlice(new Map([...values, ...policies].map((object) => [sliceKey(object), object])), "", () => {}),
 );
 
 /** Adds the stand-in, with those of its claims and policies that have left the slice together with the DaemonSet's pods. */
-export function withStandIn(view: SliceView, good: GoodPod, uid: string): SliceView {
-  const kept = keptView(good);
+export function addStandInPod(view: SliceView, good: GoodPod, uid: string): SliceView {
+  const kept = savedObjectsView(good);
   const pod = { ...good.pod, metadata: { ...good.pod.metadata, uid, resourceVersion: "0" } };
   const ofFleet = Array.from(view.pods).flatMap(([id, other]) => (isStandIn(id) ? [] : other));
   // The slice has every policy that selects one of its pods, unless that policy was deleted.
@@ -97,7 +97,7 @@ export function withStandIn(view: SliceView, good: GoodPod, uid: string): SliceV
 }
 
 /** The slice with the stand-in's saved ConfigMaps and Secrets: new values may have broken the next version. */
-export function withKeptValues(view: SliceView, good: GoodPod): SliceView {
-  const { configMap, secret } = keptView(good);
+export function withSavedConfiguration(view: SliceView, good: GoodPod): SliceView {
+  const { configMap, secret } = savedObjectsView(good);
   return { ...view, configMap, secret };
 }

@@ -53,7 +53,7 @@ export class ImagePrefetch {
     this.#mayFetch = mayFetch;
     if (fingerprint === this.#fingerprint && !haveHoursChanged && !isInterrupted) return;
     this.#fingerprint = fingerprint;
-    this.#begin(pod);
+    this.#queueAttempt(pod);
   }
 
   end(): void {
@@ -62,13 +62,13 @@ export class ImagePrefetch {
     this.#attempt?.abort(new Error("the images are no longer needed"));
   }
 
-  #begin(pod: Pod): void {
+  #queueAttempt(pod: Pod): void {
     this.#cancelRetry();
     this.#due = { pod, mayFetch: this.#mayFetch };
-    if (this.#attempt === undefined) void this.#run();
+    if (this.#attempt === undefined) void this.#runQueuedAttempts();
   }
 
-  async #run(): Promise<void> {
+  async #runQueuedAttempts(): Promise<void> {
     while (this.#due !== undefined) {
       const { pod, mayFetch } = this.#due;
       this.#due = undefined;
@@ -77,11 +77,11 @@ export class ImagePrefetch {
       try {
         for (const use of imageUsesOf(pod)) await this.#fetch(pod, use, mayFetch, signal);
         this.#failures = 0;
-        if (this.#due === undefined && !signal.aborted) this.#show("there");
+        if (this.#due === undefined && !signal.aborted) this.#setState("there");
       } catch (thrown) {
         if (signal.aborted) continue;
-        if (thrown === mustWait) this.#show("waiting");
-        else this.#failed(pod, thrown);
+        if (thrown === mustWait) this.#setState("waiting");
+        else this.#handleFailure(pod, thrown);
       }
     }
     this.#attempt = undefined;
@@ -94,11 +94,11 @@ export class ImagePrefetch {
       beforePull: () => {
         if (!mayFetch) throw mustWait;
         // After a failure, report only real progress: each change of the state causes a write on the voters.
-        if (this.#failures === 0 && !signal.aborted) this.#show(fetching);
+        if (this.#failures === 0 && !signal.aborted) this.#setState(fetching);
       },
     };
     const onBytes = () => {
-      if (!signal.aborted) this.#show(fetching);
+      if (!signal.aborted) this.#setState(fetching);
     };
     const wanted = {
       name: "",
@@ -110,20 +110,20 @@ export class ImagePrefetch {
     if (local.isPulled === true) this.#context.events.record(pod, "Normal", "Pulled", local.message);
   }
 
-  #failed(pod: Pod, thrown: unknown): void {
+  #handleFailure(pod: Pod, thrown: unknown): void {
     const { clock, random, events } = this.#context;
     const isLasting = thrown instanceof StepError && (thrown.reason !== "ErrImagePull" || isFaultOfImage(thrown.cause));
     const reason = isLasting ? "FetchFailed" : "FetchDelayed";
     const message = messageOf(thrown);
     events.record(pod, "Warning", reason, message);
     // Compare reasons, not messages: the message for one cause may differ between attempts.
-    if (typeof this.#state === "string" || this.#state.reason !== reason) this.#show({ reason, message });
+    if (typeof this.#state === "string" || this.#state.reason !== reason) this.#setState({ reason, message });
     if (this.#due === undefined)
-      this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#begin(pod));
+      this.#cancelRetry = clock.after(backoffMs(retry, this.#failures, random), () => this.#queueAttempt(pod));
     this.#failures += 1;
   }
 
-  #show(state: FetchState): void {
+  #setState(state: FetchState): void {
     if (state === this.#state) return;
     this.#state = state;
     this.#onChange();

@@ -3,7 +3,7 @@
 import type { KeptStore } from "../../../agent/ports/slice-store.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { type SliceObject, sliceKey } from "../../../protocol/board-link.ts";
-import { type GoodPod, goodPodSchema, versionOf } from "./good-pod.ts";
+import { type GoodPod, goodPodDigest, goodPodSchema } from "./good-pod.ts";
 import { firstStanding, type Standing, standingSchema } from "./plan.ts";
 
 export interface KeptSet {
@@ -11,7 +11,7 @@ export interface KeptSet {
   readonly standing: Standing;
 }
 
-/** By `daemonSetOf`. */
+/** Keyed by `owningDaemonSetKey`. */
 export type Sets = ReadonlyMap<string, KeptSet>;
 
 export class KeptSets {
@@ -40,18 +40,20 @@ export class KeptSets {
     const upserts = Array.from(sets).flatMap(([name, { good, standing }]) => {
       const before = this.#stored.get(name);
       return [
-        ...(before !== undefined && versionOf(before.good) === versionOf(good) ? [] : [record("GoodPod", name, good)]),
-        ...(sameJson(before?.standing, standing) ? [] : [record("Standing", name, standing)]),
+        ...(before !== undefined && goodPodDigest(before.good) === goodPodDigest(good)
+          ? []
+          : [toStoredRecord("GoodPod", name, good)]),
+        ...(sameJson(before?.standing, standing) ? [] : [toStoredRecord("Standing", name, standing)]),
       ];
     });
     const removes = Array.from(this.#stored.keys())
       .filter((name) => !sets.has(name))
-      .flatMap((name) => [record("GoodPod", name), record("Standing", name)].map(sliceKey));
+      .flatMap((name) => [toStoredRecord("GoodPod", name), toStoredRecord("Standing", name)].map(sliceKey));
     if (upserts.length + removes.length > 0) await this.#store.changeKept(upserts, removes);
     this.#stored = sets;
   }
 }
 
-function record(kind: "GoodPod" | "Standing", name: string, spec?: object): SliceObject {
+function toStoredRecord(kind: "GoodPod" | "Standing", name: string, spec?: object): SliceObject {
   return { apiVersion: "bramble.io/v1", kind, metadata: { name, resourceVersion: "0" }, spec };
 }

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { formatTime } from "../../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { nextVersionCondition, readinessOf } from "../contract/next-version.ts";
+import { nextVersionCondition, readNextVersionReadiness } from "../contract/next-version.ts";
 import { announcement, type RolloutBench, rolloutBench, sensorPod } from "./testing/rollout-bench.ts";
 
 let bench: RolloutBench;
@@ -23,7 +23,7 @@ afterEach(() => bench.board.remove());
 const announce = (tag: string, more?: object, metadata: object = {}) =>
   bench.board.voter.put(sensorPod("1", { next: announcement(tag, more), metadata }));
 const answers = (tag: string, reason: string) =>
-  bench.until(reason, () => readinessOf(bench.reported("1"), tag)?.reason === reason);
+  bench.until(reason, () => readNextVersionReadiness(bench.reported("1"), tag)?.reason === reason);
 const pulled = () => bench.world.pulls.map(({ image }) => image);
 const reports = () => bench.board.voter.items.filter(({ type }) => type === "podStatus").length;
 const deletedNow = () => ({
@@ -76,7 +76,9 @@ describe("an announced version", () => {
   it("fails if the registry lacks it, and is delayed, with one report, while the registry is out of reach", async () => {
     announce("missing");
     await answers("missing", "FetchFailed");
-    expect(readinessOf(bench.reported("1"), "missing")?.message).toContain("the registry has no such image");
+    expect(readNextVersionReadiness(bench.reported("1"), "missing")?.message).toContain(
+      "the registry has no such image",
+    );
     bench.world.download = Promise.reject(new Error("no route to host"));
     bench.world.download.catch(() => {});
     announce("2");

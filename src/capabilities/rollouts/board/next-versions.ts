@@ -6,17 +6,17 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../api/kinds/pod-state.ts";
 import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { changeInMs, type RolloutHours } from "../contract/hours.ts";
+import { msUntilWindowChange, type RolloutHours } from "../contract/hours.ts";
 import {
+  announcedPodPlaceholder,
+  announcedVersion,
   type BoardTime,
   isSwitchOverdue,
   type NextVersion,
-  nextPodOf,
-  nextVersionOf,
   type Readiness,
   readinessCondition,
-  readinessOf,
-  waitForHours,
+  readNextVersionReadiness,
+  reasonToWaitForHours,
 } from "../contract/next-version.ts";
 import { ImagePrefetch } from "./images-ahead.ts";
 
@@ -56,7 +56,7 @@ export class NextVersions {
     this.#localTime = localTime;
   }
 
-  /** The view with the deletion removed from pods that must keep running (`isSwitchOverdue`). */
+  /** Returns the view with the deletion removed from pods that must keep running (`isSwitchOverdue`). */
   withOverduePods(view: SliceView): SliceView {
     const deleted = Array.from(view.pods).filter(([, pod]) => isTerminating(pod));
     const overdue = deleted.filter(([uid, pod]) => !this.#ending.has(uid) && this.#isOverdue(pod));
@@ -73,23 +73,24 @@ export class NextVersions {
   update({ pods }: SliceView): void {
     for (const [uid, { next }] of this.#announced) {
       const pod = pods.get(uid);
-      if (pod === undefined || isPodFinished(pod) || !sameJson(nextVersionOf(pod), next)) this.#drop(uid);
+      if (pod === undefined || isPodFinished(pod) || !sameJson(announcedVersion(pod), next))
+        this.#dropAnnouncement(uid);
     }
     let againMs = Number.POSITIVE_INFINITY;
     for (const [uid, pod] of pods) {
-      const next = nextVersionOf(pod);
-      const nextPod = nextPodOf(pod);
+      const next = announcedVersion(pod);
+      const nextPod = announcedPodPlaceholder(pod);
       if (next === undefined || nextPod === undefined || isTerminating(pod) || isPodFinished(pod)) continue;
-      againMs = Math.min(againMs, this.#answer(uid, next, nextPod));
+      againMs = Math.min(againMs, this.#updateAnnouncement(uid, next, nextPod));
     }
     this.#cancelTimer();
     if (Number.isFinite(againMs))
       this.#cancelTimer = this.#host.context.clock.after(againMs, this.#host.readSliceAgain);
   }
 
-  answerOf(uid: string): ReturnType<typeof readinessCondition> | undefined {
+  nextVersionConditionFor(uid: string): ReturnType<typeof readinessCondition> | undefined {
     const announced = this.#announced.get(uid);
-    const readiness = announced && this.#readinessOf(uid, announced);
+    const readiness = announced && this.#switchReadiness(uid, announced);
     return announced && readiness && readinessCondition(announced.next.version, readiness);
   }
 
@@ -107,7 +108,7 @@ export class NextVersions {
   }
 
   /** Updates the answer to an announcement. Returns the time until the hours must be checked again. */
-  #answer(uid: string, next: NextVersion, nextPod: Pod): number {
+  #updateAnnouncement(uid: string, next: NextVersion, nextPod: Pod): number {
     const onChange = () => this.#host.wake(uid);
     const announced = this.#announced.get(uid) ?? {
       next,
@@ -115,7 +116,7 @@ export class NextVersions {
       images: new ImagePrefetch(this.#host.context, next.version, onChange),
     };
     this.#announced.set(uid, announced);
-    const { againMs, ...waits } = this.#judgeHours(next.hours);
+    const { againMs, ...waits } = this.#checkRolloutHours(next.hours);
     const isNews = !sameJson(waits, announced.waits);
     announced.waits = waits;
     announced.images.update(nextPod, waits.fetch === undefined);
@@ -123,24 +124,24 @@ export class NextVersions {
     return againMs;
   }
 
-  #judgeHours(hours: RolloutHours | undefined): Announced["waits"] & { readonly againMs: number } {
+  #checkRolloutHours(hours: RolloutHours | undefined): Announced["waits"] & { readonly againMs: number } {
     const windows = [...(hours?.fetch ?? []), ...(hours?.switch ?? [])];
     if (hours === undefined || windows.length === 0) return { againMs: Number.POSITIVE_INFINITY };
-    const time = this.#timeFor(hours);
+    const time = this.#localTimeFor(hours);
     if (typeof time === "string") {
       const wait = { reason: "ClockNotTrusted", message: time } as const;
       return { fetch: wait, switch: wait, againMs: checkMsMax };
     }
     const { nowMs, zone } = time;
     return {
-      fetch: waitForHours("fetch", hours, time),
-      switch: waitForHours("switch", hours, time),
-      againMs: nowMs === undefined ? untrustedCheckMs : Math.min(checkMsMax, changeInMs(windows, zone, nowMs)),
+      fetch: reasonToWaitForHours("fetch", hours, time),
+      switch: reasonToWaitForHours("switch", hours, time),
+      againMs: nowMs === undefined ? untrustedCheckMs : Math.min(checkMsMax, msUntilWindowChange(windows, zone, nowMs)),
     };
   }
 
-  /** Returns a message instead if the time zone is unknown. */
-  #timeFor({ timeZone }: RolloutHours): BoardTime | string {
+  /** Returns the board's time and the zone for these hours, or an error message if the zone is unknown. */
+  #localTimeFor({ timeZone }: RolloutHours): BoardTime | string {
     const localTime = this.#localTime;
     const name = timeZone ?? localTime.zoneName();
     try {
@@ -152,7 +153,7 @@ export class NextVersions {
     }
   }
 
-  #readinessOf(uid: string, { images: { state }, waits }: Announced): Readiness | undefined {
+  #switchReadiness(uid: string, { images: { state }, waits }: Announced): Readiness | undefined {
     if (this.#overdue.has(uid))
       return { reason: "OutsideSwitchHours", message: `the deleted pod runs on: ${waits.switch?.message}` };
     if (state === "unknown") return undefined;
@@ -161,15 +162,15 @@ export class NextVersions {
   }
 
   #isOverdue(pod: Pod): boolean {
-    const next = nextVersionOf(pod);
+    const next = announcedVersion(pod);
     if (next?.hours === undefined || isPodFinished(pod)) return false;
     // With an untrusted clock the deletion is not part of a rollout, and waiting for the hours might never end.
-    if (readinessOf(pod, next.version)?.reason === "ClockNotTrusted") return false;
-    const time = this.#timeFor(next.hours);
+    if (readNextVersionReadiness(pod, next.version)?.reason === "ClockNotTrusted") return false;
+    const time = this.#localTimeFor(next.hours);
     return typeof time !== "string" && isSwitchOverdue(pod, time);
   }
 
-  #drop(uid: string): void {
+  #dropAnnouncement(uid: string): void {
     const images = this.#announced.get(uid)?.images;
     this.#announced.delete(uid);
     images?.end();

@@ -5,14 +5,14 @@ import { isPodActive } from "../../../api/kinds/pod-state.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
-import { nextVersionOf } from "../contract/next-version.ts";
+import { announcedVersion } from "../contract/next-version.ts";
 import { crashedContainer, crashesMax, trialOf, wentBackInVainReason, wentBackReason } from "../contract/trial.ts";
 
-/** Longer than a change of leader or a restart of a voter takes. */
+/** How long the link must be down before a rollback. A change of leader or a voter's restart takes less time. */
 export const linkAwayMs = 45_000;
-/** After a power cut of the whole site, voters and routers have to start, too. */
+/** The same delay if the link was never up. After a site's power cut, voters and routers must start, too. */
 const linkAwayAfterStartMs = 90_000;
-/** Shorter between two pods: nothing runs then, so an unneeded stand-in costs little. */
+/** The delay if the old pod has ended and the next has not arrived. An unneeded stand-in costs little then. */
 const gapAwayMs = 15_000;
 /** If the link returns within this time after a rollback, the pod on trial is blamed for the outage. */
 const linkBackMs = 60_000;
@@ -32,7 +32,7 @@ const verdictSchema = z.object({
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 
-/** What the board has decided about a DaemonSet. It is on the disk before it takes effect. */
+/** The board's rollback state for one DaemonSet. The board saves it to disk before acting on it. */
 export const standingSchema = z.object({
   /** The DaemonSet's last pod here was on trial or about to be replaced, so another pod is expected after it. */
   expectsSuccessor: z.boolean(),
@@ -55,7 +55,7 @@ export interface SetFacts {
   readonly vacantMs: number;
   /** Time since the pod with the verdict was completely removed. */
   readonly backMs: number;
-  readonly courseOf: (pod: Pod) => PodHistory;
+  readonly podHistory: (pod: Pod) => PodHistory;
   readonly hasImages: (pod: Pod) => boolean;
 }
 
@@ -68,8 +68,8 @@ export interface PodHistory {
   readonly unreadyMs: number;
 }
 
-/** Undefined if the board forgets the DaemonSet and its last good pod. */
-export function planStanding(before: Standing, facts: SetFacts): Standing | undefined {
+/** Returns the next rollback state; undefined if the board should drop the DaemonSet's state and saved pod. */
+export function planLocalRollback(before: Standing, facts: SetFacts): Standing | undefined {
   const { good, pods, link } = facts;
   const live = livePods(pods, before);
   if (link.isUp && pods.length === 0 && Math.min(link.forMs, facts.vacantMs) >= unwantedMs) return undefined;
@@ -78,13 +78,13 @@ export function planStanding(before: Standing, facts: SetFacts): Standing | unde
   const expectsSuccessor =
     pods.length === 0
       ? before.expectsSuccessor
-      : pods.some((pod) => isOnTrial(pod) || nextVersionOf(pod) !== undefined);
-  const standing = { ...before, expectsSuccessor, verdict: before.verdict && planVerdict(before.verdict, facts) };
+      : pods.some((pod) => isOnTrial(pod) || announcedVersion(pod) !== undefined);
+  const standing = { ...before, expectsSuccessor, verdict: before.verdict && updateVerdict(before.verdict, facts) };
   // The next pod takes over only while the link is up, so that a later link loss can be blamed on that pod.
   if (standing.hasStandIn) return { ...standing, hasStandIn: !(link.isUp && live.some(facts.hasImages)) };
   if (link.isUp) return standing;
   const onTrial = live.find((pod) => isOnTrial(pod) && pod.metadata.uid !== good.metadata.uid);
-  const verdict = standing.verdict ?? (onTrial && judge(onTrial, facts));
+  const verdict = standing.verdict ?? (onTrial && findRollbackCause(onTrial, facts));
   const isVacant = livePods(pods, { verdict }).length === 0;
   const needsStandIn = isVacant && (verdict !== undefined || (expectsSuccessor && link.forMs >= gapAwayMs));
   return { ...standing, verdict, hasStandIn: needsStandIn, standIns: standing.standIns + Number(needsStandIn) };
@@ -99,9 +99,9 @@ export function isOnTrial(pod: Pod): boolean {
   return trialOf(pod)?.deadlineSeconds !== undefined;
 }
 
-function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
+function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | undefined {
   const { uid = "" } = pod.metadata;
-  const { status, begunMs, unreadyMs } = courseOf(pod);
+  const { status, begunMs, unreadyMs } = podHistory(pod);
   const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : crashedContainer({ status });
   if (crashed !== undefined) {
     const cause = `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
@@ -119,7 +119,7 @@ function judge(pod: Pod, { link, courseOf }: SetFacts): Verdict | undefined {
 }
 
 /** A verdict is kept until the fleet has received it. */
-function planVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
+function updateVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)
     return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;

@@ -7,7 +7,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { type GoodPod, podToKeep, policiesOf, valuesOf } from "./good-pod.ts";
+import { type GoodPod, networkPolicyObjects, objectsReferencedByPod, stripPodForSaving } from "./good-pod.ts";
 import type { PodHistory } from "./plan.ts";
 
 const waitsForImage: ReadonlySet<string | undefined> = new Set(["ErrImagePull", "ImagePullBackOff"]);
@@ -24,7 +24,7 @@ interface TrackedPod {
 export class PodHistories {
   readonly #context: AgentContext;
   readonly #slice: () => BoardSlice;
-  readonly #courses = new Map<string, TrackedPod>();
+  readonly #trackedPods = new Map<string, TrackedPod>();
 
   constructor(context: AgentContext, slice: () => BoardSlice) {
     this.#context = context;
@@ -32,49 +32,52 @@ export class PodHistories {
   }
 
   /** Records a worker's check of the pod. `good` is its DaemonSet's saved pod. Returns whether anything changed. */
-  seen(pod: Pod, status: PodStatus | undefined, good: GoodPod | undefined): boolean {
+  recordStatus(pod: Pod, status: PodStatus | undefined, good: GoodPod | undefined): boolean {
     const { uid = "" } = pod.metadata;
-    const known = this.#courses.get(uid);
+    const known = this.#trackedPods.get(uid);
     if (known !== undefined && (status === undefined || known.status === status)) return false;
-    const course: TrackedPod = { ...known, status: status ?? {} };
-    this.#courses.set(uid, course);
-    const ids = containersIn(course.status).flatMap(({ containerID }) => containerID ?? []);
-    if (ids.length > 0) course.begunAtMs ??= this.#context.clock.monotonicMs();
-    if (isReady(course.status) && course.proof?.containers !== ids.join()) {
+    const tracked: TrackedPod = { ...known, status: status ?? {} };
+    this.#trackedPods.set(uid, tracked);
+    const ids = allContainerStatuses(tracked.status).flatMap(({ containerID }) => containerID ?? []);
+    if (ids.length > 0) tracked.begunAtMs ??= this.#context.clock.monotonicMs();
+    if (isReady(tracked.status) && tracked.proof?.containers !== ids.join()) {
       const isAdopted = known === undefined && good?.pod.metadata.uid === uid;
-      course.proof = { containers: ids.join(), values: isAdopted ? good.values : valuesOf(pod, this.#slice()) };
+      tracked.proof = {
+        containers: ids.join(),
+        values: isAdopted ? good.values : objectsReferencedByPod(pod, this.#slice()),
+      };
     }
     return true;
   }
 
   forget(uid: string): void {
-    this.#courses.delete(uid);
+    this.#trackedPods.delete(uid);
   }
 
-  /** Call this regularly, because no status shows a download. `isWaiting`: the pod may not start yet. */
-  courseOf(pod: Pod, isWaiting: boolean): PodHistory {
-    const course = this.#courses.get(pod.metadata.uid ?? "") ?? { status: {} };
-    const { status, begunAtMs } = course;
+  /** Call this regularly: the pod's status does not show downloads. `isWaiting` means the pod may not start yet. */
+  podHistory(pod: Pod, isWaiting: boolean): PodHistory {
+    const tracked = this.#trackedPods.get(pod.metadata.uid ?? "") ?? { status: {} };
+    const { status, begunAtMs } = tracked;
     const nowMs = this.#context.clock.monotonicMs();
     const isFetching =
       this.#context.hooks.some((hooks) => hooks.isDownloading?.(pod)) ||
-      containersIn(status).some(({ state }) => waitsForImage.has(state.waiting?.reason));
-    course.unreadyAtMs = isReady(status) || isFetching || isWaiting ? undefined : (course.unreadyAtMs ?? nowMs);
+      allContainerStatuses(status).some(({ state }) => waitsForImage.has(state.waiting?.reason));
+    tracked.unreadyAtMs = isReady(status) || isFetching || isWaiting ? undefined : (tracked.unreadyAtMs ?? nowMs);
     const begunMs = begunAtMs === undefined ? undefined : nowMs - begunAtMs;
-    return { status, begunMs, unreadyMs: nowMs - (course.unreadyAtMs ?? nowMs) };
+    return { status, begunMs, unreadyMs: nowMs - (tracked.unreadyAtMs ?? nowMs) };
   }
 
-  /** Undefined unless the pod has been Ready. */
-  async asGoodPod(pod: Pod): Promise<GoodPod | undefined> {
+  /** Returns the pod with its values, policies and images for saving; undefined if it has never been Ready. */
+  async snapshotGoodPod(pod: Pod): Promise<GoodPod | undefined> {
     const { uid = "" } = pod.metadata;
-    const proof = this.#courses.get(uid)?.proof;
+    const proof = this.#trackedPods.get(uid)?.proof;
     if (proof === undefined) return undefined;
-    const policies = policiesOf(pod, this.#slice());
-    proof.images ??= await this.#imagesOf(uid);
-    return { pod: podToKeep(pod), values: proof.values, policies, images: proof.images };
+    const policies = networkPolicyObjects(pod, this.#slice());
+    proof.images ??= await this.#readPodImages(uid);
+    return { pod: stripPodForSaving(pod), values: proof.values, policies, images: proof.images };
   }
 
-  async #imagesOf(uid: string): Promise<GoodPod["images"]> {
+  async #readPodImages(uid: string): Promise<GoodPod["images"]> {
     const { containers } = observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`));
     // The newest container comes last, and wins.
     const ran = containers.filter(({ role }) => role !== "ephemeral").toReversed();
@@ -87,6 +90,6 @@ function isReady({ conditions }: PodStatus): boolean {
   return isConditionTrue(conditions, "Ready");
 }
 
-function containersIn({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
+function allContainerStatuses({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
   return [...initContainerStatuses, ...containerStatuses];
 }

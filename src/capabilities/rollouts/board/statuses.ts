@@ -6,14 +6,13 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { FetchState } from "./images-ahead.ts";
 import type { Verdict } from "./plan.ts";
 
-/** The status of a pod that the board has stopped. */
-export function verdictStatus({ reason, cause, log = "" }: Verdict, nowMs: number): PodStatus {
+export function rolledBackPodStatus({ reason, cause, log = "" }: Verdict, nowMs: number): PodStatus {
   const notReady = { status: "False", reason: "PodFailed", lastTransitionTime: formatTime(nowMs) } as const;
   const conditions = ["ContainersReady", "Ready"].map((type) => ({ type, ...notReady }));
   return { phase: "Failed", reason, message: `${cause}\n${log}`.trimEnd(), conditions };
 }
 
-/** Why the next pod's images fail to arrive. Undefined while they download: any message counts as an obstacle. */
-export function imagesProblem(state: FetchState): Problem | undefined {
+/** Returns why the images cannot be fetched. Undefined during a download, which must not count as a failure. */
+export function imageFetchProblem(state: FetchState): Problem | undefined {
   return typeof state === "string" || state.reason === "Fetching" ? undefined : { ...state, reason: "ErrImagePull" };
 }

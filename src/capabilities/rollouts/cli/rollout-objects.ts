@@ -8,22 +8,22 @@ import { labelSelectorText } from "../../../api/selectors/label-selector.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { ApiClient } from "../../../client/api-client.ts";
-import { wantsRollout } from "../contract/annotations.ts";
+import { needsRolloutState } from "../contract/annotations.ts";
 import { boardSteps, type NodeStep } from "../contract/board-steps.ts";
 import { type RolloutStatus, rolloutStateName, rolloutStateResource } from "../contract/rollout-state.ts";
 
-/** Undefined if the workload has no RolloutState, or the user may not read it. */
+/** Returns the status of the workload's RolloutState; undefined if there is none, or the user may not read it. */
 export async function readRolloutStatus(
   session: ObjectSession,
   { kind, metadata }: PlainObject,
 ): Promise<RolloutStatus | undefined> {
-  if (!wantsRollout({ metadata })) return undefined;
+  if (!needsRolloutState({ metadata })) return undefined;
   const name = { name: rolloutStateName(kind, metadata.name ?? ""), namespace: metadata.namespace };
   const state = await unlessForbidden(new ApiClient(session.api).find(rolloutStateResource, name));
   return state && controllerOf(state)?.uid === metadata.uid ? state.status : undefined;
 }
 
-/** Empty for kinds other than DaemonSets, and for users who may not list boards. */
+/** Returns each board's step. Empty for kinds other than DaemonSet, and if the user may not list Nodes or pods. */
 export async function readBoardSteps(
   session: ObjectSession,
   workload: PlainObject,

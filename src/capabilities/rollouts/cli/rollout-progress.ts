@@ -31,7 +31,7 @@ const workloadSchema = z.object({
 });
 
 /** Whether the workload's controller has seen its last change. */
-export function isObserved(object: PlainObject): boolean {
+export function isGenerationObserved(object: PlainObject): boolean {
   const { metadata, status } = workloadSchema.parse(object);
   return status.observedGeneration >= metadata.generation;
 }
@@ -39,7 +39,7 @@ export function isObserved(object: PlainObject): boolean {
 /** Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. */
 export function rolloutProgress(kind: string, name: string, object: PlainObject): { done: boolean; line: string } {
   const { spec, status } = workloadSchema.parse(object);
-  if (!isObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
+  if (!isGenerationObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
   const isDaemonSet = kind === "daemonset";
   const wanted = isDaemonSet ? status.desiredNumberScheduled : (spec.replicas ?? 1);
   // A StatefulSet leaves the pods below its partition as they are.

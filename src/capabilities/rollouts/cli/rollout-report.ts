@@ -6,7 +6,7 @@ import type { NodeStep } from "../contract/board-steps.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
 /** Returns a table at first, unless all boards are done; later, a line for each board whose step has changed. */
-export function stepsText(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
+export function formatBoardSteps(steps: readonly NodeStep[], before: readonly NodeStep[] | undefined): string {
   const cells = ({ node, step, why = "" }: NodeStep) => [node, step, oneLine(why)];
   if (before === undefined)
     return steps.every(({ step }) => step === "done") ? "" : textTable([["NODE", "STEP", "WHY"], ...steps.map(cells)]);
@@ -15,14 +15,14 @@ export function stepsText(steps: readonly NodeStep[], before: readonly NodeStep[
   return changed.map(([node, step, why]) => `${node}: ${step}${why && ` (${why})`}\n`).join("");
 }
 
-export function waitText({ phase, message }: RolloutStatus): string | undefined {
+export function formatWaitReason({ phase, message }: RolloutStatus): string | undefined {
   return phase === "Progressing" && message
     ? `${message.charAt(0).toUpperCase()}${oneLine(message.slice(1))}.`
     : undefined;
 }
 
-/** Undefined unless the version has failed. */
-export function failedText(status: RolloutStatus): string | undefined {
+/** Describes a stopped or undone rollout. Returns undefined in the other phases. */
+export function formatRolloutFailure(status: RolloutStatus): string | undefined {
   const { phase, good, message = "" } = status;
   if (phase !== "Stopped" && phase !== "Undone") return undefined;
   const what =
@@ -34,7 +34,7 @@ export function failedText(status: RolloutStatus): string | undefined {
   return `${what}: ${oneLine(message)}`;
 }
 
-export function logText(log: string): string {
+export function indentLog(log: string): string {
   return log
     .split("\n")
     .map((line) => `  ${oneLine(line)}\n`)

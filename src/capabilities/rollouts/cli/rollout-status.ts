@@ -5,12 +5,12 @@ import { type PlainObject, plainObject } from "../../../cli/objects/plain-object
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { successBody } from "../../../client/reply.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { undoneWarnings } from "../contract/annotations.ts";
+import { rollbackWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
-import { decisiveFailure } from "../contract/failure-text.ts";
+import { findMainFailure } from "../contract/failure-text.ts";
 import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
-import { isObserved, rolloutProgress } from "./rollout-progress.ts";
-import { failedText, logText, stepsText, waitText } from "./rollout-report.ts";
+import { isGenerationObserved, rolloutProgress } from "./rollout-progress.ts";
+import { formatBoardSteps, formatRolloutFailure, formatWaitReason, indentLog } from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
 
 export async function rolloutStatus(
@@ -21,12 +21,12 @@ export async function rolloutStatus(
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const { kind, name } = target;
-  const show = reporter(session, kind.singular, name, watch);
+  const show = createProgressPrinter(session, kind.singular, name, watch);
   let workload = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
   while (!(await show(workload)) && watch) {
-    workload = await nextState(session, target, workload, signal);
+    workload = await waitForWorkloadChange(session, target, workload, signal);
     if (timeout?.aborted === true)
       throw new UsageError(`the rollout is not complete yet: see \`bramble describe ${kind.singular} ${name}\``);
     if (signal.aborted) return;
@@ -36,8 +36,8 @@ export async function rolloutStatus(
 /** Polling interval: stages and downloads progress without changing the workload. */
 const checkEveryMs = 2_000;
 
-/** The workload after its next change, or as it is if none comes soon. */
-async function nextState(
+/** Returns the workload after its next change, or unchanged after `checkEveryMs`. */
+async function waitForWorkloadChange(
   session: ObjectSession,
   { kind, name }: Target & { readonly name: string },
   workload: PlainObject,
@@ -70,7 +70,7 @@ async function nextState(
  * Returns a function that prints new progress and returns whether the rollout has ended. That function throws
  * `UsageError` if the rollout has failed.
  */
-function reporter(
+function createProgressPrinter(
   session: ObjectSession,
   kind: string,
   name: string,
@@ -85,23 +85,23 @@ function reporter(
     const { metadata } = workload;
     const status = await readRolloutStatus(session, workload);
     const steps = await readBoardSteps(session, workload, status);
-    out(stepsText(steps, shownSteps));
+    out(formatBoardSteps(steps, shownSteps));
     shownSteps = steps;
     // Until the workload's controller has seen a change, the state may be that of the version before.
-    const known = isObserved(workload) ? status : undefined;
-    const isHeard = known?.phase === "Undone" && undoneWarnings({ metadata }).length === 0;
-    const failed = known === undefined || isHeard ? undefined : failedText(known);
+    const known = isGenerationObserved(workload) ? status : undefined;
+    const isAcknowledged = known?.phase === "Undone" && rollbackWarnings({ metadata }).length === 0;
+    const failed = known === undefined || isAcknowledged ? undefined : formatRolloutFailure(known);
     if (known !== undefined && failed !== undefined) {
       // A version is stopped a moment before it is undone.
       const mayBeUndone = watch && known.phase === "Stopped" && !wasStopped;
       wasStopped = true;
       if (mayBeUndone) return false;
-      const log = decisiveFailure(known)?.log;
-      if (log) out(`The last log lines of the version that failed:\n${logText(log)}`);
+      const log = findMainFailure(known)?.log;
+      if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}`);
       throw new UsageError(failed);
     }
     const progress = rolloutProgress(kind, name, workload);
-    const wait = known && waitText(known);
+    const wait = known && formatWaitReason(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;
     // Boards that have rolled back never count as updated.

@@ -8,7 +8,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { readRolloutStatus } from "./rollout-objects.ts";
-import { logText } from "./rollout-report.ts";
+import { indentLog } from "./rollout-report.ts";
 
 /** Throws `UsageError` for built-in kinds that have no rollouts. Custom kinds may have them. */
 export function requireRollout({ kind: { group, plural, singular } }: Target): void {
@@ -62,7 +62,7 @@ export async function rolloutHistory(session: ObjectSession, words: readonly str
   session.io.out(`${shownName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`);
   for (const { revision, failure = "" } of revisions) {
     const [, , ...log] = failure.split("\n");
-    if (log.length > 0) session.io.out(`\nThe last log lines of revision ${revision}:\n${logText(log.join("\n"))}`);
+    if (log.length > 0) session.io.out(`\nThe last log lines of revision ${revision}:\n${indentLog(log.join("\n"))}`);
   }
 }
 

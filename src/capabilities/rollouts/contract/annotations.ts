@@ -17,29 +17,31 @@ export const pausedAnnotation = "bramble.io/rollout-paused";
 export const approvedAnnotation = "bramble.io/rollout-approved";
 
 /** Reads an annotation that is `"true"` or `"false"`, in any case. Undefined for other texts. */
-export function flagOf({ metadata }: Annotated, key: string): boolean | undefined {
+export function readBooleanAnnotation({ metadata }: Annotated, key: string): boolean | undefined {
   const text = (metadata.annotations?.[key] ?? "").trim().toLowerCase();
   return text === "true" || (text === "false" || text === "" ? false : undefined);
 }
 
-export function policyNameOf({ metadata }: Annotated): string | undefined {
+export function rolloutPolicyName({ metadata }: Annotated): string | undefined {
   return metadata.annotations?.[policyAnnotation]?.trim() || undefined;
 }
 
 /** Whether the fleet keeps a RolloutState for this workload. */
-export function wantsRollout(workload: Annotated): boolean {
+export function needsRolloutState(workload: Annotated): boolean {
   const flags = [autoRollbackAnnotation, pausedAnnotation];
-  return policyNameOf(workload) !== undefined || flags.some((key) => flagOf(workload, key) === true);
+  return (
+    rolloutPolicyName(workload) !== undefined || flags.some((key) => readBooleanAnnotation(workload, key) === true)
+  );
 }
 
-export function flagWarnings(workload: Annotated): readonly string[] {
+export function invalidBooleanWarnings(workload: Annotated): readonly string[] {
   return [autoRollbackAnnotation, pausedAnnotation]
-    .filter((key) => flagOf(workload, key) === undefined)
+    .filter((key) => readBooleanAnnotation(workload, key) === undefined)
     .map((key) => `metadata.annotations[${key}]: has no effect, because it is neither "true" nor "false"`);
 }
 
 /** Warns of a rollback, because `kubectl rollout status` would report the restored version as a success. */
-export function undoneWarnings({ metadata }: Annotated): readonly string[] {
+export function rollbackWarnings({ metadata }: Annotated): readonly string[] {
   const text = metadata.annotations?.[undoneAnnotation];
   return text ? [oneLine(text, 300)] : [];
 }

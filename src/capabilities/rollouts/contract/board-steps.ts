@@ -7,7 +7,7 @@ import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { placementOn } from "../../../api/rules/daemon-set/placement.ts";
 import { templateHash, versionOfPod } from "../../../api/rules/daemon-set/template-hash.ts";
 import type { BoardStep } from "../../../protocol/telemetry/workload-telemetry.ts";
-import { nextVersionOf, readinessOf } from "./next-version.ts";
+import { announcedVersion, readNextVersionReadiness } from "./next-version.ts";
 import type { RolloutStatus } from "./rollout-state.ts";
 
 export interface Steps {
@@ -26,7 +26,7 @@ export interface NodeStep {
   readonly why?: string;
 }
 
-/** The boards that are to run the pod, sorted by name. */
+/** Returns the rollout step of each board that should run the pod, sorted by board name. */
 export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonly NodeStep[] {
   const version = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
@@ -41,23 +41,24 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
       const own = byBoard.get(name) ?? [];
       const failure = failures.get(name);
       if (failure !== undefined && (failure.version === version || known?.phase === "Undone")) {
-        const isBack = own.some((pod) => podWorks(pod) && versionOfPod(pod) !== failure.version);
+        const isBack = own.some((pod) => hasReadyContainers(pod) && versionOfPod(pod) !== failure.version);
         return { node: name, step: isBack ? "gone back" : "switching", why: failure.cause };
       }
-      if (own.some((pod) => podWorks(pod) && versionOfPod(pod) === version)) return { node: name, step: "done" };
+      if (own.some((pod) => hasReadyContainers(pod) && versionOfPod(pod) === version))
+        return { node: name, step: "done" };
       if (isAway(node)) return { node: name, step: "owed" };
       if (hasStages && !admitted.has(name)) return { node: name, step: "waiting", why: "its stage has not begun" };
-      return { node: name, ...stepOf(own, version) };
+      return { node: name, ...stepFromPods(own, version) };
     })
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
 /** Pods on a disconnected board are not Ready, so their container statuses show whether they ran. */
-function podWorks(pod: Pod): boolean {
+function hasReadyContainers(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }
 
-function stepOf(pods: readonly Pod[], version: string): Omit<NodeStep, "node"> {
+function stepFromPods(pods: readonly Pod[], version: string): Omit<NodeStep, "node"> {
   const live = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod));
   const current = live.find((pod) => versionOfPod(pod) === version);
   if (current !== undefined || live.length === 0) {
@@ -66,9 +67,9 @@ function stepOf(pods: readonly Pod[], version: string): Omit<NodeStep, "node"> {
     const why = waits.find((waiting) => waiting?.message !== undefined)?.reason;
     return { step: "switching", ...(why !== undefined && { why }) };
   }
-  const announced = live.find((pod) => nextVersionOf(pod)?.version === version);
+  const announced = live.find((pod) => announcedVersion(pod)?.version === version);
   if (announced === undefined) return { step: "waiting" };
-  const answer = readinessOf(announced, version);
+  const answer = readNextVersionReadiness(announced, version);
   if (answer === undefined || answer.reason === "Fetching") return { step: "fetching" };
   if (answer.reason === "Ready") return { step: "waiting", why: "it has the images, and waits for its turn" };
   return { step: answer.reason.startsWith("Fetch") ? "fetching" : "waiting", why: answer.message };

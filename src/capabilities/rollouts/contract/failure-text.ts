@@ -1,20 +1,19 @@
 /** Describes which version has failed, where and why. */
 import type { RolloutFailure, RolloutStatus } from "./rollout-state.ts";
 
-/** `revision 3 failed on shed: …`; `others` counts further places. */
-export function failureText({ version, revision, node, cause }: RolloutFailure, others = 0): string {
+/** Returns a text such as `revision 3 failed on shed: …`. `others` is the number of further failures. */
+export function describeFailure({ version, revision, node, cause }: RolloutFailure, others = 0): string {
   const which = revision === undefined ? `version ${version}` : `revision ${revision}`;
   const where = node === undefined ? "" : ` on ${node}${others > 0 ? ` and in ${others} more places` : ""}`;
   return `${which} failed${where}: ${cause}`;
 }
 
-/** `text`, followed by the log if there is one. */
-export function withLog(text: string, log: string | undefined): string {
+export function appendLogLines(text: string, log: string | undefined): string {
   return log ? `${text}\nIts last log lines:\n${log}` : text;
 }
 
 /** The failure behind the message of a Stopped or Undone rollout; otherwise the current version's first failure. */
-export function decisiveFailure({
+export function findMainFailure({
   phase,
   version,
   good,

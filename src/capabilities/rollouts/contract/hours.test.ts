@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
-import { changeInMs, isOpen } from "./hours.ts";
+import { isWithinHours, msUntilWindowChange } from "./hours.ts";
 
 const berlin = runtimeTimeZone("Europe/Berlin");
 
@@ -18,11 +18,11 @@ it.each<[string, string, boolean]>([
   ["00:00-24:00", "2026-01-04T23:59+01:00", true],
   ["whenever", "2026-01-04T03:00+01:00", false],
 ])("%s at %s is open: %s", (window, time, expected) => {
-  expect(isOpen([window], berlin, Date.parse(time))).toBe(expected);
+  expect(isWithinHours([window], berlin, Date.parse(time))).toBe(expected);
 });
 
 it("knows when the hours next open or close", () => {
-  const inMinutes = (time: string) => changeInMs(["Tue 02:00-05:00"], berlin, Date.parse(time)) / 60_000;
+  const inMinutes = (time: string) => msUntilWindowChange(["Tue 02:00-05:00"], berlin, Date.parse(time)) / 60_000;
   expect(["2026-01-06T01:59:30+01:00", "2026-01-06T02:00+01:00", "2026-01-06T05:00+01:00"].map(inMinutes)).toEqual([
     0.5,
     180,

@@ -6,7 +6,7 @@ import { remembered } from "../../../lib/remembered.ts";
 export interface RolloutHours {
   readonly fetch?: readonly string[] | undefined;
   readonly switch?: readonly string[] | undefined;
-  /** Each board's own zone if absent. */
+  /** If absent, each board uses its own time zone. */
   readonly timeZone?: string | undefined;
 }
 
@@ -35,8 +35,8 @@ export function parseWindow(text: string): Window | string {
   if (dayText === undefined && from === undefined) return form;
   const days = parseDays(dayText ?? "mon-sun");
   if (days === undefined) return "must name days as Mon, Tue, Wed, Thu, Fri, Sat and Sun";
-  const fromMinute = minuteOf(from ?? "0:00");
-  const toMinute = minuteOf(to ?? "24:00");
+  const fromMinute = parseMinuteOfDay(from ?? "0:00");
+  const toMinute = parseMinuteOfDay(to ?? "24:00");
   if (fromMinute === undefined || toMinute === undefined || fromMinute === dayMinutes)
     return "must have times from 00:00 to 24:00";
   if (fromMinute === toMinute) return "never comes, because it ends when it begins; a whole day is 00:00-24:00";
@@ -54,29 +54,29 @@ function parseDays(text: string): ReadonlySet<number> | undefined {
   return days;
 }
 
-function minuteOf(text: string): number | undefined {
+function parseMinuteOfDay(text: string): number | undefined {
   const [hour = 0, minute = 0] = text.split(":").map(Number);
   return minute < 60 && hour * 60 + minute <= dayMinutes ? hour * 60 + minute : undefined;
 }
 
 /** Whether one of the windows is open; always true without windows. An invalid window never opens. */
-export function isOpen(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): boolean {
+export function isWithinHours(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): boolean {
   if (windows === undefined || windows.length === 0) return true;
   const minute = minuteOfWeek(zone, atMs);
-  return openings(windows).some(({ start, minutes }) => inWeek(minute - start) < minutes);
+  return weeklyIntervals(windows).some(({ start, minutes }) => wrapToWeek(minute - start) < minutes);
 }
 
 /** Time until a window opens or closes, if the zone's offset stays as it is. Infinite without windows. */
-export function changeInMs(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): number {
+export function msUntilWindowChange(windows: readonly string[] | undefined, zone: TimeZone, atMs: number): number {
   const minute = minuteOfWeek(zone, atMs);
-  const edges = openings(windows ?? []).flatMap(({ start, minutes }) => [start, start + minutes]);
-  return Math.min(...edges.map((edge) => (inWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
+  const edges = weeklyIntervals(windows ?? []).flatMap(({ start, minutes }) => [start, start + minutes]);
+  return Math.min(...edges.map((edge) => (wrapToWeek(edge - minute - 1) + 1) * minuteMs - (atMs % minuteMs)));
 }
 
-const windowOf = remembered(parseWindow, { keptMax: 200 });
+const parseWindowCached = remembered(parseWindow, { keptMax: 200 });
 
-function openings(windows: readonly string[]) {
-  return windows.map(windowOf).flatMap((window) => {
+function weeklyIntervals(windows: readonly string[]) {
+  return windows.map(parseWindowCached).flatMap((window) => {
     if (typeof window === "string") return [];
     return Array.from(window.days, (day) => ({ start: day * dayMinutes + window.fromMinute, minutes: window.minutes }));
   });
@@ -84,10 +84,10 @@ function openings(windows: readonly string[]) {
 
 function minuteOfWeek(zone: TimeZone, atMs: number): number {
   // 1 January 1970 was a Thursday.
-  return inWeek(Math.floor((atMs + zone(atMs)) / minuteMs) + 3 * dayMinutes);
+  return wrapToWeek(Math.floor((atMs + zone(atMs)) / minuteMs) + 3 * dayMinutes);
 }
 
-function inWeek(minute: number): number {
+function wrapToWeek(minute: number): number {
   const week = 7 * dayMinutes;
   return ((minute % week) + week) % week;
 }

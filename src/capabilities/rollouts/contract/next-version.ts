@@ -12,7 +12,7 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 import { nextVersionAnnotation } from "../../../api/pod-references.ts";
 import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { memoize } from "../../../lib/memoize.ts";
-import { isOpen, type RolloutHours } from "./hours.ts";
+import { isWithinHours, type RolloutHours } from "./hours.ts";
 
 /** A pod's condition: the board's answer to the announcement of a next version. */
 export const nextVersionCondition = "bramble.io/NextVersionReady";
@@ -33,7 +33,7 @@ export type NextVersion = z.infer<typeof nextVersionSchema>;
 
 export const nextVersionOrder = defineJsonAnnotation(nextVersionAnnotation, nextVersionSchema);
 
-export function nextVersionOf(pod: Pod): NextVersion | undefined {
+export function announcedVersion(pod: Pod): NextVersion | undefined {
   return nextVersionOrder.read(pod).value;
 }
 
@@ -41,8 +41,8 @@ export function nextVersionOf(pod: Pod): NextVersion | undefined {
  * A placeholder for the announced pod, with the images, pins and pull Secrets that the real pod will have. Its name and
  * uid are those of `pod`.
  */
-export const nextPodOf = memoize((pod: Pod): Pod | undefined => {
-  const next = nextVersionOf(pod);
+export const announcedPodPlaceholder = memoize((pod: Pod): Pod | undefined => {
+  const next = announcedVersion(pod);
   if (next === undefined) return undefined;
   const { metadata } = pod;
   const { [nextVersionAnnotation]: _, ...annotations } = metadata.annotations ?? {};
@@ -58,13 +58,13 @@ export const nextPodOf = memoize((pod: Pod): Pod | undefined => {
   };
 });
 
-/** The pod, and the next one if that is announced. */
+/** Returns the pod, followed by a placeholder for its next version if one is announced. */
 export function withNextPod(pod: Pod): readonly Pod[] {
-  const next = nextPodOf(pod);
+  const next = announcedPodPlaceholder(pod);
   return next === undefined ? [pod] : [pod, next];
 }
 
-export function answersAnnouncements({ metadata }: Node): boolean {
+export function supportsImagePrefetch({ metadata }: Node): boolean {
   return metadata.annotations?.[timeZoneAnnotation] !== undefined;
 }
 
@@ -91,7 +91,7 @@ export function readinessCondition(version: string, { reason, message }: Readine
 }
 
 /** The board's answer to the announcement of this version; undefined if it has not answered yet. */
-export function readinessOf(pod: Pod, version: string): Readiness | undefined {
+export function readNextVersionReadiness(pod: Pod, version: string): Readiness | undefined {
   const { reason, message = "" } = findCondition(pod.status.conditions, nextVersionCondition) ?? {};
   const known = reasons.find((one) => one === reason);
   if (known === undefined || !message.startsWith(`${version}: `)) return undefined;
@@ -106,7 +106,7 @@ export interface BoardTime {
 }
 
 /** Why the hours forbid this step now; undefined if they allow it. */
-export function waitForHours(
+export function reasonToWaitForHours(
   purpose: "fetch" | "switch",
   hours: RolloutHours | undefined,
   { nowMs, zone }: BoardTime,
@@ -115,7 +115,7 @@ export function waitForHours(
   if (open.length === 0) return undefined;
   if (nowMs === undefined)
     return { reason: "ClockNotTrusted", message: "the clock may be wrong; connect a board to a time server" };
-  if (isOpen(open, zone, nowMs)) return undefined;
+  if (isWithinHours(open, zone, nowMs)) return undefined;
   const reason = purpose === "fetch" ? "OutsideFetchHours" : "OutsideSwitchHours";
   return { reason, message: `outside the hours for ${purpose}ing (${open.join("; ")})` };
 }
@@ -126,8 +126,8 @@ export function waitForHours(
  */
 export function isSwitchOverdue(pod: Pod, time: BoardTime): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds = 0 } = pod.metadata;
-  const hours = nextVersionOf(pod)?.hours;
-  if (deletionTimestamp === undefined || waitForHours("switch", hours, time) === undefined) return false;
+  const hours = announcedVersion(pod)?.hours;
+  if (deletionTimestamp === undefined || reasonToWaitForHours("switch", hours, time) === undefined) return false;
   const deletedMs = Date.parse(deletionTimestamp) - deletionGracePeriodSeconds * 1000;
-  return isOpen(hours?.switch, time.zone, deletedMs);
+  return isWithinHours(hours?.switch, time.zone, deletedMs);
 }

@@ -1,7 +1,7 @@
 /** The merge patches with which users control a workload's rollout. */
 import { approvedAnnotation, pausedAnnotation } from "./annotations.ts";
 
-/** `resource` is a plural. */
+/** Returns the patch that pauses or resumes a rollout. `resource` is a plural such as `deployments`. */
 export function pausePatch(resource: string, isPaused: boolean): object {
   const metadata = { annotations: { [pausedAnnotation]: isPaused ? "true" : null } };
   if (resource !== "deployments") return { metadata };

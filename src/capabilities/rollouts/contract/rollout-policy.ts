@@ -106,12 +106,12 @@ export const rolloutPolicyResource: Resource<RolloutPolicy> = defineResource<Rol
   validate: validatePolicy,
   warnings: ({ spec: { stages = [] } }) => {
     const last = stages.at(-1);
-    if (last === undefined || takesAll(last)) return [];
+    if (last === undefined || selectsAllBoards(last)) return [];
     return [`spec.stages: boards outside of all stages are never updated; add a last stage with only a name`];
   },
 });
 
-function takesAll({ nodeSelector, count = "100%" }: RolloutStage): boolean {
+function selectsAllBoards({ nodeSelector, count = "100%" }: RolloutStage): boolean {
   return nodeSelector === undefined && count === "100%";
 }
 
@@ -129,7 +129,7 @@ function validatePolicy({ spec: { stages = [], hours = {}, deadlineSeconds = 1 }
 
 function validateStage(stage: RolloutStage, earlier: readonly RolloutStage[], path: string): Cause[] {
   const { name, count = 1, maxFailures = 0 } = stage;
-  const whole = earlier.find(takesAll);
+  const whole = earlier.find(selectsAllBoards);
   return [
     ...validateText(name, dnsLabel, `${path}.name`),
     ...(earlier.some((other) => other.name === name) ? [duplicate(`${path}.name`, name)] : []),

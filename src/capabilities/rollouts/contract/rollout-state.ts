@@ -103,7 +103,7 @@ export const rolloutStateResource: Resource<RolloutState> = defineResource<Rollo
   ],
 });
 
-/** `daemonset.web`, for the workload's kind and name. */
+/** Returns a name such as `daemonset.web`. A name that would be too long is hashed. */
 export function rolloutStateName(kind: string, name: string): string {
   const full = `${kind.toLowerCase()}.${name}`;
   return full.length <= 253 ? full : `${kind.toLowerCase()}.${hashName(name)}`;

@@ -6,7 +6,7 @@ import { listAll, listRows } from "../../../dashboard/link/list-objects.ts";
 import type { ConfigKind, ObjectPlace } from "../../../dashboard/routes.ts";
 import type { Family } from "../contract/values/family.ts";
 import { planValueChange } from "../contract/values/value-change.ts";
-import { baseNameOf, type Values, variantOfLabel } from "../contract/values/variant.ts";
+import { type Values, variantBaseName, variantOfLabel } from "../contract/values/variant.ts";
 
 const texts = z.record(z.string(), z.string()).optional();
 const metadata = z.object({
@@ -29,7 +29,8 @@ export async function readFamily(api: KubeApi, place: ObjectPlace): Promise<Stor
   const { resource, namespace, name } = place;
   const kind = resource === "secrets" ? "Secret" : "ConfigMap";
   const base = { ...valuesSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body), kind };
-  if (baseNameOf(base) !== undefined || labelValue(name) !== undefined) return { base, variants: [], isComplete: true };
+  if (variantBaseName(base) !== undefined || labelValue(name) !== undefined)
+    return { base, variants: [], isComplete: true };
   const query = { labelSelector: `${variantOfLabel}=${name}` };
   const variants = await unlessForbidden(listAll(api, resource, [namespace], valuesSchema, query));
   return {

@@ -4,7 +4,7 @@ import { useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import type { BoardState } from "../../../dashboard/state/fleet-state.ts";
 import { seenNamespaces } from "../../../dashboard/store.ts";
-import { appliesTo, baseNameOf } from "../contract/values/variant.ts";
+import { selectsBoard, variantBaseName } from "../contract/values/variant.ts";
 import { listVariants } from "./board-values.ts";
 
 export function BoardVariants({ board: { node, status } }: { readonly board: BoardState }) {
@@ -12,11 +12,11 @@ export function BoardVariants({ board: { node, status } }: { readonly board: Boa
   const namespaces = seenNamespaces.value;
   const { value = [] } = useAnswer((api) => listVariants(api, namespaces), `${namespaces}`);
   const own = value
-    .filter((variant) => appliesTo(variant, board))
+    .filter((variant) => selectsBoard(variant, board))
     .map(({ resource, metadata }) => ({
       resource,
       namespace: metadata.namespace,
-      name: baseNameOf({ metadata }) ?? "",
+      name: variantBaseName({ metadata }) ?? "",
       variant: metadata.name,
     }));
   const byBase = Map.groupBy(own, ({ variant: _, ...base }) => hrefOf({ view: "config", ...base, board: board.name }));

@@ -6,14 +6,14 @@ import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { type ConfigPlace, hrefOf } from "../../../dashboard/routes.ts";
 import { boardsByName, session } from "../../../dashboard/store.ts";
 import {
-  boardsText,
+  describeSelectedBoards,
   familyFaults,
   type ShownValue,
-  valuesIn,
-  valuesOn,
-  widestFirst,
+  sortLeastSpecificFirst,
+  valuesOnBoard,
+  valuesStoredIn,
 } from "../contract/values/family.ts";
-import { baseNameOf, selectionOf, selectorOf } from "../contract/values/variant.ts";
+import { variantBaseName, variantSelection, variantSelectorText } from "../contract/values/variant.ts";
 import { changeValue, readFamily, type StoredFamily } from "./board-values.ts";
 import { SetValue } from "./set-value.tsx";
 
@@ -38,18 +38,18 @@ export function ConfigValues({ place, board }: Pick<FamilyProps, "place" | "boar
 
 function FamilyValues(props: FamilyProps) {
   const { place, family, onChanged } = props;
-  const baseName = baseNameOf(family.base);
+  const baseName = variantBaseName(family.base);
   const boards = boardsByName.value.map(({ node, status }) => ({ name: node, labels: status?.labels }));
   const takesVariants = baseName === undefined && family.isComplete;
   const board = takesVariants ? boards.find(({ name }) => name === props.board) : undefined;
-  const values = board === undefined ? valuesIn(family.base) : valuesOn(family, board);
+  const values = board === undefined ? valuesStoredIn(family.base) : valuesOnBoard(family, board);
   const faults = boards.length === 0 ? [] : familyFaults(family, boards, board);
   return (
     <>
       {baseName !== undefined && (
         <p>
           A variant of <a href={hrefOf({ view: "config", ...place, name: baseName })}>{baseName}</a> for{" "}
-          <code>{boardsText(family.base)}</code>
+          <code>{describeSelectedBoards(family.base)}</code>
         </p>
       )}
       {!family.isComplete && (
@@ -107,11 +107,12 @@ function Value({
   const verb = isShown.value ? "Hide" : "Show";
   const isOfBase = from === family.base;
   const unset = async () => {
-    if (session.value !== undefined) await changeValue(session.value.api, place, selectorOf(from), key, undefined);
+    if (session.value !== undefined)
+      await changeValue(session.value.api, place, variantSelectorText(from), key, undefined);
     onChanged();
   };
-  const boards = boardsText(from);
-  const rest = selectionOf(from)?.reach === "board" ? "The board gets" : "All these boards get";
+  const boards = describeSelectedBoards(from);
+  const rest = variantSelection(from)?.reach === "board" ? "The board gets" : "All these boards get";
   return (
     <section class="card" aria-label={key}>
       <div class="value-head">
@@ -160,13 +161,13 @@ function Variants({ place, family }: FamilyProps) {
     <section class="card" aria-labelledby="variants">
       <h2 id="variants">Variants</h2>
       <ul class="variants">
-        {widestFirst(family.variants).map((variant) => (
+        {sortLeastSpecificFirst(family.variants).map((variant) => (
           <li key={variant.metadata.name}>
             <a href={hrefOf({ view: "config", ...place, name: variant.metadata.name })}>{variant.metadata.name}</a> sets{" "}
-            {valuesIn(variant)
+            {valuesStoredIn(variant)
               .map(({ key }) => key)
               .join(", ") || "nothing"}{" "}
-            for <code>{boardsText(variant)}</code>
+            for <code>{describeSelectedBoards(variant)}</code>
           </li>
         ))}
       </ul>

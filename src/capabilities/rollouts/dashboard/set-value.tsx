@@ -10,7 +10,7 @@ export interface SetValueProps {
   readonly place: ConfigPlace;
   /** The board that is chosen at first. */
   readonly board: string | undefined;
-  /** Offered while the user types. */
+  /** The keys that the form suggests while the user types. */
   readonly keys: readonly string[];
   readonly onChanged: () => void;
 }

@@ -1,4 +1,4 @@
-/** What a staged rollout waits for, or why it has failed, and the buttons that steer it. */
+/** Shows why a staged rollout waits or has failed, with buttons to approve, pause and resume it. */
 
 import { objectPath } from "../../../dashboard/link/kube-api.ts";
 import { ActionButton } from "../../../dashboard/parts/actions.tsx";
@@ -10,7 +10,7 @@ export function WorkloadStaging({ workload }: { readonly workload: WorkloadState
   const { namespace, resource, name, staging, complete } = workload;
   const { phase, message, approval, paused = false } = staging ?? {};
   const action = { verb: "patch", group: "apps", resource, namespace, name };
-  // A Deployment has this button at the top of the page, like Jobs theirs.
+  // Deployments and Jobs have their pause button at the top of the page.
   const canPause = (resource === "daemonsets" || resource === "statefulsets") && (paused || !complete);
   const hasFailed = phase === "Stopped" || phase === "Undone";
   return (

@@ -5,28 +5,28 @@ import { deploymentResource } from "../../../api/kinds/apps/deployment.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/bootstrap/rules.ts";
-import { flagWarnings, undoneWarnings, wantsRollout } from "../contract/annotations.ts";
+import { invalidBooleanWarnings, needsRolloutState, rollbackWarnings } from "../contract/annotations.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
-import { baseNameOf, restartAnnotation } from "../contract/values/variant.ts";
+import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
 import { guardSelectingLabels, isVariantForOthers } from "./values/board-access.ts";
-import { checkVariantMarks, guardVariants } from "./values/check-variants.ts";
+import { guardVariants, validateVariantMetadata } from "./values/check-variants.ts";
 
 export const rolloutsApiPlugin: ApiPlugin = {
   kindRules: [daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
     resource,
-    warnings: flagWarnings,
-    readWarnings: undoneWarnings,
+    warnings: invalidBooleanWarnings,
+    readWarnings: rollbackWarnings,
   })),
-  admission: { afterDefaults: [checkVariantMarks], authorize: [guardVariants, guardSelectingLabels] },
+  admission: { afterDefaults: [validateVariantMetadata], authorize: [guardVariants, guardSelectingLabels] },
   features: [
     {
       name: "safe rollouts",
       since: "0.5.0",
       onOlderBoards: "they neither fetch images first nor go back by themselves",
       kinds: [rolloutPolicyResource],
-      isUsedBy: wantsRollout,
+      isUsedBy: needsRolloutState,
     },
-    { name: "variants", since: "0.5.0", isUsedBy: (object) => baseNameOf(object) !== undefined },
+    { name: "variants", since: "0.5.0", isUsedBy: (object) => variantBaseName(object) !== undefined },
     {
       name: "restarts on a change of values",
       since: "0.5.0",

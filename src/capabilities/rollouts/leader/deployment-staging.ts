@@ -7,12 +7,12 @@ import { presentSizes, type Sizes, sum } from "../../../controllers/deployment/s
 import { templateVersion } from "../../../controllers/deployment/template-text.ts";
 import type { Gate } from "./stages/gate.ts";
 
-export function versionOf({ spec }: ReplicaSet): string {
+export function replicaSetVersion({ spec }: ReplicaSet): string {
   return templateVersion(spec.template);
 }
 
 /** `isClosed`: whether a board with an old pod is outside its hours for switching. */
-export function stagedSizes(
+export function limitSizesToStage(
   { spec: { replicas, strategy } }: Deployment,
   { current, old, sizes, isRescaling }: StrategyStep,
   gate: Gate,
@@ -20,9 +20,9 @@ export function stagedSizes(
 ): Sizes {
   const active = old.filter((set) => set.spec.replicas > 0);
   const isGoingBack =
-    gate.good === versionOf(current) && active.every((set) => gate.abandoned.includes(versionOf(set)));
+    gate.good === replicaSetVersion(current) && active.every((set) => gate.abandoned.includes(replicaSetVersion(set)));
   const isRecreated = strategy.type === "Recreate";
-  const filler = (isRecreated ? active : old).findLast((set) => versionOf(set) === gate.good) ?? active.at(-1);
+  const filler = (isRecreated ? active : old).findLast((set) => replicaSetVersion(set) === gate.good) ?? active.at(-1);
   if (active.length === 0 || isGoingBack || filler === undefined) return sizes;
   const isHeld = gate.isHalted || isClosed;
   // `Recreate` replaces all pods at once, in the first stage.

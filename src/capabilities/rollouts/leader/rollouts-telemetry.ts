@@ -3,11 +3,11 @@
 import { controllerOf } from "../../../api/meta/owner.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { place } from "../../../telemetry/topics/topic-of.ts";
-import { flagOf, pausedAnnotation, undoneWarnings } from "../contract/annotations.ts";
+import { pausedAnnotation, readBooleanAnnotation, rollbackWarnings } from "../contract/annotations.ts";
 import { boardSteps } from "../contract/board-steps.ts";
 import { rolloutStateResource } from "../contract/rollout-state.ts";
 import { findRolloutState } from "./find-rollout-state.ts";
-import { stagingTrouble } from "./staging-trouble.ts";
+import { findRolloutProblem } from "./staging-trouble.ts";
 
 export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   const states = follow(rolloutStateResource, (state) => {
@@ -20,15 +20,15 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
       const status = findRolloutState(states, workload)?.status;
       if (status === undefined) return undefined;
       const { phase, stages, message, approval } = status;
-      const paused = flagOf(workload, pausedAnnotation) || undefined;
+      const paused = readBooleanAnnotation(workload, pausedAnnotation) || undefined;
       return { phase, stage: stages?.at(-1)?.name, message, approval, paused };
     },
     findInApplication(found, application) {
       const { namespace, resource, name } = application;
       const status = findRolloutState(states, application)?.status;
       // A person acknowledges an undone version by removing its annotation.
-      if (status === undefined || (status.phase === "Undone" && undoneWarnings(application).length === 0)) return;
-      found.note(`version.${namespace}.${resource}.${name}`, stagingTrouble(application, status));
+      if (status === undefined || (status.phase === "Undone" && rollbackWarnings(application).length === 0)) return;
+      found.note(`version.${namespace}.${resource}.${name}`, findRolloutProblem(application, status));
     },
   };
 };

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { application } from "../../../telemetry/testing/sample-troubles.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
-import { stagingTrouble } from "./staging-trouble.ts";
+import { findRolloutProblem } from "./staging-trouble.ts";
 
 it.each<[Partial<RolloutStatus>, string | undefined]>([
   [{ phase: "Undone", version: "good" }, "An update of shop/till was undone"],
@@ -13,6 +13,6 @@ it.each<[Partial<RolloutStatus>, string | undefined]>([
 ])("the problem of a staged rollout with %j", (rest, title) => {
   const failures = [{ version: "bad", revision: 2, member: "b1", node: "b1", cause: "it crashed", log: "oh" }];
   const staging = { version: "bad", good: "good", attempt: 2, phase: "Progressing", failures, ...rest } as const;
-  const found = stagingTrouble(application({}), staging);
+  const found = findRolloutProblem(application({}), staging);
   expect([found?.title, found?.log]).toEqual([title, title && !rest.needsAttention ? "oh" : undefined]);
 });

@@ -1,11 +1,11 @@
-/** Versions that have failed, and staged rollouts that cannot go on by themselves. Pure. */
+/** Reports failed versions, and staged rollouts that need a user's action. Pure. */
 
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import type { Application } from "../../../telemetry/verdicts/application.ts";
-import { decisiveFailure, failureText } from "../contract/failure-text.ts";
+import { describeFailure, findMainFailure } from "../contract/failure-text.ts";
 import type { RolloutStatus } from "../contract/rollout-state.ts";
 
-export function stagingTrouble(
+export function findRolloutProblem(
   { namespace, resource, kind, name }: Application,
   staging: RolloutStatus,
 ): Trouble | undefined {
@@ -17,10 +17,10 @@ export function stagingTrouble(
     return {
       ...about,
       title: `The rollout of ${shown} cannot go on`,
-      advice: `${sentence(message)} See its stages: ${command}`,
+      advice: `${toSentence(message)} See its stages: ${command}`,
       command,
     };
-  const failure = decisiveFailure(staging);
+  const failure = findMainFailure(staging);
   if (failure === undefined) return undefined;
   const { node, log } = failure;
   const [title, remedy] =
@@ -31,10 +31,10 @@ export function stagingTrouble(
         : good === undefined
           ? [`${shown} has failed, and has no good version to return to`, "Apply a corrected version."]
           : [`The rollout of ${shown} was stopped`, "Apply a corrected version, or undo this one."];
-  const why = phase === "Undone" || phase === "Stopped" ? message : failureText(failure);
-  return { ...about, title, advice: `${sentence(why)} ${remedy} See all boards: ${command}`, command, node, log };
+  const why = phase === "Undone" || phase === "Stopped" ? message : describeFailure(failure);
+  return { ...about, title, advice: `${toSentence(why)} ${remedy} See all boards: ${command}`, command, node, log };
 }
 
-function sentence(text: string): string {
+function toSentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
 }

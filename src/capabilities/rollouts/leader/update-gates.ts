@@ -18,12 +18,12 @@ import { StatusWriter } from "../../../controllers/status-writer.ts";
 import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from "../../../controllers/update-gates.ts";
 import { approvedAnnotation, pausedAnnotation, undoneAnnotation } from "../contract/annotations.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
-import { daemonSetRules, planAnnotations, withTrial } from "./daemon-set/fetch-first.ts";
+import { daemonSetRules, planAnnotations, withTrialAnnotation } from "./daemon-set/fetch-first.ts";
 import { noticePod, noticeStatus, planNotice } from "./daemon-set/notice.ts";
-import { stagedSizes, versionOf } from "./deployment-staging.ts";
+import { limitSizesToStage, replicaSetVersion } from "./deployment-staging.ts";
 import type { TimedGate } from "./stages/gate.ts";
 import type { RolloutGates } from "./stages/gates.ts";
-import { onBoards } from "./stages/on-boards.ts";
+import { restrictToBoards } from "./stages/on-boards.ts";
 
 export function updateGates(context: ControllerContext, gates: RolloutGates): UpdateGates {
   const { informers } = context;
@@ -31,7 +31,7 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
   const pods = informers.for(podResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const noticeWriter = new StatusWriter(context, podResource);
-  const isClosedFor = ({ spec }: Pod, gate: TimedGate) =>
+  const isOutsideSwitchHours = ({ spec }: Pod, gate: TimedGate) =>
     gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
   /** Every DaemonSet has a gate, because boards fetch the next version first even without a policy. */
@@ -45,7 +45,7 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
       versions: gate?.versions ?? new Set(),
       recheckMs: () => gate && gates.hoursRecheckMs(gate),
       pods: owned.filter((pod) => !isNoticePod(pod)),
-      completePod: (pod) => withTrial(pod, gate),
+      completePod: (pod) => withTrialAnnotation(pod, gate),
       async before(plan, writer, signal) {
         await writer.annotate(planAnnotations(plan, gate), signal);
         const kept = planNotice(plan.boards, notices)?.pod;
@@ -72,15 +72,15 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
     if (gate === undefined || gate === "pending") return gate;
     // Any old pod may be the next to go, so the hours must be open on all their boards.
     const isClosed = sets
-      .filter((set) => versionOf(set) !== current())
+      .filter((set) => replicaSetVersion(set) !== current())
       .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
-      .some((pod) => !isTerminating(pod) && !isPodFinished(pod) && isClosedFor(pod, gate));
+      .some((pod) => !isTerminating(pod) && !isPodFinished(pod) && isOutsideSwitchHours(pod, gate));
     return {
       versions: gate.versions,
       recheckMs: () => (isClosed ? gates.hoursRecheckMs(gate) : undefined),
       suspendsDeadline: gate.isProgressing,
-      emptiesFirst: (set) => gate.abandoned.includes(versionOf(set)),
-      limit: (step) => stagedSizes(workload, step, gate, isClosed),
+      emptiesFirst: (set) => gate.abandoned.includes(replicaSetVersion(set)),
+      limit: (step) => limitSizesToStage(workload, step, gate, isClosed),
     };
   }
 
@@ -92,17 +92,18 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
       versions: gate.versions,
       recheckMs: () => gates.hoursRecheckMs(gate),
       versionFor: gate.targetOf,
-      mayReplace: (pod, version) => isGivenUp(pod, version) || (!gate.isHalted && !isClosedFor(pod, gate)),
+      mayReplace: (pod, version) => isGivenUp(pod, version) || (!gate.isHalted && !isOutsideSwitchHours(pod, gate)),
       isGivenUp,
     };
   }
 
   /** In a stage with a selector, new pods go to the stage's boards, and old pods leave these boards first. */
   function replicaSet(set: ApiObject): ReplicaSetGate | undefined {
-    const stage = gates.stageOf(set);
+    const stage = gates.currentStageSelector(set);
     if (stage === undefined) return undefined;
     return {
-      place: (template) => (stage.version === templateVersion(template) ? onBoards(template, stage.nodes) : template),
+      place: (template) =>
+        stage.version === templateVersion(template) ? restrictToBoards(template, stage.nodes) : template,
       emptiesFirst: (board) => matchesLabelSelector(stage.nodes, nodes.cache.get(board)?.metadata.labels),
     };
   }

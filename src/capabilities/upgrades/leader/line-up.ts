@@ -1,7 +1,7 @@
 /** Assigns the boards of a new upgrade to stages, and orders them. Pure. */
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import type { Member } from "../../rollouts/contract/stages/member.ts";
-import { membersOf } from "../../rollouts/contract/stages/stages.ts";
+import { chooseStageMembers } from "../../rollouts/contract/stages/stages.ts";
 import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
 import { type FleetState, presenceOf, rankOf } from "./fleet-state.ts";
 
@@ -22,7 +22,7 @@ export function assignStages(policyStages: readonly RolloutStage[], fleet: Fleet
   const stages: UpgradeStage[] = [];
   const boards: UpgradeBoard[] = [];
   for (const stage of policyStages) {
-    const own = membersOf(stage, { free, total: plain.length, chosen: new Set(), hasPassed: false });
+    const own = chooseStageMembers(stage, { free, total: plain.length, chosen: new Set(), hasPassed: false });
     if (own.length === 0) continue;
     free = free.filter((member) => !own.includes(member));
     stages.push({ name: stage.name });

@@ -1,6 +1,6 @@
 /** Finds the stages whose boards may get the release now. Pure. */
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
-import { waitSecondsOf } from "../../rollouts/contract/stages/stages.ts";
+import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
 import { type FleetState, namesText, presenceOf, voterOn } from "./fleet-state.ts";
 import { hasFailed, type ObservedBoard } from "./observe-board.ts";
@@ -56,7 +56,7 @@ export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
     const closed = closedFrom(index + 1);
     const members = facts.boards.filter((board) => board.stage === name && !voterOn(fleet, board.name));
     if (members.some((board) => isPending(board) || hasFailed(board))) return { stages, closed };
-    const waitMs = rule === undefined ? 0 : waitSecondsOf(rule) * 1_000;
+    const waitMs = rule === undefined ? 0 : stageWaitSeconds(rule) * 1_000;
     const wait = stageWait(members, waitMs, facts, fleet);
     if (wait !== undefined) return { stages, closed, wait: `the stage ${name} ${wait}` };
     stages[index] = { name, passed: true };

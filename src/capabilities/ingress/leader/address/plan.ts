@@ -66,16 +66,18 @@ export function planIngressAddress(world: IngressAddressInputs): IngressAddressP
   const asked = annotations?.[requestAnnotation];
   if (service === undefined)
     return dns1035Label(`ingress-${name}`) === undefined
-      ? { create: serviceOf(name, asked), slices: none }
+      ? { create: newIngressService(name, asked), slices: none }
       : { slices: none };
   const owner = { owner: service, managedBy: managedByThis, labels: {} };
   return {
-    ...(service.metadata.annotations?.[requestAnnotation] !== asked && { update: withRequest(service, asked) }),
-    slices: sliceChanges(owner, packSlices(groupsOf(boards), slices, endpointsMax), slices),
+    ...(service.metadata.annotations?.[requestAnnotation] !== asked && {
+      update: withRequestedAddress(service, asked),
+    }),
+    slices: sliceChanges(owner, packSlices(groupEndpointsByPorts(boards), slices, endpointsMax), slices),
   };
 }
 
-function serviceOf(className: string, asked: string | undefined): Service {
+function newIngressService(className: string, asked: string | undefined): Service {
   const [, name = ""] = ingressServiceKey(className).split("/");
   const service: Service = {
     apiVersion: "v1",
@@ -95,21 +97,21 @@ function serviceOf(className: string, asked: string | undefined): Service {
     },
     status: { loadBalancer: {} },
   };
-  return asked === undefined ? service : withRequest(service, asked);
+  return asked === undefined ? service : withRequestedAddress(service, asked);
 }
 
-function withRequest(service: Service, asked: string | undefined): Service {
+function withRequestedAddress(service: Service, asked: string | undefined): Service {
   const { [requestAnnotation]: _, ...others } = service.metadata.annotations ?? {};
   const annotations = { ...others, ...(asked !== undefined && { [requestAnnotation]: asked }) };
   return { ...service, metadata: { ...service.metadata, annotations } };
 }
 
-/** One group for each pair of ports: a board may serve Ingresses at others than 80 and 443. */
-function groupsOf(boards: readonly Node[]): readonly SliceContent[] {
+/** A board may serve Ingresses on ports other than 80 and 443, so each pair of ports gets its own group. */
+function groupEndpointsByPorts(boards: readonly Node[]): readonly SliceContent[] {
   const byPorts = Map.groupBy(boards, ({ metadata }) => metadata.annotations?.[ingressPortsAnnotation] ?? "");
   return Array.from(byPorts, ([text, nodes]) => ({
     addressType: "IPv4" as const,
-    ports: portsOf(text),
+    ports: parseProxyPorts(text),
     endpoints: nodes.flatMap(({ metadata, status }) =>
       (status.addresses ?? [])
         .filter(({ type }) => type === "InternalIP")
@@ -120,7 +122,7 @@ function groupsOf(boards: readonly Node[]): readonly SliceContent[] {
 }
 
 /** Parses `80,443`. A single port's protocol is inferred from its number. */
-function portsOf(text: string): SliceContent["ports"] {
+function parseProxyPorts(text: string): SliceContent["ports"] {
   const numbers = text.split(",").map(Number).filter(Boolean);
   const [http, https] = numbers.length === 1 && numbers[0] === 443 ? [undefined, 443] : numbers;
   return [

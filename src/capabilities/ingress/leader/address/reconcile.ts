@@ -11,7 +11,7 @@ import { defineController, watch } from "../../../../client/define-controller.ts
 import { serviceKeyOfSlice } from "../../../../controllers/endpoint-slice/slice-changes.ts";
 import { writeSlices } from "../../../../controllers/endpoint-slice/write-slices.ts";
 import { parseRanges } from "../../../../controllers/service-load-balancer/address-ranges.ts";
-import { classOf, isOwnClass } from "../../contract/ingress-class.ts";
+import { findIngressClass, isOwnClass } from "../../contract/ingress-class.ts";
 import { boardsServing } from "../status/plan.ts";
 import { classOfService, ingressServiceKey, managedByThis, planIngressAddress } from "./plan.ts";
 
@@ -34,7 +34,8 @@ export function ingressAddressController(context: ControllerContext): Controller
     const all = Array.from(classes.cache.values());
     const found = classes.cache.get(name);
     const isUsed =
-      isOwnClass(found) && Array.from(ingresses.cache.values()).some((ingress) => classOf(ingress, all) === found);
+      isOwnClass(found) &&
+      Array.from(ingresses.cache.values()).some((ingress) => findIngressClass(ingress, all) === found);
     const key = ingressServiceKey(name);
     const service = services.cache.get(key);
     const ranges = parseRanges(configMaps.cache.get(rangeKey)?.data?.["addresses"] ?? "");
@@ -55,15 +56,15 @@ export function ingressAddressController(context: ControllerContext): Controller
     return done;
   }
 
-  const names = () => Array.from(classes.cache.values(), ({ metadata }) => metadata.name);
-  const whileUsed = () => (ingresses.cache.size === 0 ? [] : names());
+  const classNames = () => Array.from(classes.cache.values(), ({ metadata }) => metadata.name);
+  const classNamesIfAnyIngress = () => (ingresses.cache.size === 0 ? [] : classNames());
   return defineController(context, {
     name: "ingress-address",
     watches: [
       watch(classes),
-      watch(ingresses, names, gatherMs),
-      watch(nodes, whileUsed, gatherMs),
-      watch(configMaps, ({ key }) => (key === rangeKey ? names() : [])),
+      watch(ingresses, classNames, gatherMs),
+      watch(nodes, classNamesIfAnyIngress, gatherMs),
+      watch(configMaps, ({ key }) => (key === rangeKey ? classNames() : [])),
       watch(services, ({ object }) => classOfService(object) ?? []),
       watch(slices, ({ object }) =>
         byServiceKey(object).flatMap((key) => {

@@ -36,7 +36,7 @@ export interface CertificateAuthority {
   makeAccountKey(): string;
   /** The SHA-256 hash of the public key (RFC 7638). Undefined if the text is no usable key. */
   thumbprintOf(accountKey: string): string | undefined;
-  /** Decodes base64. */
+  /** Decodes base64 into text. */
   textOf(base64: string): string;
   /** Undefined if the Secret's certificate cannot be used. */
   factsOf(secret: Secret): CertificateFacts | undefined;

@@ -10,16 +10,16 @@ export interface FailedOrders {
   /** The number of failures since the last issued certificate. */
   readonly count: number;
   readonly retryAtMs: number;
-  /** Identifies what was ordered. */
+  /** A digest of the issuer and the hosts of the failed order. */
   readonly asked: string;
 }
 
 /** Let's Encrypt allows 5 failures in an hour for each host. */
 const delays = { delayMsMin: 15 * 60_000, delayMsMax: 24 * 60 * 60_000 };
-/** Immediate retries after changed settings, because users want to see the effect of a correction at once. */
+/** Up to this many failures, changed settings are tried at once, so that users see the effect of a correction. */
 const correctionsMax = 3;
 
-export function afterFailure(
+export function addFailedOrder(
   before: FailedOrders | undefined,
   asked: string,
   nowMs: number,
@@ -36,13 +36,13 @@ export function delayBeforeRetry(failed: FailedOrders | undefined, asked: string
   return Math.max(0, failed.retryAtMs - nowMs);
 }
 
-/** `3 2026-01-01T00:00:00Z bcdfghjk`; undefined for any other text. */
-export function readFailedOrders(text: string | undefined): FailedOrders | undefined {
+/** Parses a text such as `3 2026-01-01T00:00:00Z bcdfghjk`. Returns undefined for any other form. */
+export function parseFailedOrders(text: string | undefined): FailedOrders | undefined {
   const [, count, time = "", asked = ""] = /^(\d{1,6}) (\S+) (\S+)$/.exec(text ?? "") ?? [];
   const retryAtMs = parseTime(time);
   return count === undefined || retryAtMs === undefined ? undefined : { count: Number(count), retryAtMs, asked };
 }
 
-export function writeFailedOrders({ count, retryAtMs, asked }: FailedOrders): string {
+export function formatFailedOrders({ count, retryAtMs, asked }: FailedOrders): string {
   return `${count} ${formatTime(retryAtMs)} ${asked}`;
 }

@@ -3,8 +3,8 @@ import { type ConfigMap, configMapResource } from "../../../../api/kinds/config-
 import { secretResource } from "../../../../api/kinds/secret.ts";
 import { parseOrRefuse } from "../../../../api/parse-object.ts";
 import { anIngress } from "../../contract/testing/ingresses.ts";
-import { afterFailure, delayBeforeRetry, readFailedOrders, writeFailedOrders } from "./failed-orders.ts";
-import { type CertificateInputs, planCertificate, secretFor } from "./plan.ts";
+import { addFailedOrder, delayBeforeRetry, formatFailedOrders, parseFailedOrders } from "./failed-orders.ts";
+import { type CertificateInputs, newCertificateSecret, planCertificate } from "./plan.ts";
 import { readIssuer } from "./read-issuer.ts";
 
 const hourMs = 60 * 60_000;
@@ -59,7 +59,7 @@ describe("a certificate", () => {
   });
 
   it("is ordered again for other hosts, and of another authority", () => {
-    const secret = secretFor("default/site", issuer, { "tls.crt": "YQ==" });
+    const secret = newCertificateSecret("default/site", issuer, { "tls.crt": "YQ==" });
     const facts = { hosts: ["a.example.org"], validFromMs: 0, validUntilMs: 90 * 24 * hourMs };
     const held = worldOf({ secret, facts });
     const other = { ...issuer, directory: "https://other.example.org/dir" };
@@ -70,15 +70,15 @@ describe("a certificate", () => {
 });
 
 it("failed orders wait longer each time, and corrections are tried at once, but not for ever", () => {
-  let failed = afterFailure(undefined, "a", 0);
+  let failed = addFailedOrder(undefined, "a", 0);
   expect(delayBeforeRetry(failed, "a", 0)).toBe(hourMs / 4);
   expect(delayBeforeRetry(failed, "b", 0)).toBe(0);
-  for (let count = 1; count < 9; count += 1) failed = afterFailure(failed, "a", 0);
+  for (let count = 1; count < 9; count += 1) failed = addFailedOrder(failed, "a", 0);
   expect(delayBeforeRetry(failed, "a", 0)).toBe(24 * hourMs);
   expect(delayBeforeRetry(failed, "b", 0)).toBe(24 * hourMs);
-  expect(readFailedOrders(writeFailedOrders(failed))).toEqual(failed);
-  expect(readFailedOrders("nonsense")).toBeUndefined();
-  expect(delayBeforeRetry(afterFailure(undefined, "a", 0, 48 * hourMs), "a", 0)).toBe(48 * hourMs);
+  expect(parseFailedOrders(formatFailedOrders(failed))).toEqual(failed);
+  expect(parseFailedOrders("nonsense")).toBeUndefined();
+  expect(delayBeforeRetry(addFailedOrder(undefined, "a", 0, 48 * hourMs), "a", 0)).toBe(48 * hourMs);
 });
 
 describe("an issuer", () => {

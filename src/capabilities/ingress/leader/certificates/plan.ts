@@ -2,8 +2,8 @@
 import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
 import type { Secret } from "../../../../api/kinds/secret.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
-import { byAge } from "../../contract/ingress-class.ts";
-import { anyHost, nameOf } from "../../contract/ingress-routes.ts";
+import { compareOldestFirst } from "../../contract/ingress-class.ts";
+import { anyHost, ingressKey } from "../../contract/ingress-routes.ts";
 import { orderedCertificates } from "../../contract/ordered-certificates.ts";
 import type { CertificateFacts, Issuer } from "./certificate-authority.ts";
 import { delayBeforeRetry, type FailedOrders } from "./failed-orders.ts";
@@ -35,13 +35,13 @@ export interface CertificateInputs {
 export type CertificatePlan =
   /** `recheckMs` is undefined if only a change can require another check. */
   | { readonly kind: "wait"; readonly recheckMs: number | undefined }
-  /** A person has to change something. */
+  /** No certificate can be ordered until a user corrects the cause. */
   | { readonly kind: "refuse"; readonly reason: string }
   | { readonly kind: "order"; readonly issuer: Issuer; readonly hosts: readonly string[]; readonly asked: string };
 
 /** The Ingresses that want a certificate in this Secret, the oldest first. */
-export function ingressesFor(key: string, ingresses: readonly Ingress[]): readonly Ingress[] {
-  return ingresses.filter((ingress) => secretsOrderedFor(ingress).includes(key)).sort(byAge);
+export function ingressesOrderingSecret(key: string, ingresses: readonly Ingress[]): readonly Ingress[] {
+  return ingresses.filter((ingress) => secretsOrderedFor(ingress).includes(key)).sort(compareOldestFirst);
 }
 
 /** `<namespace>/<name>` of each Secret for which the Ingress orders a certificate. */
@@ -51,47 +51,47 @@ export function secretsOrderedFor(ingress: Ingress): readonly string[] {
 
 export function planCertificate(world: CertificateInputs): CertificatePlan {
   const { key, secret, facts, failed, nowMs } = world;
-  const wanting = ingressesFor(key, world.ingresses);
+  const wanting = ingressesOrderingSecret(key, world.ingresses);
   const wanted = wanting.flatMap((ingress) =>
     orderedCertificates(ingress).filter(({ secretName }) => key.endsWith(`/${secretName}`)),
   );
   const [first] = wanted;
   if (first === undefined) return { kind: "wait", recheckMs: undefined };
   const refuse = (reason: string): CertificatePlan => ({ kind: "refuse", reason });
-  if (secret !== undefined && !isOwnSecret(secret))
+  if (secret !== undefined && !isManagedSecret(secret))
     return refuse(
       `Secret ${key} was not made by Bramble, and is used as it is: delete the Secret to get a certificate from ${first.issuer}`,
     );
-  const other = wanting.find(({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isOfCertManager));
+  const other = wanting.find(({ metadata }) => Object.keys(metadata.annotations ?? {}).some(isCertManagerAnnotation));
   if (other !== undefined)
     return refuse(
-      `Ingress ${nameOf(other)} asks cert-manager for its certificate, too: remove the annotation of one of the two`,
+      `Ingress ${ingressKey(other)} asks cert-manager for its certificate, too: remove the annotation of one of the two`,
     );
   const hosts = Array.from(new Set(wanted.flatMap((each) => each.hosts))).sort();
-  const fault = hostFault(key, hosts, world.ingresses);
+  const fault = findHostProblem(key, hosts, world.ingresses);
   if (fault !== undefined) return refuse(fault);
   const read = world.issuer(first.issuer);
   if (read.kind === "unusable") return refuse(read.reason);
   const { issuer } = read;
-  if (secret !== undefined && facts !== undefined && isMadeFor(secret, issuer, facts, hosts)) {
-    const leftMs = renewalMsOf(facts) - nowMs;
-    if (leftMs > 0) return waitFor(leftMs);
+  if (secret !== undefined && facts !== undefined && matchesIssuerAndHosts(secret, issuer, facts, hosts)) {
+    const leftMs = renewalTimeMs(facts) - nowMs;
+    if (leftMs > 0) return planRecheck(leftMs);
   }
   const asked = contentVersion([issuer, hosts]);
   const delayMs = delayBeforeRetry(failed, asked, nowMs);
-  return delayMs > 0 ? waitFor(delayMs) : { kind: "order", issuer, hosts, asked };
+  return delayMs > 0 ? planRecheck(delayMs) : { kind: "order", issuer, hosts, asked };
 }
 
-function waitFor(delayMs: number): CertificatePlan {
+function planRecheck(delayMs: number): CertificatePlan {
   return { kind: "wait", recheckMs: Math.min(recheckMsMax, Math.max(millisecondsMin, delayMs)) };
 }
 
 /** A certificate is renewed after two thirds of its lifetime, as authorities recommend. */
-export function renewalMsOf({ validFromMs, validUntilMs }: CertificateFacts): number {
+export function renewalTimeMs({ validFromMs, validUntilMs }: CertificateFacts): number {
   return validFromMs + ((validUntilMs - validFromMs) * 2) / 3;
 }
 
-function isMadeFor(
+function matchesIssuerAndHosts(
   { metadata }: Secret,
   { directory }: Issuer,
   facts: CertificateFacts,
@@ -101,37 +101,41 @@ function isMadeFor(
 }
 
 /** An Ingress gets no certificate for another namespace's host, because it could then impersonate that host. */
-function hostFault(key: string, hosts: readonly string[], ingresses: readonly Ingress[]): string | undefined {
+function findHostProblem(key: string, hosts: readonly string[], ingresses: readonly Ingress[]): string | undefined {
   if (hosts.length === 0 || hosts.includes(anyHost))
     return "a certificate needs a name: list the hosts under spec.tls.hosts";
   const wildcard = hosts.find((host) => host.startsWith("*"));
   if (wildcard !== undefined)
     return `${wildcard} cannot be proved by HTTP: list each host under spec.tls.hosts, or create the Secret with a certificate of your own`;
   const [namespace] = key.split("/");
-  const aged = ingresses.toSorted(byAge);
+  const aged = ingresses.toSorted(compareOldestFirst);
   for (const host of hosts) {
-    const holder = aged.find((ingress) => hostsOf(ingress).includes(host));
+    const holder = aged.find((ingress) => ingressHosts(ingress).includes(host));
     if (holder !== undefined && holder.metadata.namespace !== namespace)
-      return `${host} belongs to the older Ingress ${nameOf(holder)} of another namespace: remove the host from one of the two`;
+      return `${host} belongs to the older Ingress ${ingressKey(holder)} of another namespace: remove the host from one of the two`;
   }
   return undefined;
 }
 
-function hostsOf({ spec: { rules = [], tls = [] } }: Ingress): readonly string[] {
+function ingressHosts({ spec: { rules = [], tls = [] } }: Ingress): readonly string[] {
   return [...rules.flatMap(({ host }) => host ?? []), ...tls.flatMap(({ hosts }) => hosts ?? [])];
 }
 
-function isOfCertManager(annotation: string): boolean {
+function isCertManagerAnnotation(annotation: string): boolean {
   return /^(cert-manager\.io\/(cluster-)?issuer|kubernetes\.io\/tls-acme)$/.test(annotation);
 }
 
 /** Whether Bramble created the Secret and nobody else has changed it. */
-function isOwnSecret({ metadata, data }: Secret): boolean {
+function isManagedSecret({ metadata, data }: Secret): boolean {
   return metadata.annotations?.[contentAnnotation] === contentVersion(data ?? {});
 }
 
-/** `data` in base64. */
-export function secretFor(key: string, { directory }: Issuer, data: Readonly<Record<string, string>>): Secret {
+/** The values of `data` must be in base64. */
+export function newCertificateSecret(
+  key: string,
+  { directory }: Issuer,
+  data: Readonly<Record<string, string>>,
+): Secret {
   const [namespace = "", name = ""] = key.split("/");
   const annotations = { [authorityAnnotation]: directory, [contentAnnotation]: contentVersion(data) };
   return {

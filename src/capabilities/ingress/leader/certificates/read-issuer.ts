@@ -9,7 +9,7 @@ export type ReadIssuer =
 
 export const issuerNamespace = "kube-system";
 
-/** `textOf` decodes base64. */
+/** Returns the issuer's settings, or why they are unusable. `textOf` must decode base64. */
 export function readIssuer(
   name: string,
   settings: ConfigMap | undefined,

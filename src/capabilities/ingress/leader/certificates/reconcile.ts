@@ -13,16 +13,16 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { isAlreadyExists, isConflict, isMissing, isNamespaceTerminating } from "../../../../client/refusal.ts";
 import { LastingEvents } from "../../../../controllers/lasting-events.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { classOf, isOwnClass } from "../../contract/ingress-class.ts";
+import { findIngressClass, isOwnClass } from "../../contract/ingress-class.ts";
 import { thumbprintAnnotation, thumbprintOf } from "../../contract/ordered-certificates.ts";
 import { type CertificateAuthority, OrderError } from "./certificate-authority.ts";
-import { afterFailure, type FailedOrders, readFailedOrders, writeFailedOrders } from "./failed-orders.ts";
+import { addFailedOrder, type FailedOrders, formatFailedOrders, parseFailedOrders } from "./failed-orders.ts";
 import {
   type CertificatePlan,
-  ingressesFor,
+  ingressesOrderingSecret,
+  newCertificateSecret,
   planCertificate,
-  renewalMsOf,
-  secretFor,
+  renewalTimeMs,
   secretsOrderedFor,
 } from "./plan.ts";
 import { issuerNamespace, readIssuer } from "./read-issuer.ts";
@@ -36,7 +36,7 @@ const failures = { namespace: issuerNamespace, name: "certificate-orders" };
 /** Batching delay: a manifest often creates an Ingress, its Secret and its issuer together. */
 const gatherMs = 1_000;
 const clockCheckMs = 60_000;
-const atSameTime = 2;
+const concurrentOrdersMax = 2;
 
 interface OrderContext {
   /** `<namespace>/<name>` of the Secret. */
@@ -62,16 +62,16 @@ export function ingressCertificatesController(
   const recorder = new EventRecorder(context, "ingress-certificates");
   const refusals = new LastingEvents(recorder);
 
-  const served = () =>
+  const listServedIngresses = () =>
     Array.from(ingresses.cache.values()).filter(
       (ingress) =>
         ingress.metadata.deletionTimestamp === undefined &&
-        isOwnClass(classOf(ingress, Array.from(classes.cache.values()))),
+        isOwnClass(findIngressClass(ingress, Array.from(classes.cache.values()))),
     );
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const all = served();
-    const wanting = ingressesFor(key, all);
+    const all = listServedIngresses();
+    const wanting = ingressesOrderingSecret(key, all);
     if (wanting.length === 0) return done;
     const nowMs = timeMs();
     if (nowMs === undefined) return { kind: "after", delayMs: clockCheckMs };
@@ -85,7 +85,7 @@ export function ingressCertificatesController(
       },
       secret,
       facts: secret && authority.factsOf(secret),
-      failed: failedOrdersOf(key),
+      failed: cachedFailedOrders(key),
       nowMs,
     });
     const refusal = plan.kind === "refuse" ? `no certificate is ordered, because ${plan.reason}` : undefined;
@@ -114,12 +114,12 @@ export function ingressCertificatesController(
     try {
       const { certificate, key: privateKey } = await authority.order({ issuer, accountKey, hosts, boards }, signal);
       const data = { "tls.crt": base64OfText(certificate), "tls.key": base64OfText(privateKey) };
-      const next = secretFor(key, issuer, data);
-      const written = await write(key, secret, next, signal);
+      const next = newCertificateSecret(key, issuer, data);
+      const written = await writeSecret(key, secret, next, signal);
       await secrets.caughtUp(written.metadata.resourceVersion, signal);
-      if (failedOrdersOf(key) !== undefined) await remember(key, null, signal);
+      if (cachedFailedOrders(key) !== undefined) await saveFailedOrders(key, null, signal);
       const facts = authority.factsOf(written);
-      const renewal = facts === undefined ? "" : `; it will be renewed on ${formatTime(renewalMsOf(facts))}`;
+      const renewal = facts === undefined ? "" : `; it will be renewed on ${formatTime(renewalTimeMs(facts))}`;
       record(
         "Normal",
         "CertificateIssued",
@@ -129,8 +129,8 @@ export function ingressCertificatesController(
     } catch (error) {
       if (signal.aborted || !(error instanceof OrderError)) throw error;
       const nowMs = timeMs() ?? context.clock.nowMs();
-      const failed = afterFailure(failedOrdersOf(key), asked, nowMs, error.notBeforeMs);
-      await remember(key, writeFailedOrders(failed), signal);
+      const failed = addFailedOrder(cachedFailedOrders(key), asked, nowMs, error.notBeforeMs);
+      await saveFailedOrders(key, formatFailedOrders(failed), signal);
       record(
         "Warning",
         "CertificateFailed",
@@ -144,18 +144,23 @@ export function ingressCertificatesController(
    * If a user has created or changed the Secret during the order, the write is refused and their Secret stays. After
    * any other refusal, such as a quota, the next order must wait, because authorities limit orders.
    */
-  async function write(key: string, secret: Secret | undefined, next: Secret, signal: AbortSignal): Promise<Secret> {
+  async function writeSecret(
+    key: string,
+    secret: Secret | undefined,
+    next: Secret,
+    signal: AbortSignal,
+  ): Promise<Secret> {
     try {
       return secret === undefined
         ? await client.create(secretResource, next, signal)
-        : await client.update(secretResource, renewed(secret, next), signal);
+        : await client.update(secretResource, withExistingMetadata(secret, next), signal);
     } catch (error) {
-      if (signal.aborted || isOutdated(error) || isNamespaceTerminating(error)) throw error;
+      if (signal.aborted || isStaleSecretError(error) || isNamespaceTerminating(error)) throw error;
       throw new OrderError(`Secret ${key} cannot be written (${messageOf(error)})`);
     }
   }
 
-  /** Returns the key of the fleet's account. */
+  /** Returns the key of the fleet's ACME account, and creates the key if there is no usable one. */
   async function ensureAccount(signal: AbortSignal): Promise<string> {
     const known = await client.find(secretResource, account, signal);
     const key = authority.textOf(known?.data?.[accountField] ?? "");
@@ -177,7 +182,7 @@ export function ingressCertificatesController(
   ): Promise<void> {
     const thumbprint = authority.thumbprintOf(accountKey);
     const all = Array.from(classes.cache.values());
-    for (const each of new Set(wanting.map((ingress) => classOf(ingress, all)))) {
+    for (const each of new Set(wanting.map((ingress) => findIngressClass(ingress, all)))) {
       if (each === undefined || thumbprintOf(each) === thumbprint) continue;
       const patch = { metadata: { annotations: { [thumbprintAnnotation]: thumbprint } } };
       const patched = await client.mergePatch(ingressClassResource, each.metadata, patch, signal);
@@ -185,13 +190,13 @@ export function ingressCertificatesController(
     }
   }
 
-  function failedOrdersOf(key: string): FailedOrders | undefined {
-    return readFailedOrders(configMaps.cache.get(objectKey({ metadata: failures }))?.data?.[fieldOf(key)]);
+  function cachedFailedOrders(key: string): FailedOrders | undefined {
+    return parseFailedOrders(configMaps.cache.get(objectKey({ metadata: failures }))?.data?.[failedOrdersKey(key)]);
   }
 
   /** Records failed orders for a Secret. A null `text` deletes the record. */
-  async function remember(key: string, text: string | null, signal: AbortSignal): Promise<void> {
-    const data = { [fieldOf(key)]: text };
+  async function saveFailedOrders(key: string, text: string | null, signal: AbortSignal): Promise<void> {
+    const data = { [failedOrdersKey(key)]: text };
     if ((await client.find(configMapResource, failures, signal)) === undefined) {
       // Two orders may fail at the same time.
       await client.create(configMapResource, emptyFailures, signal).catch((error) => {
@@ -202,20 +207,20 @@ export function ingressCertificatesController(
     await configMaps.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  const orderedBy = (each: Iterable<Ingress>) => Array.from(each).flatMap(secretsOrderedFor);
-  const all = () => orderedBy(ingresses.cache.values());
+  const orderedSecretKeys = (each: Iterable<Ingress>) => Array.from(each).flatMap(secretsOrderedFor);
+  const all = () => orderedSecretKeys(ingresses.cache.values());
   return defineController(context, {
     name: "ingress-certificates",
-    concurrency: atSameTime,
+    concurrency: concurrentOrdersMax,
     watches: [
-      watch(ingresses, (change) => orderedBy(versionsOf(change)), gatherMs),
+      watch(ingresses, (change) => orderedSecretKeys(versionsOf(change)), gatherMs),
       watch(classes, all, gatherMs),
       watch(
         secrets,
         ({ key }) => (key.startsWith(`${issuerNamespace}/`) || all().includes(key) ? all() : []),
         gatherMs,
       ),
-      watch(configMaps, ({ key }) => (isIssuer(key) ? all() : []), gatherMs),
+      watch(configMaps, ({ key }) => (isIssuerKey(key) ? all() : []), gatherMs),
     ],
     reconcile,
   });
@@ -224,21 +229,21 @@ export function ingressCertificatesController(
 const emptyFailures = { apiVersion: "v1", kind: "ConfigMap", metadata: failures } as const;
 
 /** `<namespace>.<name>`, which is unambiguous because a namespace has no dot. */
-function fieldOf(key: string): string {
+function failedOrdersKey(key: string): string {
   return key.replace("/", ".");
 }
 
-function isIssuer(key: string): boolean {
+function isIssuerKey(key: string): boolean {
   return key.startsWith(`${issuerNamespace}/`) && key !== objectKey({ metadata: failures });
 }
 
 /** Whether the error means that the Secret has changed since the certificate was ordered. */
-function isOutdated(error: unknown): boolean {
+function isStaleSecretError(error: unknown): boolean {
   return isConflict(error) || isAlreadyExists(error) || isMissing(error);
 }
 
 /** Keeps the labels and annotations that others have added. */
-function renewed({ metadata }: Secret, next: Secret): Secret {
+function withExistingMetadata({ metadata }: Secret, next: Secret): Secret {
   const annotations = { ...metadata.annotations, ...next.metadata.annotations };
   return { ...next, metadata: { ...metadata, annotations } };
 }

@@ -11,8 +11,14 @@ import { lanAddressOf } from "../../../../api/services/lan-address.ts";
 import { balancerAddresses } from "../../../../controllers/service-load-balancer/plan.ts";
 import { parseAddress } from "../../../../lib/ipv4.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { guardsOfService } from "../../contract/foreign-guards.ts";
-import { byAge, classOf, isOwnClass, missingClassMessage, servesClass } from "../../contract/ingress-class.ts";
+import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
+import {
+  compareOldestFirst,
+  findIngressClass,
+  isOwnClass,
+  missingClassMessage,
+  servesClass,
+} from "../../contract/ingress-class.ts";
 import {
   certificateSecrets,
   type IngressProblem,
@@ -41,11 +47,11 @@ export interface IngressPlan {
   readonly problems: readonly IngressProblem[];
 }
 
-/** Ingresses of other controllers are left to them. */
+/** Ignores Ingresses that belong to other Ingress controllers. */
 export function planIngresses(world: IngressInputs): IngressPlan {
-  const byClass = Map.groupBy(world.ingresses, (ingress) => classOf(ingress, world.classes));
+  const byClass = Map.groupBy(world.ingresses, (ingress) => findIngressClass(ingress, world.classes));
   const own = Array.from(byClass).flatMap(([ingressClass, ingresses]) =>
-    isOwnClass(ingressClass) ? [{ ingressClass, ingresses: ingresses.toSorted(byAge) }] : [],
+    isOwnClass(ingressClass) ? [{ ingressClass, ingresses: ingresses.toSorted(compareOldestFirst) }] : [],
   );
   const statuses = own.flatMap(({ ingressClass, ingresses }) => {
     const serving = boardsServing(ingressClass, world.nodes);
@@ -53,12 +59,12 @@ export function planIngresses(world: IngressInputs): IngressPlan {
     // A user may have created a Service of that name.
     const isForIngresses = service !== undefined && classOfService(service) !== undefined;
     const own = isForIngresses && serving.length > 0 ? lanAddressOf(service) : undefined;
-    const statusWith = (boards: readonly Node[]) => {
-      const addresses = addressesOf(own, balancerAddresses(boards)).map((ip) => ({ ip }));
+    const statusForBoards = (boards: readonly Node[]) => {
+      const addresses = chooseStatusAddresses(own, balancerAddresses(boards)).map((ip) => ({ ip }));
       return { loadBalancer: addresses.length === 0 ? {} : { ingress: addresses } };
     };
-    const withTls = statusWith(serving);
-    const plain = statusWith(
+    const withTls = statusForBoards(serving);
+    const plain = statusForBoards(
       serving.filter(({ metadata }) => metadata.annotations?.[ingressPortsAnnotation] !== "443"),
     );
     return ingresses.flatMap((ingress) => {
@@ -66,10 +72,10 @@ export function planIngresses(world: IngressInputs): IngressPlan {
       return sameJson(ingress.status, status) ? [] : [{ ingress, status }];
     });
   });
-  const problems = own.flatMap(({ ingresses }) => problemsOf(ingresses, world));
+  const problems = own.flatMap(({ ingresses }) => findIngressProblems(ingresses, world));
   return {
     statuses,
-    problems: [...problems, ...(byClass.get(undefined) ?? []).flatMap((each) => classProblem(each, world))],
+    problems: [...problems, ...(byClass.get(undefined) ?? []).flatMap((each) => findClassProblem(each, world))],
   };
 }
 
@@ -77,13 +83,13 @@ export function planIngresses(world: IngressInputs): IngressPlan {
  * The class's own LAN address replaces the boards' addresses. If no board seems to be on that LAN, it may be
  * unreachable, so the boards' addresses follow it. The LAN's size is unknown here, and assumed to be 256 addresses.
  */
-function addressesOf(own: string | undefined, boards: readonly string[]): readonly string[] {
+function chooseStatusAddresses(own: string | undefined, boards: readonly string[]): readonly string[] {
   if (own === undefined) return boards;
   const lan = own.slice(0, own.lastIndexOf(".") + 1);
   return boards.some((address) => address.startsWith(lan)) ? [own] : [own, ...boards];
 }
 
-function classProblem(ingress: Ingress, { classes }: IngressInputs): readonly IngressProblem[] {
+function findClassProblem(ingress: Ingress, { classes }: IngressInputs): readonly IngressProblem[] {
   const message = missingClassMessage(ingress, classes);
   return message === undefined ? [] : [{ ingress, reason: "IngressClassNotFound", message }];
 }
@@ -97,21 +103,21 @@ export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>)
   });
 }
 
-function problemsOf(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
+function findIngressProblems(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
   const { routes, problems } = ingressRoutes(ingresses, ({ metadata }, name) =>
-    guardsOfService(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
+    serviceRestrictionKeys(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
   );
   return [
     ...problems,
-    ...routes.flatMap((route) => serviceProblem(route, world) ?? []),
-    ...routes.flatMap((route) => accessProblems(route, routes, world)),
+    ...routes.flatMap((route) => findServiceProblem(route, world) ?? []),
+    ...routes.flatMap((route) => findAccessProblems(route, routes, world)),
     ...ingresses.flatMap((ingress) =>
-      certificateSecrets(ingress).flatMap((key) => certificateProblem(ingress, key, world) ?? []),
+      certificateSecrets(ingress).flatMap((key) => findCertificateProblem(ingress, key, world) ?? []),
     ),
   ];
 }
 
-function accessProblems(
+function findAccessProblems(
   route: IngressRoute,
   routes: readonly IngressRoute[],
   world: IngressInputs,
@@ -126,13 +132,13 @@ function accessProblems(
   if (typeof asked === "string") return problem("SignInUnusable", `auth-url cannot be asked: ${asked}`);
   if (asked === undefined || "external" in asked) return [];
   const inNamespace = { ...ingress, metadata: { ...ingress.metadata, namespace: asked.namespace } };
-  const found = serviceProblem({ ...route, ingress: inNamespace, service: asked.service }, world);
+  const found = findServiceProblem({ ...route, ingress: inNamespace, service: asked.service }, world);
   return found === undefined
     ? []
     : [{ ingress, reason: "SignInUnusable", message: `${found.message}, which auth-url names` }];
 }
 
-function serviceProblem({ ingress, service }: IngressRoute, world: IngressInputs): IngressProblem | undefined {
+function findServiceProblem({ ingress, service }: IngressRoute, world: IngressInputs): IngressProblem | undefined {
   const key = `${ingress.metadata.namespace ?? ""}/${service.name}`;
   const found = world.service(key);
   if (found === undefined)
@@ -157,7 +163,7 @@ function serviceProblem({ ingress, service }: IngressRoute, world: IngressInputs
   };
 }
 
-function certificateProblem(ingress: Ingress, key: string, world: IngressInputs): IngressProblem | undefined {
+function findCertificateProblem(ingress: Ingress, key: string, world: IngressInputs): IngressProblem | undefined {
   const secret = world.secret(key);
   const instead = "browsers get a certificate that they do not trust, because";
   // A certificate that Bramble orders has its own events.

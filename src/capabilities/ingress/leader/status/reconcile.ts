@@ -54,15 +54,15 @@ export function ingressController(
     return done;
   }
 
-  const whileNeeded = () => (ingresses.cache.size === 0 ? [] : [key]);
+  const keysIfAnyIngress = () => (ingresses.cache.size === 0 ? [] : [key]);
   return defineController(context, {
     name: "ingress",
     watches: [
       watch(ingresses, () => [key], gatherMs),
-      watch(classes, whileNeeded, gatherMs),
-      watch(nodes, whileNeeded, gatherMs),
-      watch(services, whileNeeded, gatherMs),
-      watch(secrets, whileNeeded, gatherMs),
+      watch(classes, keysIfAnyIngress, gatherMs),
+      watch(nodes, keysIfAnyIngress, gatherMs),
+      watch(services, keysIfAnyIngress, gatherMs),
+      watch(secrets, keysIfAnyIngress, gatherMs),
     ],
     reconcile,
   });

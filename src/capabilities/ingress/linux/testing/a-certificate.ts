@@ -1,7 +1,7 @@
 import { execFileSync } from "node:child_process";
 import type { SecretData } from "../../board/proxy-plan.ts";
 
-/** Self-signed, for one host. */
+/** Creates a self-signed certificate for one host. */
 export function aCertificate(host: string, key = "ec"): SecretData {
   const algorithm = key === "ec" ? ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"] : ["-newkey", key];
   const subject = ["-subj", `/CN=${host}`, "-addext", `subjectAltName=DNS:${host}`, "-days", "30"];

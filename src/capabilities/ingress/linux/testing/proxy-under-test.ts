@@ -23,7 +23,7 @@ import { systemClock } from "../../../../platform/host/system-clock.ts";
 import { anEndpoint, aService } from "../../../names/board/testing/services.ts";
 import type { SecretData } from "../../board/proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "../../board/proxy-plan.ts";
-import { nameOf } from "../../contract/ingress-routes.ts";
+import { ingressKey } from "../../contract/ingress-routes.ts";
 import { IngressProxy, type ProxyState, removeIngressProxy } from "../ingress-proxy.ts";
 import { TestNames } from "./test-names.ts";
 
@@ -134,7 +134,7 @@ export class ProxyUnderTest implements AsyncDisposable {
     const before = this.states.length;
     const planWithout = (leftOut: ReadonlySet<string>) =>
       alter(this.#onLoopback(planProxy(ingresses, { services, classes, secrets: certificates }, leftOut)));
-    const wanted = { ingresses: ingresses.map(nameOf), planWithout, certificates, forwarded: new Map() };
+    const wanted = { ingresses: ingresses.map(ingressKey), planWithout, certificates, forwarded: new Map() };
     this.proxy.want(ingresses.length === 0 ? undefined : wanted);
     while (this.states.length === before) await new Promise((resolve) => setTimeout(resolve, 10));
   }

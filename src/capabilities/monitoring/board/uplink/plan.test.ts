@@ -1,18 +1,18 @@
 import { expect, it } from "vitest";
-import { byPurpose, noBytes, noWireBytes, totalOf, withBytes } from "./plan.ts";
+import { addToMonthlyUse, noBytes, noWireBytes, splitBytesByPurpose, totalBytes } from "./plan.ts";
 
 const payload = { registry: 500, otherSite: 100, upload: 40, telemetry: 10, streams: 70 };
 const wire = { own: 1_000, mesh: 150, control: 300, forwarded: 2_000 };
 
 it("each byte on the wire has one purpose", () => {
-  const bytes = byPurpose(wire, payload, false);
+  const bytes = splitBytesByPurpose(wire, payload, false);
   expect(bytes).toEqual({ images: 640, fleet: 220, telemetry: 10, logs: 30, pods: 2_050, other: 50 });
-  expect(totalOf(bytes)).toBe(wire.own + wire.forwarded);
+  expect(totalBytes(bytes)).toBe(wire.own + wire.forwarded);
 });
 
 it("what stays on the LAN is not counted, and a voter's own link stays in the voter", () => {
-  expect(byPurpose(noWireBytes, { ...payload, registry: 0, otherSite: 0 }, false)).toEqual(noBytes);
-  expect(byPurpose(wire, payload, true)).toMatchObject({ fleet: 260, telemetry: 0, logs: 0 });
+  expect(splitBytesByPurpose(noWireBytes, { ...payload, registry: 0, otherSite: 0 }, false)).toEqual(noBytes);
+  expect(splitBytesByPurpose(wire, payload, true)).toMatchObject({ fleet: 260, telemetry: 0, logs: 0 });
 });
 
 it.each([
@@ -21,6 +21,6 @@ it.each([
   ["2026-12", "1970-01-01T00:00:09Z", "2026-12", 3],
   ["1970-01", "2026-12-01T00:00:00Z", "2026-12", 3],
 ])("the count of %s at %s is that of %s", (month, now, next, images) => {
-  const use = withBytes({ month, bytes: { ...noBytes, images: 2 } }, { ...noBytes, images: 1 }, Date.parse(now));
+  const use = addToMonthlyUse({ month, bytes: { ...noBytes, images: 2 } }, { ...noBytes, images: 1 }, Date.parse(now));
   expect(use).toEqual({ month: next, bytes: { ...noBytes, images } });
 });

@@ -26,7 +26,7 @@ export const noPayload: PayloadBytes = { registry: 0, otherSite: 0, upload: 0, t
 export const noBytes: UplinkBytes = { images: 0, fleet: 0, telemetry: 0, logs: 0, pods: 0, other: 0 };
 
 /** `isOwnHome`: the board connects to its own broker, so its measurements and streams do not cross the uplink. */
-export function byPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
+export function splitBytesByPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boolean): UplinkBytes {
   const upload = Math.min(wire.control, payload.upload);
   const logs = isOwnHome ? 0 : Math.min(wire.control - upload, Math.max(0, payload.streams - payload.upload));
   const telemetry = isOwnHome ? 0 : Math.min(wire.control - upload - logs, payload.telemetry);
@@ -40,7 +40,7 @@ export function byPurpose(wire: WireBytes, payload: PayloadBytes, isOwnHome: boo
   };
 }
 
-export function totalOf(bytes: UplinkBytes): number {
+export function totalBytes(bytes: UplinkBytes): number {
   return Object.values(bytes).reduce((sum, each) => sum + each, 0);
 }
 
@@ -48,7 +48,7 @@ export function totalOf(bytes: UplinkBytes): number {
 const earliestMonth = "2025";
 
 /** Adds bytes to the month's total, which starts at 0. Bytes from before the clock was set go to the new month. */
-export function withBytes({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs: number): UplinkUse {
+export function addToMonthlyUse({ month, bytes }: UplinkUse, more: UplinkBytes, nowMs: number): UplinkUse {
   const now = new Date(nowMs).toISOString().slice(0, 7);
   const isOther = now !== month && now > earliestMonth;
   const before = isOther && month > earliestMonth ? noBytes : bytes;

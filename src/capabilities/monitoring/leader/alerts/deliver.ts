@@ -1,7 +1,7 @@
 /** Sends one message to a receiver, and explains a failed delivery. */
 
 import { messageOf } from "../../../../lib/errors.ts";
-import { type AlertReceiver, schemesOf } from "../../contract/alert-receiver.ts";
+import { type AlertReceiver, allowedUrlSchemes } from "../../contract/alert-receiver.ts";
 import { type DestinationContext, withTimeout } from "../destinations/destination-work.ts";
 import { findDestination } from "../destinations/find-destination.ts";
 import type { Destination, WebAnswer } from "../ports.ts";
@@ -10,7 +10,7 @@ import type { Batch } from "./plan.ts";
 
 export interface Failure {
   readonly cause: string;
-  /** The pause that the receiver has asked for. */
+  /** The delay from the receiver's `Retry-After` header. */
   readonly pauseMs?: number;
 }
 
@@ -26,7 +26,7 @@ export async function deliver(
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
   try {
-    const destination = findDestination(spec, schemesOf(spec.type), context);
+    const destination = findDestination(spec, allowedUrlSchemes(spec.type), context);
     return await withTimeout(context.clock, answerMsMax, signal, (bounded) =>
       send(context, spec, destination, batch, bounded),
     );
@@ -58,7 +58,7 @@ async function send(
     heartbeat: () => ({ method: "GET" }) as const,
   }[type]();
   const url = type === "alertmanager" ? withAlertsPath(destination.url) : destination.url;
-  return failureOf(await carrier.request({ ...destination, url }, request, signal), clock.nowMs());
+  return failureFromResponse(await carrier.request({ ...destination, url }, request, signal), clock.nowMs());
 }
 
 function withAlertsPath(text: string): string {
@@ -68,7 +68,7 @@ function withAlertsPath(text: string): string {
   return url.href;
 }
 
-function failureOf({ status, location, retryAfter }: WebAnswer, nowMs: number): Failure | undefined {
+function failureFromResponse({ status, location, retryAfter }: WebAnswer, nowMs: number): Failure | undefined {
   if (status >= 200 && status < 300) return undefined;
   if (status >= 300 && status < 400) {
     // Show only the origin, because the redirect's path may contain a secret.

@@ -17,8 +17,8 @@ export function jsonMessage(fleet: string, batch: Batch): string {
   return JSON.stringify({
     fleet,
     status,
-    title: titleOf(batch),
-    message: textOf(batch),
+    title: formatBatchTitle(batch),
+    message: formatBatchBody(batch),
     alerts: alerts.map(({ isSent: _, ...alert }) => alert),
   });
 }
@@ -33,14 +33,14 @@ export function ntfyRequest(fleet: string, batch: Batch): WebRequest {
   const [first] = batch.alerts;
   const headers = {
     "content-type": "text/plain; charset=utf-8",
-    title: headerText(`${fleet}: ${titleOf(batch)}`),
+    title: encodeHeaderValue(`${fleet}: ${formatBatchTitle(batch)}`),
     priority: isOver ? "default" : isCritical ? "urgent" : "high",
     tags: `${isOver ? "white_check_mark" : isCritical ? "rotating_light" : "warning"},${first?.id}`,
   };
-  return { method: "POST", headers, body: textOf(batch) };
+  return { method: "POST", headers, body: formatBatchBody(batch) };
 }
 
-/** For `/api/v2/alerts`, where the labels are an alert's identity. */
+/** Builds the request for `/api/v2/alerts`. Alertmanager identifies an alert by its labels. */
 export function alertmanagerRequest(fleet: string, { status, alerts }: Batch, nowMs: number): WebRequest {
   const body = alerts.map(({ id, problem, severity, node, namespace, title, advice, impact, startsAt, endsAt }) => ({
     labels: { alertname: "BrambleProblem", fleet, id, problem, severity, node, namespace },
@@ -51,7 +51,7 @@ export function alertmanagerRequest(fleet: string, { status, alerts }: Batch, no
   return { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(body) };
 }
 
-function titleOf({ status, alerts }: Batch): string {
+function formatBatchTitle({ status, alerts }: Batch): string {
   const [first] = alerts;
   const areBoards = alerts.every(({ problem }) => /^node\..*\.offline$/.test(problem));
   if (areBoards && status === "resolved")
@@ -60,15 +60,15 @@ function titleOf({ status, alerts }: Batch): string {
   return `${status === "resolved" ? "Resolved: " : ""}${alerts.length === 1 ? first?.title : many}`;
 }
 
-function textOf({ status, alerts }: Batch): string {
-  const linesOf = ({ title, impact, advice, startsAt, endsAt }: Alert) => {
+function formatBatchBody({ status, alerts }: Batch): string {
+  const formatAlertLines = ({ title, impact, advice, startsAt, endsAt }: Alert) => {
     const heading = endsAt === undefined ? title : `${title} (from ${startsAt} to ${endsAt})`;
     if (alerts.length > 1) return [`- ${heading}${impact && status === "firing" ? ` (${impact})` : ""}`];
     return status === "resolved" ? [heading] : [heading, impact ?? [], advice ?? []].flat();
   };
   const parts: string[] = [];
   for (const alert of alerts.slice(0, alertsShown)) {
-    const part = linesOf(alert).join("\n").slice(0, textLengthMax).toWellFormed();
+    const part = formatAlertLines(alert).join("\n").slice(0, textLengthMax).toWellFormed();
     if (parts.length > 0 && [...parts, part].join("\n").length > textLengthMax) break;
     parts.push(part);
   }
@@ -76,7 +76,7 @@ function textOf({ status, alerts }: Batch): string {
 }
 
 /** Encodes text by RFC 2047 if it is not plain ASCII, or could be mistaken for that encoding. */
-function headerText(text: string): string {
+function encodeHeaderValue(text: string): string {
   if (/^[ -~]*$/.test(text) && !text.includes("=?")) return text;
   return `=?UTF-8?B?${btoa(String.fromCharCode(...new TextEncoder().encode(text)))}?=`;
 }

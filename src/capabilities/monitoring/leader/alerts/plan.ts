@@ -6,14 +6,14 @@
 import { formatTime, parseTime } from "../../../../api/meta/time.ts";
 import { fnv1a } from "../../../../lib/fnv.ts";
 import type { Alert, AlertReceiver } from "../../contract/alert-receiver.ts";
-import { receiverTroubleId } from "../outlet-troubles.ts";
+import { receiverProblemId } from "../outlet-troubles.ts";
 import { endMs, type Problem, type Problems } from "./problems.ts";
 
 export interface AlertView {
   readonly problems: Problems;
   readonly isCordoned: (node: string) => boolean;
   /** Whether the board is online, and has sent this voter its measurements. */
-  readonly isHeard: (node: string) => boolean;
+  readonly isReporting: (node: string) => boolean;
   /** When this leader began to watch, by the monotonic clock. */
   readonly beganMs: number;
   readonly nowMs: number;
@@ -22,7 +22,7 @@ export interface AlertView {
 
 export interface AlertPlan {
   readonly alerts: readonly Alert[];
-  /** When to plan again although nothing changes; infinite for never. */
+  /** The delay until the next plan is due even without a change; infinite for never. */
   readonly againMs: number;
 }
 
@@ -41,14 +41,15 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
   const open = new Set(known.flatMap(({ problem, endsAt }) => (endsAt === undefined ? [problem] : [])));
   const silenceMs = (parseTime(receiver.spec.silencedUntil ?? "") ?? 0) - nowMs;
   const waiting = Array.from(problems).filter(
-    ([key, problem]) => !open.has(key) && problem.goneMs === undefined && isWanted(receiver, key, problem, view),
+    ([key, problem]) =>
+      !open.has(key) && problem.goneMs === undefined && shouldAlertReceiver(receiver, key, problem, view),
   );
-  const ageOf = ([, { firstSeenMs }]: Entry) => monotonicMs - firstSeenMs;
+  const problemAgeMs = ([, { firstSeenMs }]: Entry) => monotonicMs - firstSeenMs;
   const due =
-    silenceMs <= 0 && waiting.some((each) => ageOf(each) >= lastsMs)
-      ? waiting.filter((each) => ageOf(each) >= joinsMs)
+    silenceMs <= 0 && waiting.some((each) => problemAgeMs(each) >= lastsMs)
+      ? waiting.filter((each) => problemAgeMs(each) >= joinsMs)
       : [];
-  const { taken, left } = withinLimits(due, open);
+  const { taken, left } = splitAtAlertLimits(due, open);
   const more = left.length > 0 && !open.has(overflow) ? [[overflow, overflowProblem(left)] as const] : [];
 
   // The overflow alert ends together with the next other alert, or at once if it is the last.
@@ -56,34 +57,37 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
   const absences = new Map(
     known
       .filter(({ endsAt }) => endsAt === undefined)
-      .map((alert) => [alert, alert.problem === overflow ? overflowMs : absenceMs(alert, view)]),
+      .map((alert) => [alert, alert.problem === overflow ? overflowMs : problemAbsentForMs(alert, view)]),
   );
   const isEnding = absences.values().some((ms) => ms !== undefined && ms >= endMs);
   const after = known.map((alert) =>
-    isEnding && (absences.get(alert) ?? 0) >= joinsMs ? endedAlert(alert, nowMs) : alert,
+    isEnding && (absences.get(alert) ?? 0) >= joinsMs ? endAlert(alert, nowMs) : alert,
   );
 
   const delays = [
     silenceMs,
-    ...waiting.map((each) => lastsMs - ageOf(each)),
+    ...waiting.map((each) => lastsMs - problemAgeMs(each)),
     ...absences.values().map((ms) => (ms === undefined ? 0 : endMs - ms)),
   ];
   return {
-    alerts: [...withoutOldest(after), ...[...taken, ...more].map(([key, problem]) => startedAlert(key, problem, view))],
+    alerts: [
+      ...dropOldestUnsentAlerts(after),
+      ...[...taken, ...more].map(([key, problem]) => startAlert(key, problem, view)),
+    ],
     againMs: delays.filter((ms) => ms > 0).reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY),
   };
 }
 
 type Entry = readonly [key: string, problem: Problem];
 
-function isWanted(
+function shouldAlertReceiver(
   { metadata, spec }: AlertReceiver,
   key: string,
   problem: Problem,
   { isCordoned }: AlertView,
 ): boolean {
   const { severity, about = [], namespaces = [], nodes = [] } = spec.match ?? {};
-  if (key === receiverTroubleId(metadata.name)) return false;
+  if (key === receiverProblemId(metadata.name)) return false;
   if (problem.nodes.length > 0 && problem.nodes.every(isCordoned)) return false;
   return (
     (severity !== "critical" || problem.severity === "critical") &&
@@ -94,14 +98,14 @@ function isWanted(
 }
 
 /** Limits boards and other problems separately, so that failing pods cannot hide a lost board. */
-function withinLimits(due: readonly Entry[], open: ReadonlySet<string>) {
-  const isOfBoard = (key: string) => key.startsWith("node.");
+function splitAtAlertLimits(due: readonly Entry[], open: ReadonlySet<string>) {
+  const isBoardProblem = (key: string) => key.startsWith("node.");
   const taken: Entry[] = [];
   const left: Entry[] = [];
-  for (const [ofBoards, entries] of Map.groupBy(due, ([key]) => isOfBoard(key))) {
+  for (const [ofBoards, entries] of Map.groupBy(due, ([key]) => isBoardProblem(key))) {
     const room = Math.max(
       0,
-      alertsMax - [...open].filter((key) => key !== overflow && isOfBoard(key) === ofBoards).length,
+      alertsMax - [...open].filter((key) => key !== overflow && isBoardProblem(key) === ofBoards).length,
     );
     const sorted = entries.toSorted(([, one], [, other]) => one.severity.localeCompare(other.severity));
     taken.push(...sorted.slice(0, room));
@@ -123,31 +127,31 @@ function overflowProblem(left: readonly Entry[]): Problem {
 }
 
 /** How long the alert's problem has been absent; undefined while it persists, or may persist unobserved. */
-function absenceMs(
+function problemAbsentForMs(
   { problem: key, node }: Alert,
-  { problems, isHeard, beganMs, monotonicMs }: AlertView,
+  { problems, isReporting, beganMs, monotonicMs }: AlertView,
 ): number | undefined {
   const problem = problems.get(key);
   if (problem !== undefined && problem.goneMs === undefined) return undefined;
   const isToldByBoard = /^(node|claim)\./.test(key) && !key.endsWith(".offline");
-  if (isToldByBoard && node !== undefined && !isHeard(node)) return undefined;
+  if (isToldByBoard && node !== undefined && !isReporting(node)) return undefined;
   return monotonicMs - (problem?.goneMs ?? beganMs);
 }
 
-function startedAlert(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {
+function startAlert(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {
   const { severity, title, advice, impact, node, namespace, firstSeenMs } = problem;
   const startsAt = formatTime(nowMs - (monotonicMs - firstSeenMs));
   const id = `${Math.floor(nowMs / 1000).toString(36)}-${fnv1a(key).toString(36)}`;
   return { id, problem: key, severity, title, advice, impact, node, namespace, startsAt };
 }
 
-function endedAlert(alert: Alert, nowMs: number): Alert {
+function endAlert(alert: Alert, nowMs: number): Alert {
   // Alertmanager refuses an end before the beginning, which a clock that was set back would give.
   return { ...alert, endsAt: formatTime(Math.max(nowMs, parseTime(alert.startsAt) ?? 0)) };
 }
 
 /** Drops the oldest of the incidents that began and ended while the receiver was unreachable. */
-function withoutOldest(alerts: readonly Alert[]): readonly Alert[] {
+function dropOldestUnsentAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const dropped = new Set(
     alerts.filter(({ endsAt, isSent }) => endsAt !== undefined && isSent !== true).slice(0, -alertsMax),
   );
@@ -168,7 +172,7 @@ export function nextBatch(alerts: readonly Alert[]): Batch | undefined {
   return unsent.length === 0 ? undefined : { status: "firing", alerts: past.length > 0 ? past : unsent };
 }
 
-export function afterDelivery(alerts: readonly Alert[], { status, alerts: sent }: Batch): readonly Alert[] {
+export function markBatchDelivered(alerts: readonly Alert[], { status, alerts: sent }: Batch): readonly Alert[] {
   const ids = new Set(sent.map(({ id }) => id));
   if (status === "resolved") return alerts.filter(({ id }) => !ids.has(id));
   return alerts.map((alert) => (ids.has(alert.id) ? { ...alert, isSent: true } : alert));

@@ -7,7 +7,7 @@ import { oneLine } from "../../../../lib/one-line.ts";
 import type { Attention } from "../../../../protocol/telemetry/news.ts";
 import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
 import type { Application } from "../../../../telemetry/verdicts/application.ts";
-import { withLog } from "../../../rollouts/contract/failure-text.ts";
+import { appendLogLines } from "../../../rollouts/contract/failure-text.ts";
 import type { Alert, AlertSubject } from "../../contract/alert-receiver.ts";
 
 export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "impact" | "node" | "namespace"> {
@@ -16,7 +16,7 @@ export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "
   readonly namespaces: readonly string[];
   /** The affected boards; empty if the problem belongs to no board. */
   readonly nodes: readonly string[];
-  /** Monotonic time, like `goneMs`. */
+  /** When the problem was first seen, by the monotonic clock. `goneMs` uses the same clock. */
   readonly firstSeenMs: number;
   /** Set while the problem is absent but may still return. */
   readonly goneMs?: number;
@@ -57,7 +57,7 @@ export function trackProblems(
   }
   const stranded = applications.filter(({ offline }) => offline.length > 0);
   const explained = new Set(stranded.map((each) => applicationKey(each.namespace, each)));
-  for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => keyOf(id, entry))) {
+  for (const [key, entries] of Map.groupBy(attentions, ([id, entry]) => problemKey(id, entry))) {
     const all = entries.map(([, entry]) => entry);
     const [first] = all;
     if (first === undefined || explained.has(key)) continue;
@@ -73,7 +73,7 @@ export function trackProblems(
       namespaces: [first, ...concerned].flatMap(({ namespace }) => namespace ?? []),
       severity: all.some(({ severity }) => severity === "critical") ? "critical" : "warning",
       title: oneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
-      advice: withLog(
+      advice: appendLogLines(
         oneLine(first.advice, 600),
         first.log
           ?.split("\n")
@@ -92,7 +92,7 @@ export function trackProblems(
 }
 
 /** A failed version gets its own alert, even after an alert about its crashing pods. */
-function keyOf(id: string, { namespace, application }: Attention): string {
+function problemKey(id: string, { namespace, application }: Attention): string {
   return application === undefined || id.startsWith("version.") ? id : applicationKey(namespace, application);
 }
 

@@ -14,9 +14,13 @@ import {
   testAnnotation,
 } from "../../contract/alert-receiver.ts";
 import { destinationNamespace } from "../../contract/destination.ts";
-import { type DestinationContext, type DestinationJob, withDelivery } from "../destinations/destination-work.ts";
+import {
+  type DestinationContext,
+  type DestinationJob,
+  withDeliveryCondition,
+} from "../destinations/destination-work.ts";
 import { deliver } from "./deliver.ts";
-import { type AlertView, afterDelivery, type Batch, nextBatch, planAlerts } from "./plan.ts";
+import { type AlertView, type Batch, markBatchDelivered, nextBatch, planAlerts } from "./plan.ts";
 import { type Problems, trackProblems } from "./problems.ts";
 
 const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
@@ -30,7 +34,7 @@ const never = Number.POSITIVE_INFINITY;
 
 export async function sendAlerts(context: DestinationContext, job: DestinationJob<AlertReceiver>): Promise<void> {
   const sender = new AlertSender(context, job);
-  const unwatch = context.telemetry.watchAttention((attentions, view) => sender.see(attentions, view));
+  const unwatch = context.telemetry.watchAttention((attentions, view) => sender.updateProblems(attentions, view));
   try {
     while (!job.signal.aborted) {
       const delayMs = await sender.step().catch((thrown: unknown) => {
@@ -49,9 +53,9 @@ class AlertSender {
   readonly #job: DestinationJob<AlertReceiver>;
   readonly #beganMs: number;
   #problems: Problems | undefined;
-  #boards: Pick<AlertView, "isCordoned" | "isHeard"> = { isCordoned: () => false, isHeard: () => false };
+  #boards: Pick<AlertView, "isCordoned" | "isReporting"> = { isCordoned: () => false, isReporting: () => false };
   #failures = 0;
-  /** Monotonic time, like the next field. */
+  /** `#retryAtMs` and `#sentMs` are times of the monotonic clock. */
   #retryAtMs = 0;
   #sentMs = Number.MIN_SAFE_INTEGER;
   /** The settings with which the failures were counted. */
@@ -63,7 +67,7 @@ class AlertSender {
     this.#beganMs = context.clock.monotonicMs();
   }
 
-  see(attentions: Attentions, { nodes, presence, metrics, applications, nowMs }: TroubleView): void {
+  updateProblems(attentions: Attentions, { nodes, presence, metrics, applications, nowMs }: TroubleView): void {
     const names = (isMeant: (node: (typeof nodes)[number]) => boolean) =>
       new Set(nodes.filter(isMeant).map(({ metadata }) => metadata.name));
     const cordoned = names(({ spec }) => spec.unschedulable === true);
@@ -71,7 +75,7 @@ class AlertSender {
     const unheard = names(
       ({ metadata: { name } }) => presence(name).state === "offline" || (isPatient && !metrics(name)),
     );
-    this.#boards = { isCordoned: (node) => cordoned.has(node), isHeard: (node) => !unheard.has(node) };
+    this.#boards = { isCordoned: (node) => cordoned.has(node), isReporting: (node) => !unheard.has(node) };
     this.#problems = trackProblems(
       this.#problems,
       { attentions, applications },
@@ -87,52 +91,56 @@ class AlertSender {
   async step(): Promise<number> {
     const { clock } = this.#context;
     const receiver = this.#job.current();
-    this.#noteSettings(receiver);
+    this.#resetBackoffOnChange(receiver);
     const test = receiver.metadata.annotations?.[testAnnotation];
-    if (test && test !== receiver.status.test?.id) return this.#test(receiver, test);
+    if (test && test !== receiver.status.test?.id) return this.#sendTestAlert(receiver, test);
     const moment = { nowMs: clock.nowMs(), monotonicMs: clock.monotonicMs() };
     const view = { ...this.#boards, ...moment, problems: this.#problems ?? new Map(), beganMs: this.#beganMs };
     const { alerts, againMs } =
       receiver.spec.type === "heartbeat" ? { alerts: [], againMs: never } : planAlerts(receiver, view);
-    await this.#write({ alerts: [...alerts] });
+    await this.#writeStatus({ alerts: [...alerts] });
     const news = nextBatch(alerts);
-    const dueMs = Math.max(this.#retryAtMs, news === undefined ? this.#sentMs + this.#repeatMs(receiver, alerts) : 0);
+    const dueMs = Math.max(
+      this.#retryAtMs,
+      news === undefined ? this.#sentMs + this.#resendIntervalMs(receiver, alerts) : 0,
+    );
     if (dueMs > clock.monotonicMs()) return Math.min(againMs, dueMs - clock.monotonicMs());
-    await this.#send(receiver, news ?? { status: "firing", alerts });
+    await this.#sendBatch(receiver, news ?? { status: "firing", alerts });
     return 0;
   }
 
   /** The interval at which the receiver gets a request although nothing has changed. */
-  #repeatMs({ spec }: AlertReceiver, alerts: readonly Alert[]): number {
+  #resendIntervalMs({ spec }: AlertReceiver, alerts: readonly Alert[]): number {
     if (spec.type === "heartbeat") return (spec.intervalSeconds ?? defaultHeartbeatSeconds) * 1000;
     return spec.type === "alertmanager" && alerts.length > 0 ? reminderMs : never;
   }
 
   /** Resets the backoff when the settings change, so that a corrected address is tried at once. */
-  #noteSettings({ metadata, spec }: AlertReceiver): void {
+  #resetBackoffOnChange({ metadata, spec }: AlertReceiver): void {
     const secret = this.#context.secrets.get(`${destinationNamespace}/${spec.secretName}`);
     const settings = `${metadata.generation} ${secret?.metadata.resourceVersion}`;
     if (settings !== this.#settings) this.#retryAtMs = 0;
     this.#settings = settings;
   }
 
-  async #send(receiver: AlertReceiver, batch: Batch): Promise<void> {
+  async #sendBatch(receiver: AlertReceiver, batch: Batch): Promise<void> {
     const { clock, random } = this.#context;
     const failure = await deliver(this.#context, receiver, batch, this.#job.signal);
     if (failure === undefined) {
       this.#failures = 0;
       this.#sentMs = clock.monotonicMs();
-      const alerts = [...afterDelivery(this.#job.current().status.alerts ?? [], batch)];
-      return this.#write({ alerts, ...this.#delivery(undefined) });
+      const alerts = [...markBatchDelivered(this.#job.current().status.alerts ?? [], batch)];
+      return this.#writeStatus({ alerts, ...this.#deliveryStatus(undefined) });
     }
     this.#retryAtMs = clock.monotonicMs() + Math.max(failure.pauseMs ?? 0, backoffMs(retry, this.#failures, random));
     this.#failures += 1;
     // Record a new cause only rarely: causes may alternate all day, and each change is a write.
     const isNews = this.#failures >= failuresMin && (this.#failures & (this.#failures - 1)) === 0;
-    if (isNews || (failure.pauseMs ?? 0) > retry.delayMsMax) await this.#write(this.#delivery(failure.cause));
+    if (isNews || (failure.pauseMs ?? 0) > retry.delayMsMax)
+      await this.#writeStatus(this.#deliveryStatus(failure.cause));
   }
 
-  async #test(receiver: AlertReceiver, id: string): Promise<number> {
+  async #sendTestAlert(receiver: AlertReceiver, id: string): Promise<number> {
     const { clock } = this.#context;
     const alert = {
       id: `test-${oneLine(id, 40).replace(/\W/g, "")}`,
@@ -149,19 +157,21 @@ class AlertSender {
       failure = await deliver(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
     }
     if (failure === undefined) this.#retryAtMs = 0;
-    await this.#write(
+    await this.#writeStatus(
       failure === undefined
-        ? { test: { id }, ...this.#delivery(undefined) }
+        ? { test: { id }, ...this.#deliveryStatus(undefined) }
         : { test: { id, error: oneLine(failure.cause, 300) } },
     );
     return 0;
   }
 
-  #delivery(cause: string | undefined): Pick<AlertReceiver["status"], "conditions"> {
-    return { conditions: withDelivery(this.#job.current().status.conditions, cause, this.#context.clock.nowMs()) };
+  #deliveryStatus(cause: string | undefined): Pick<AlertReceiver["status"], "conditions"> {
+    return {
+      conditions: withDeliveryCondition(this.#job.current().status.conditions, cause, this.#context.clock.nowMs()),
+    };
   }
 
-  async #write(change: AlertReceiver["status"]): Promise<void> {
+  async #writeStatus(change: AlertReceiver["status"]): Promise<void> {
     const receiver = this.#job.current();
     const { alerts = [], ...rest } = { ...receiver.status, ...change };
     const status = { ...rest, ...(alerts.length > 0 && { alerts }) };

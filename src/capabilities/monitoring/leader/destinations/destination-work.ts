@@ -19,9 +19,9 @@ export interface DestinationContext extends Omit<LeaderContext, "clientAs" | "fa
 
 /** The job for one object. It ends when the object is deleted, or when this voter no longer leads. */
 export interface DestinationJob<T> {
-  /** The object as it is now. */
+  /** Returns the latest cached version of the object. */
   current(): T;
-  /** Resolves once `current` has the status. Throws `ApiError`, for example after a conflict. */
+  /** Writes the status, and waits until `current` returns it. Throws `ApiError`, for example after a conflict. */
   writeStatus(next: T): Promise<void>;
   /** Signalled after each change of the object, of its Secret, or of a Service. */
   readonly bell: WakeSignal;
@@ -60,8 +60,8 @@ type Conditions = TelemetryExport["status"]["conditions"];
 
 const causeLengthMax = 300;
 
-/** `cause` is undefined after a success. */
-export function withDelivery(conditions: Conditions, cause: string | undefined, nowMs: number): Conditions {
+/** Sets the condition `Delivering`: false with `cause` as its message, or true if `cause` is undefined. */
+export function withDeliveryCondition(conditions: Conditions, cause: string | undefined, nowMs: number): Conditions {
   const next =
     cause === undefined
       ? ({ status: "True", reason: "Delivered" } as const)

@@ -13,7 +13,12 @@ import { discoveryFilter, isDiscoveryOf } from "../../../../telemetry/topics/dis
 import { brokerSchemes, deliveringCondition } from "../../contract/destination.ts";
 import type { TelemetryExport } from "../../contract/telemetry-export.ts";
 import type { BrokerSession, Destination } from "../ports.ts";
-import { type DestinationContext, type DestinationJob, withDelivery, withTimeout } from "./destination-work.ts";
+import {
+  type DestinationContext,
+  type DestinationJob,
+  withDeliveryCondition,
+  withTimeout,
+} from "./destination-work.ts";
 import { findDestination } from "./find-destination.ts";
 
 type Job = DestinationJob<TelemetryExport>;
@@ -35,13 +40,13 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
   let failures = 0;
   while (!job.signal.aborted) {
     const beganMs = clock.monotonicMs();
-    const settings = settingsOf(context, job);
-    const isSame = () => !job.signal.aborted && sameJson(settings, settingsOf(context, job));
+    const settings = resolveSettings(context, job);
+    const isSame = () => !job.signal.aborted && sameJson(settings, resolveSettings(context, job));
     const cause =
       typeof settings === "string" ? settings : await publish(context, job, settings, isSame).catch(messageOf);
     failures = clock.monotonicMs() - beganMs >= stableMs ? 1 : failures + 1;
     const isLasting = failures >= failuresMin || !isDelivering(job);
-    if (cause !== undefined && isLasting && isSame()) await report(context, job, cause);
+    if (cause !== undefined && isLasting && isSame()) await writeDeliveryCondition(context, job, cause);
     const retryAtMs = clock.monotonicMs() + backoffMs(retry, failures, random);
     while (isSame() && clock.monotonicMs() < retryAtMs) await job.bell.wait(clock, retryAtMs - clock.monotonicMs());
     if (!isSame()) failures = 0;
@@ -49,7 +54,7 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
 }
 
 /** Returns the settings, or why they are unusable. */
-function settingsOf(context: DestinationContext, job: Job): Settings | string {
+function resolveSettings(context: DestinationContext, job: Job): Settings | string {
   const { spec } = job.current();
   try {
     return { destination: findDestination(spec, brokerSchemes, context), homeAssistant: spec.homeAssistant };
@@ -58,7 +63,7 @@ function settingsOf(context: DestinationContext, job: Job): Settings | string {
   }
 }
 
-/** Resolves with the cause when the connection is lost, and without one when `isSame` no longer holds. */
+/** Publishes until the connection is lost (returns the cause) or `isSame` turns false (returns undefined). */
 async function publish(
   context: DestinationContext,
   job: Job,
@@ -66,7 +71,9 @@ async function publish(
   isSame: () => boolean,
 ): Promise<string | undefined> {
   const { clock, fleet, telemetry } = context;
-  const session = await withTimeout(clock, connectMsMax, job.signal, (signal) => open(context, destination, signal));
+  const session = await withTimeout(clock, connectMsMax, job.signal, (signal) =>
+    openSession(context, destination, signal),
+  );
   const outlet = new BrokerOutlet({
     publishRetained: (topic, payload) => session.send(topic, payload, true),
     publish: (topic, payload) => session.send(topic, payload, false),
@@ -81,9 +88,9 @@ async function publish(
     // Objects may have been deleted, and problems solved, while nobody published here.
     const retained = await session.retainedTopics([`${telemetryRoot(fleet)}/#`, discoveryFilter]);
     outlet.setSpeaking(true);
-    for (const topic of retained) if (isOwn(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);
+    for (const topic of retained) if (isFleetTopic(fleet, topic) && !outlet.has(topic)) outlet.retain(topic, undefined);
     while (cause === undefined && isSame()) {
-      const isWritten = await report(context, job, undefined);
+      const isWritten = await writeDeliveryCondition(context, job, undefined);
       await job.bell.wait(clock, isWritten ? Number.POSITIVE_INFINITY : retry.delayMsMin);
     }
     return cause;
@@ -93,8 +100,8 @@ async function publish(
   }
 }
 
-/** The first message is acknowledged, which shows whether this user may publish. */
-async function open(
+/** Connects and publishes `online`. The broker's acknowledgement shows whether this user may publish. */
+async function openSession(
   { carrier, fleet }: DestinationContext,
   destination: Destination,
   signal: AbortSignal,
@@ -114,7 +121,7 @@ async function open(
   }
 }
 
-function isOwn(fleet: string, topic: string): boolean {
+function isFleetTopic(fleet: string, topic: string): boolean {
   return topic.startsWith(`${telemetryRoot(fleet)}/`) || isDiscoveryOf(fleet, topic);
 }
 
@@ -123,9 +130,13 @@ function isDelivering(job: Job): boolean {
 }
 
 /** Writes the delivery condition. Resolves with whether the status now has it. */
-async function report({ clock, log }: DestinationContext, job: Job, cause: string | undefined): Promise<boolean> {
+async function writeDeliveryCondition(
+  { clock, log }: DestinationContext,
+  job: Job,
+  cause: string | undefined,
+): Promise<boolean> {
   const current = job.current();
-  const status = { conditions: withDelivery(current.status.conditions, cause, clock.nowMs()) };
+  const status = { conditions: withDeliveryCondition(current.status.conditions, cause, clock.nowMs()) };
   try {
     if (!sameJson(status, current.status)) await job.writeStatus({ ...current, status });
     return true;

@@ -6,7 +6,7 @@ import { clusterDomain } from "../../../../api/services/cluster-dns.ts";
 import type { ObjectCache } from "../../../../client/object-cache.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { textOfBytes } from "../../../../lib/text-of-bytes.ts";
-import { type DestinationSpec, destinationNamespace, urlFault } from "../../contract/destination.ts";
+import { type DestinationSpec, destinationNamespace, findUrlError } from "../../contract/destination.ts";
 import type { Destination } from "../ports.ts";
 
 export interface DestinationSources {
@@ -23,14 +23,14 @@ export function findDestination(
   const place = `${destinationNamespace}/${secretName}`;
   const secret = secretName === undefined ? undefined : secrets.get(place);
   if (secretName !== undefined && secret === undefined) throw new Error(`the Secret ${place} is missing: create it`);
-  const text = textIn(secret, "url")?.trim() ?? given;
+  const text = readSecretText(secret, "url")?.trim() ?? given;
   if (text === undefined) throw new Error(`the Secret ${place} has no key "url": add it, or set spec.url`);
-  const fault = urlFault(text, schemes);
+  const fault = findUrlError(text, schemes);
   const url = fault === undefined ? URL.parse(text) : null;
   if (url === null)
     throw new Error(`the url${text === given ? "" : ` in the Secret ${place}`} ${fault ?? "is invalid"}`);
-  const username = textIn(secret, "username") ?? (decodeURIComponent(url.username) || undefined);
-  const password = textIn(secret, "password") ?? (decodeURIComponent(url.password) || undefined);
+  const username = readSecretText(secret, "username") ?? (decodeURIComponent(url.username) || undefined);
+  const password = readSecretText(secret, "password") ?? (decodeURIComponent(url.password) || undefined);
   url.username = "";
   url.password = "";
   return {
@@ -38,13 +38,13 @@ export function findDestination(
     address: serviceAddress(url.hostname, services),
     username,
     password,
-    token: textIn(secret, "token")?.trim(),
-    caPem: textIn(secret, "ca.crt"),
+    token: readSecretText(secret, "token")?.trim(),
+    caPem: readSecretText(secret, "ca.crt"),
   };
 }
 
 /** Secrets are often made from files, with a BOM or a last line end. An empty value counts as absent. */
-function textIn(secret: Secret | undefined, key: string): string | undefined {
+function readSecretText(secret: Secret | undefined, key: string): string | undefined {
   const encoded = ownValue(secret?.data, key) ?? "";
   const bytes = Uint8Array.from(atob(encoded), (character) => character.charCodeAt(0));
   return textOfBytes(bytes).replace(/[\r\n]+$/, "") || undefined;

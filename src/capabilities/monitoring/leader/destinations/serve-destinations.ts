@@ -26,11 +26,21 @@ export async function serveDestinations(options: ServeOptions, signal: AbortSign
   // Before the caches are synced, every problem would seem to have ended.
   await options.informers.whenSynced(signal).catch(() => {});
   if (signal.aborted) return;
-  serveEach(options, alertReceiverResource, async () => (await import("../alerts/send-alerts.ts")).sendAlerts, signal);
-  serveEach(options, telemetryExportResource, async () => (await import("./export-topics.ts")).exportTopics, signal);
+  runJobForEachObject(
+    options,
+    alertReceiverResource,
+    async () => (await import("../alerts/send-alerts.ts")).sendAlerts,
+    signal,
+  );
+  runJobForEachObject(
+    options,
+    telemetryExportResource,
+    async () => (await import("./export-topics.ts")).exportTopics,
+    signal,
+  );
 }
 
-function serveEach<T extends DestinationObject>(
+function runJobForEachObject<T extends DestinationObject>(
   options: ServeOptions,
   resource: Resource<T>,
   load: () => Promise<Work<T>>,

@@ -5,7 +5,7 @@ import { configKey, dnsSubdomain } from "../../../../api/validation/names.ts";
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { boardSelector, planValueChange, type ValueChanges } from "../../contract/values/value-change.ts";
-import { missingBase, readFamily, shownValues } from "./read-families.ts";
+import { formatKindAndName, missingBaseError, readFamily } from "./read-families.ts";
 
 export interface ChangeFlags {
   readonly board?: string;
@@ -21,25 +21,25 @@ export async function changeValues(
   { board, group }: ChangeFlags,
 ): Promise<void> {
   const { kind, name, base, variants } = await readFamily(session, word);
-  if (base === undefined) throw missingBase(session, kind, name);
+  if (base === undefined) throw missingBaseError(session, kind, name);
   if (board !== undefined && dnsSubdomain(board) !== undefined)
     throw new UsageError(`no board can have the name ${JSON.stringify(board)}: \`bramble get nodes\` lists them`);
   const selector = board === undefined ? group : boardSelector(board);
   if (selector === undefined)
     throw new UsageError(
-      `give --board NAME or --group LABELS; the values for all boards are in ${shownValues(kind, name)} itself`,
+      `give --board NAME or --group LABELS; the values for all boards are in ${formatKindAndName(kind, name)} itself`,
     );
   const writes = planValueChange(base, variants, selector, changes);
   for (const { variant, outcome, request } of writes) {
     await session.ask(request);
-    session.io.out(`${shownValues(kind, variant)} ${outcome}\n`);
+    session.io.out(`${formatKindAndName(kind, variant)} ${outcome}\n`);
   }
   if (writes.length > 0) return;
   const isRemoval = Array.from(changes.values()).includes(undefined);
   const why = isRemoval
     ? `has no value of its own for ${Array.from(changes.keys()).join(", ")}`
     : "has these values already";
-  session.io.out(`${shownValues(kind, name)} unchanged: ${board ?? group} ${why}\n`);
+  session.io.out(`${formatKindAndName(kind, name)} unchanged: ${board ?? group} ${why}\n`);
 }
 
 /** `words` are `KEY=VALUE`, `files` are `KEY=FILE`. Messages never repeat a word, which may be a secret. */

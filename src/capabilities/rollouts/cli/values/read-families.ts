@@ -7,7 +7,7 @@ import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../../client/api-client.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import type { Family } from "../../contract/values/family.ts";
-import { type Board, baseNameOf, boardOf, type Values, type ValuesKind } from "../../contract/values/variant.ts";
+import { type Board, toBoard, type Values, type ValuesKind, variantBaseName } from "../../contract/values/variant.ts";
 
 export interface NamedFamily extends Family {
   readonly kind: ValuesKind;
@@ -22,8 +22,8 @@ const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
   ["secrets", "Secret"],
 ]);
 
-/** `configmap/sensor` */
-export const shownValues = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
+/** Returns a text such as `configmap/sensor`. */
+export const formatKindAndName = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
 
 /** Reads all families of the namespace, by name. A user who may not read Secrets gets ConfigMaps and a warning. */
 export async function readFamilies(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
@@ -56,11 +56,11 @@ export async function readFamily(session: ObjectSession, word: string): Promise<
   if (found !== undefined) return found;
   const parent = all.find(({ variants }) => variants.some(({ metadata }) => metadata.name === name));
   if (parent !== undefined)
-    throw new UsageError(`${name} is a variant: name ${shownValues(parent.kind, parent.name)} instead`);
-  throw missingBase(session, kind, name);
+    throw new UsageError(`${name} is a variant: name ${formatKindAndName(parent.kind, parent.name)} instead`);
+  throw missingBaseError(session, kind, name);
 }
 
-export function missingBase({ namespace }: ObjectSession, kind: ValuesKind | undefined, name: string): UsageError {
+export function missingBaseError({ namespace }: ObjectSession, kind: ValuesKind | undefined, name: string): UsageError {
   const command = `kubectl create ${kind === "Secret" ? "secret generic" : "configmap"} ${name} -n ${namespace}`;
   return new UsageError(
     `the namespace ${namespace} has no ${kind ?? "ConfigMap or Secret"} ${name}: create it with the values for all boards, or empty with \`${command}\``,
@@ -71,13 +71,13 @@ export function missingBase({ namespace }: ObjectSession, kind: ValuesKind | und
 export async function readBoard(session: ObjectSession, name: string): Promise<Board> {
   const node = await new ApiClient(session.api).find(nodeResource, { name });
   if (node === undefined) throw new UsageError(`there is no board ${name}: \`bramble get nodes\` lists them`);
-  return boardOf(node);
+  return toBoard(node);
 }
 
-/** Undefined for a user who may not list Nodes. */
+/** Returns all boards; undefined if the user may not list Nodes. */
 export async function readBoards(session: ObjectSession): Promise<readonly Board[] | undefined> {
   try {
-    return (await new ApiClient(session.api).list(nodeResource)).items.map(boardOf);
+    return (await new ApiClient(session.api).list(nodeResource)).items.map(toBoard);
   } catch (error) {
     if (isForbidden(error)) return undefined;
     throw error;
@@ -90,11 +90,11 @@ function isForbidden(error: unknown): boolean {
 
 function groupIntoFamilies(kind: ValuesKind, objects: readonly Values[]): readonly NamedFamily[] {
   const byName = new Map(objects.map((object) => [object.metadata.name, object]));
-  const groups = Map.groupBy(objects, (object) => baseNameOf(object) ?? object.metadata.name);
+  const groups = Map.groupBy(objects, (object) => variantBaseName(object) ?? object.metadata.name);
   return Array.from(groups, ([name, members]) => ({
     kind,
     name,
     base: byName.get(name),
-    variants: members.filter((member) => baseNameOf(member) !== undefined),
+    variants: members.filter((member) => variantBaseName(member) !== undefined),
   })).sort((one, other) => (one.name < other.name ? -1 : 1));
 }

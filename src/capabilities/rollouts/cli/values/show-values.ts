@@ -3,9 +3,15 @@
 import type { ObjectSession } from "../../../../cli/objects/object-session.ts";
 import { type OutputFormat, textTable } from "../../../../cli/output.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
-import { boardsText, familyFaults, valuesIn, valuesOn, widestFirst } from "../../contract/values/family.ts";
-import { baseNameOf } from "../../contract/values/variant.ts";
-import { readBoard, readBoards, readFamilies, readFamily, shownValues } from "./read-families.ts";
+import {
+  describeSelectedBoards,
+  familyFaults,
+  sortLeastSpecificFirst,
+  valuesOnBoard,
+  valuesStoredIn,
+} from "../../contract/values/family.ts";
+import { variantBaseName } from "../../contract/values/variant.ts";
+import { formatKindAndName, readBoard, readBoards, readFamilies, readFamily } from "./read-families.ts";
 
 export interface ShowFlags {
   readonly board?: string;
@@ -25,15 +31,15 @@ export async function showValues(session: ObjectSession, word: string | undefine
   const rows = families.flatMap((family) => {
     const { kind, name, base, variants } = family;
     const values = board
-      ? valuesOn(family, board)
-      : [...(base ? [base] : []), ...widestFirst(variants)].flatMap(valuesIn);
+      ? valuesOnBoard(family, board)
+      : [...(base ? [base] : []), ...sortLeastSpecificFirst(variants)].flatMap(valuesStoredIn);
     const isHidden = kind === "Secret" && !flags.showSecrets;
     return values.map(({ key, text, from }) => ({
-      object: shownValues(kind, name),
+      object: formatKindAndName(kind, name),
       key,
       ...(isHidden ? { hidden: true } : text === undefined ? { binary: true } : { value: text }),
       from: from.metadata.name,
-      boards: baseNameOf(from) === undefined ? "all boards" : boardsText(from),
+      boards: variantBaseName(from) === undefined ? "all boards" : describeSelectedBoards(from),
     }));
   });
   if (flags.output === "json") io.out(`${JSON.stringify(rows, null, 2)}\n`);

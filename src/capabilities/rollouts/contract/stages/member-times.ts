@@ -5,12 +5,12 @@
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
 import { parseTime } from "../../../../api/meta/time.ts";
-import { type Member, obstacleOf, restartsOf } from "./member.ts";
+import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 
 export interface Times {
   /** How long the pod's containers have been ready without a restart. */
   readonly steadyMs: number;
-  /** Total time that the member has had an obstacle since it was last steady. */
+  /** Total time that the member had a `findNotReadyCause` since it was last healthy. */
   readonly lateMs: number;
   /** Time since the member's board last disconnected or reconnected. */
   readonly presenceMs: number;
@@ -42,8 +42,8 @@ export class MemberTimes {
     const next = members.map((member): [string, Seen] => {
       const { pod, isAway } = member;
       const before = this.#seen.get(member.name);
-      const run = pod && readySince(pod) !== undefined ? `${pod.metadata.uid} ${restartsOf(pod)}` : undefined;
-      const isLate = obstacleOf(member, version) !== undefined;
+      const run = pod && readySince(pod) !== undefined ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
+      const isLate = findNotReadyCause(member, version) !== undefined;
       const lateMs = before === undefined || !isSame ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
       const steadyMs = before !== undefined && before.run === run ? before.steadyMs + passedMs : steadyAtFirst(pod);
       const presenceMs = before?.isAway === isAway ? before.presenceMs + passedMs : 0;

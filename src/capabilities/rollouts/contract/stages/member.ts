@@ -3,7 +3,7 @@ import type { Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
-import { readinessOf } from "../next-version.ts";
+import { readNextVersionReadiness } from "../next-version.ts";
 import { crashedContainer, crashesMax, wentBackReason } from "../trial.ts";
 
 export interface Member {
@@ -28,8 +28,8 @@ export interface Cause {
   readonly log?: string | undefined;
 }
 
-/** Why the version has certainly failed here. */
-export function failureOf({ pod }: Member): Cause | undefined {
+/** Returns the cause if the member's pod was rolled back by its board, or has crashed too often. */
+export function findMemberFailure({ pod }: Member): Cause | undefined {
   if (pod === undefined) return undefined;
   if (pod.status.reason === wentBackReason) {
     const [words = "", ...lines] = (pod.status.message ?? "").split("\n");
@@ -41,16 +41,16 @@ export function failureOf({ pod }: Member): Cause | undefined {
   return { words, container: crashed.name };
 }
 
-/** Why the version is not Ready here, if that counts towards the deadline. Downloads and waits do not count. */
-export function obstacleOf({ pod, old, isAway, isMissing }: Member, version: string): Cause | undefined {
+/** Returns why the member is not Ready, if that counts towards the deadline. Downloads and waits do not count. */
+export function findNotReadyCause({ pod, old, isAway, isMissing }: Member, version: string): Cause | undefined {
   if (isAway) return undefined;
-  if (pod !== undefined) return isPodReady(pod) ? undefined : podObstacle(pod);
-  const answer = old && readinessOf(old, version);
+  if (pod !== undefined) return isPodReady(pod) ? undefined : explainUnreadyPod(pod);
+  const answer = old && readNextVersionReadiness(old, version);
   if (answer?.reason === "FetchFailed") return { words: answer.message };
   return isMissing ? { words: "its pod cannot be created; the workload's events say why" } : undefined;
 }
 
-function podObstacle(pod: Pod): Cause | undefined {
+function explainUnreadyPod(pod: Pod): Cause | undefined {
   const { conditions, message, initContainerStatuses = [], containerStatuses = [] } = pod.status;
   if (isPodFinished(pod)) return { words: message ?? "its pod has failed" };
   if (pod.spec.nodeName === undefined)
@@ -66,7 +66,7 @@ function podObstacle(pod: Pod): Cause | undefined {
   return { words: waiting.message, container: next.restartCount > 0 ? next.name : undefined };
 }
 
-export function restartsOf({ status }: Pod): number {
+export function countRestarts({ status }: Pod): number {
   const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
   return containers.reduce((total, { restartCount }) => total + restartCount, 0);
 }

@@ -21,7 +21,7 @@ export interface Choice {
 }
 
 /** Chooses a stage's members. A stage with a `count` replaces a board that disconnected before its turn. */
-export function membersOf(
+export function chooseStageMembers(
   { nodeSelector, count }: RolloutStage,
   { free, total, chosen, hasPassed }: Choice,
 ): readonly Member[] {
@@ -34,7 +34,7 @@ export function membersOf(
   if (count === undefined || count === "100%") return matching;
   if (hasPassed) return matching.filter(({ name }) => chosen.has(name));
   const rank = (member: Member): number => {
-    if (chosen.has(member.name) && (!member.isAway || hasBegun(member))) return 0;
+    if (chosen.has(member.name) && (!member.isAway || hasStartedUpdating(member))) return 0;
     if (member.pod !== undefined) return 1;
     return member.isAway ? 4 : member.isLeft ? 3 : 2;
   };
@@ -48,7 +48,7 @@ export function membersOf(
  * A Deployment's replicas are taken in order, and only their number matters. A stage with a selector gets one replica
  * per old pod on its boards when it begins, or one replica if they have no old pod but could run one.
  */
-export function replicasOf(
+export function chooseStageReplicas(
   stage: RolloutStage,
   { free, total, chosen }: Choice,
   hosts: readonly Node[],
@@ -59,15 +59,15 @@ export function replicasOf(
   const there = free.filter(
     ({ node, old, isAway }) => old && !isAway && matchesLabelSelector(nodeSelector, node?.metadata.labels),
   );
-  const size = chosen.size || there.length || Number(hostsIn(stage, hosts).some(isNodeReady));
+  const size = chosen.size || there.length || Number(nodesMatchingStage(stage, hosts).some(isNodeReady));
   return free.slice(0, Math.min(size, sizeMax));
 }
 
-export function hostsIn({ nodeSelector }: RolloutStage, hosts: readonly Node[]): readonly Node[] {
+export function nodesMatchingStage({ nodeSelector }: RolloutStage, hosts: readonly Node[]): readonly Node[] {
   return hosts.filter(({ metadata }) => matchesLabelSelector(nodeSelector, metadata.labels));
 }
 
-function hasBegun({ pod, old }: Member): boolean {
+function hasStartedUpdating({ pod, old }: Member): boolean {
   return pod !== undefined || old === undefined || isTerminating(old);
 }
 
@@ -91,7 +91,7 @@ export interface StageProgress {
   readonly recheckMs: number | undefined;
 }
 
-export function progressOf({ members, times, steadyMs, deadlineMs }: Trial): StageProgress {
+export function measureStageProgress({ members, times, steadyMs, deadlineMs }: Trial): StageProgress {
   let proved = 0;
   const pending: Member[] = [];
   const awaited: Member[] = [];
@@ -115,7 +115,7 @@ export function progressOf({ members, times, steadyMs, deadlineMs }: Trial): Sta
   return { proved, pending, awaited, recheckMs: waitsMs.length === 0 ? undefined : Math.min(...waitsMs) };
 }
 
-export function waitSecondsOf({ waitSeconds = defaultWaitSeconds }: RolloutStage): number {
+export function stageWaitSeconds({ waitSeconds = defaultWaitSeconds }: RolloutStage): number {
   return waitSeconds;
 }
 

@@ -2,7 +2,7 @@
 import type { Node } from "../../../../api/kinds/node.ts";
 import { isTimeZone, type TimeZones } from "../../../../api/rules/cron-job/time-zone.ts";
 import type { RolloutHours } from "../hours.ts";
-import { timeZoneAnnotation, waitForHours } from "../next-version.ts";
+import { reasonToWaitForHours, timeZoneAnnotation } from "../next-version.ts";
 
 /** Why pods on this board must not be replaced now; undefined if they may. */
 export type ClosedFor = (node: Node | undefined) => string | undefined;
@@ -19,12 +19,15 @@ export function switchHoursCheck(
   return (node) => {
     const name = hours.timeZone ?? node?.metadata.annotations?.[timeZoneAnnotation] ?? "UTC";
     if (!byZone.has(name))
-      byZone.set(name, waitForHours(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message);
+      byZone.set(
+        name,
+        reasonToWaitForHours(purpose, hours, { nowMs, zone: zones(isTimeZone(name) ? name : "UTC") })?.message,
+      );
     return byZone.get(name);
   };
 }
 
 /** Hours begin at whole minutes, and no timer notices when the clock is set. */
-export function nextMinuteInMs(nowMs: number | undefined): number {
+export function msUntilNextMinute(nowMs: number | undefined): number {
   return 60_000 - ((nowMs ?? 0) % 60_000);
 }

@@ -1,11 +1,17 @@
 /** The rollout settings from a workload's annotations and its RolloutPolicy. Pure. */
 
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
-import { approvedAnnotation, autoRollbackAnnotation, flagOf, pausedAnnotation, policyNameOf } from "../annotations.ts";
+import {
+  approvedAnnotation,
+  autoRollbackAnnotation,
+  pausedAnnotation,
+  readBooleanAnnotation,
+  rolloutPolicyName,
+} from "../annotations.ts";
 import type { RolloutHours } from "../hours.ts";
 import { defaultDeadlineSeconds, type RolloutPolicy, type RolloutStage } from "../rollout-policy.ts";
 
-export interface Terms {
+export interface RolloutSettings {
   /** The name of a policy that does not exist. No new version begins until it does. */
   readonly missingPolicy: string | undefined;
   readonly stages: readonly RolloutStage[];
@@ -16,7 +22,7 @@ export interface Terms {
   readonly approved: string | undefined;
 }
 
-export interface Governed extends Pick<ApiObject, "metadata"> {
+export interface RolloutWorkload extends Pick<ApiObject, "metadata"> {
   readonly spec: {
     readonly template: unknown;
     readonly paused?: boolean | undefined;
@@ -26,11 +32,14 @@ export interface Governed extends Pick<ApiObject, "metadata"> {
 
 export const oneStage: readonly RolloutStage[] = [{ name: "all" }];
 
-export function termsOf(workload: Governed, findPolicy: (name: string) => RolloutPolicy | undefined): Terms {
-  const name = policyNameOf(workload);
+export function readRolloutSettings(
+  workload: RolloutWorkload,
+  findPolicy: (name: string) => RolloutPolicy | undefined,
+): RolloutSettings {
+  const name = rolloutPolicyName(workload);
   const policy = name === undefined ? undefined : findPolicy(name)?.spec;
   const { paused = false, progressDeadlineSeconds = defaultDeadlineSeconds } = workload.spec;
-  const isAsked = flagOf(workload, autoRollbackAnnotation) === true;
+  const isAsked = readBooleanAnnotation(workload, autoRollbackAnnotation) === true;
   return {
     missingPolicy: policy === undefined ? name : undefined,
     stages: policy?.stages?.length ? policy.stages : oneStage,
@@ -38,7 +47,7 @@ export function termsOf(workload: Governed, findPolicy: (name: string) => Rollou
     goesBack: isAsked || (policy !== undefined && policy.autoRollback !== false),
     deadlineSeconds:
       policy === undefined ? progressDeadlineSeconds : (policy.deadlineSeconds ?? defaultDeadlineSeconds),
-    isPaused: paused || flagOf(workload, pausedAnnotation) === true,
+    isPaused: paused || readBooleanAnnotation(workload, pausedAnnotation) === true,
     approved: workload.metadata.annotations?.[approvedAnnotation],
   };
 }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { familyFaults } from "./family.ts";
-import { contentOf, resolveValues } from "./resolve.ts";
+import { resolvedDataFields, resolveValues } from "./resolve.ts";
 import type { Values } from "./variant.ts";
 
 const board = { name: "b1", labels: { room: "hall", floor: "0" } };
@@ -28,7 +28,7 @@ describe("resolveValues", () => {
     fc.assert(
       fc.property(fc.shuffledSubarray(variants, { minLength: variants.length }), (shuffled) => {
         const result = resolved(...shuffled);
-        expect(contentOf(result).data).toEqual({ a: "base", b: "group", c: "list", d: "board", e: "group" });
+        expect(resolvedDataFields(result).data).toEqual({ a: "base", b: "group", c: "list", d: "board", e: "group" });
         expect(result.ties).toEqual([]);
       }),
     );
@@ -37,14 +37,16 @@ describe("resolveValues", () => {
   it("lets the variant that was changed last give way in a tie, unless the values agree or a narrower one decides", () => {
     const hall = variant(9, "room=hall", { data: { a: "1", b: "same" } });
     const ground = variant(10, "floor=0", { data: { a: "2", b: "same" } });
-    expect(contentOf(resolved(ground, hall)).data).toEqual({ a: "1", b: "same" });
+    expect(resolvedDataFields(resolved(ground, hall)).data).toEqual({ a: "1", b: "same" });
     expect(resolved(ground, hall).ties).toEqual([{ key: "a", kept: hall, ignored: ground }]);
     expect(resolved(ground, hall, variant(11, "kubernetes.io/hostname=b1", { data: { a: "3" } })).ties).toEqual([]);
   });
 
   it("never has a key as text and as bytes, and takes any name for a key", () => {
     const result = resolved(variant(1, "room", { binaryData: { a: "/w==" }, data: JSON.parse('{"__proto__":"x"}') }));
-    expect(JSON.stringify(contentOf(result))).toBe('{"data":{"b":"base","__proto__":"x"},"binaryData":{"a":"/w=="}}');
+    expect(JSON.stringify(resolvedDataFields(result))).toBe(
+      '{"data":{"b":"base","__proto__":"x"},"binaryData":{"a":"/w=="}}',
+    );
   });
 
   it("leaves out the latest variant with which the result would exceed the limit of an object", () => {

@@ -3,7 +3,7 @@
 import { base64ByteLength } from "../../../../api/meta/base64.ts";
 import { contentBytesMax } from "../../../../api/validation/keyed-data.ts";
 import { memoize } from "../../../../lib/memoize.ts";
-import { appliesTo, type Board, baseNameOf, reaches, selectionOf, type Values } from "./variant.ts";
+import { type Board, reaches, selectsBoard, type Values, variantBaseName, variantSelection } from "./variant.ts";
 
 export interface Entry {
   /** The value in its stored encoding. */
@@ -31,7 +31,7 @@ export interface Resolved {
   readonly oversized: readonly Values[];
 }
 
-export const entriesOf = memoize((from: Values): ReadonlyMap<string, Entry> => {
+export const dataEntries = memoize((from: Values): ReadonlyMap<string, Entry> => {
   const entries = new Map<string, Entry>();
   for (const field of ["data", "binaryData"] as const) {
     const isBase64 = field === "binaryData" || from.kind === "Secret";
@@ -45,18 +45,25 @@ export const entriesOf = memoize((from: Values): ReadonlyMap<string, Entry> => {
  * edit has no effect, on any voter. A base that is itself a variant gets no variants.
  */
 export function resolveValues(base: Values, candidates: readonly Values[], board: Board): Resolved {
-  const matching = baseNameOf(base) === undefined ? candidates.filter((variant) => appliesTo(variant, board)) : [];
-  const newestFirst = matching.toSorted((one, other) => versionOf(other) - versionOf(one));
+  const matching =
+    variantBaseName(base) === undefined ? candidates.filter((variant) => selectsBoard(variant, board)) : [];
+  const newestFirst = matching.toSorted((one, other) => resourceVersionNumber(other) - resourceVersionNumber(one));
   for (let count = 0; ; count += 1) {
-    const variants = newestFirst.slice(count).sort((one, other) => rankOf(one) - rankOf(other));
-    const entries = new Map([base, ...variants].flatMap((layer) => [...entriesOf(layer)]));
-    if (variants.length === 0 || sizeOf(entries) <= contentBytesMax)
-      return { base, variants, entries, ties: tiesOf(variants, entries), oversized: newestFirst.slice(0, count) };
+    const variants = newestFirst.slice(count).sort((one, other) => variantPriority(one) - variantPriority(other));
+    const entries = new Map([base, ...variants].flatMap((layer) => [...dataEntries(layer)]));
+    if (variants.length === 0 || totalValueSize(entries) <= contentBytesMax)
+      return {
+        base,
+        variants,
+        entries,
+        ties: findConflicts(variants, entries),
+        oversized: newestFirst.slice(0, count),
+      };
   }
 }
 
 /** The fields `data` and `binaryData` as the board gets them. */
-export function contentOf({ entries }: Resolved): Pick<Values, "data" | "binaryData"> {
+export function resolvedDataFields({ entries }: Resolved): Pick<Values, "data" | "binaryData"> {
   const pairs = (field: Entry["field"]) =>
     Array.from(entries).flatMap(([key, entry]) => (entry.field === field ? [[key, entry.value] as const] : []));
   const binary = pairs("binaryData");
@@ -66,26 +73,26 @@ export function contentOf({ entries }: Resolved): Pick<Values, "data" | "binaryD
   };
 }
 
-function tiesOf(variants: readonly Values[], entries: ReadonlyMap<string, Entry>): readonly Tie[] {
+function findConflicts(variants: readonly Values[], entries: ReadonlyMap<string, Entry>): readonly Tie[] {
   return variants.flatMap((ignored) =>
-    Array.from(entriesOf(ignored)).flatMap(([key, { value, field }]) => {
+    Array.from(dataEntries(ignored)).flatMap(([key, { value, field }]) => {
       const winner = entries.get(key);
-      if (winner === undefined || rankOf(winner.from) !== rankOf(ignored)) return [];
+      if (winner === undefined || variantPriority(winner.from) !== variantPriority(ignored)) return [];
       return winner.value === value && winner.field === field ? [] : [{ key, kept: winner.from, ignored }];
     }),
   );
 }
 
-export function rankOf(variant: Values): number {
-  return reaches.indexOf(selectionOf(variant)?.reach ?? "group");
+export function variantPriority(variant: Values): number {
+  return reaches.indexOf(variantSelection(variant)?.reach ?? "group");
 }
 
 /** An object that is not stored yet is the newest. */
-function versionOf({ metadata }: Values): number {
+function resourceVersionNumber({ metadata }: Values): number {
   return Number(metadata.resourceVersion ?? Number.MAX_SAFE_INTEGER);
 }
 
-function sizeOf(entries: ReadonlyMap<string, Entry>): number {
+function totalValueSize(entries: ReadonlyMap<string, Entry>): number {
   let size = 0;
   for (const { value, isBase64 } of entries.values()) size += isBase64 ? base64ByteLength(value) : value.length;
   return size;

@@ -4,17 +4,17 @@ import type { ApiRequest } from "../../../../api/exchange.ts";
 import { base64OfBytes } from "../../../../api/meta/base64.ts";
 import { UsageError } from "../../../../lib/errors.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
-import { utf8Of } from "./family.ts";
-import { entriesOf } from "./resolve.ts";
+import { decodeUtf8 } from "./family.ts";
+import { dataEntries } from "./resolve.ts";
 import {
-  baseNameOf,
   hostnameLabel,
   nodesAnnotation,
   parseSelection,
   type Selection,
-  selectionOf,
   type Values,
+  variantBaseName,
   variantOfLabel,
+  variantSelection,
 } from "./variant.ts";
 
 /** By key; undefined removes the key. */
@@ -45,26 +45,29 @@ export function planValueChange(
   const selection = parseSelection(selector);
   if ("mistake" in selection) throw new UsageError(selection.mistake);
   const { name } = base.metadata;
-  if (baseNameOf(base) !== undefined) throw new UsageError(`${name} is a variant: name ${baseNameOf(base)} instead`);
+  if (variantBaseName(base) !== undefined)
+    throw new UsageError(`${name} is a variant: name ${variantBaseName(base)} instead`);
   if (name.length > labelLengthMax)
     throw new UsageError(`${name} can have no variants: give it a name of at most ${labelLengthMax} characters`);
-  const same = variants.filter((variant) => canonical(selectionOf(variant)) === canonical(selection));
-  if (same.length === 0) return creation(base, variants, selector, selection, changes);
+  const same = variants.filter(
+    (variant) => normalizeSelector(variantSelection(variant)) === normalizeSelector(selection),
+  );
+  if (same.length === 0) return planVariantCreation(base, variants, selector, selection, changes);
   return same.flatMap((variant, place) => {
-    const isHome = (key: string) =>
-      entriesOf(variant).has(key) || (place === 0 && !same.some((other) => entriesOf(other).has(key)));
-    return update(variant, new Map(Array.from(changes).filter(([key]) => isHome(key))));
+    const belongsInVariant = (key: string) =>
+      dataEntries(variant).has(key) || (place === 0 && !same.some((other) => dataEntries(other).has(key)));
+    return planVariantUpdate(variant, new Map(Array.from(changes).filter(([key]) => belongsInVariant(key))));
   });
 }
 
-function creation(
+function planVariantCreation(
   base: Values,
   variants: readonly Values[],
   selector: string,
   selection: Selection,
   changes: ValueChanges,
 ): VariantWrite[] {
-  const stored = storedForms(base, changes).filter(({ value }) => value !== undefined);
+  const stored = encodeChanges(base, changes).filter(({ value }) => value !== undefined);
   if (stored.length === 0) return [];
   const name = variantName(base, variants, selection);
   const fields = Map.groupBy(stored, ({ field }) => field ?? "data");
@@ -80,33 +83,33 @@ function creation(
       Array.from(fields, ([field, pairs]) => [field, Object.fromEntries(pairs.map(({ key, value }) => [key, value]))]),
     ),
   };
-  return [{ variant: name, outcome: "created", request: { method: "POST", path: collectionOf(base), body } }];
+  return [{ variant: name, outcome: "created", request: { method: "POST", path: collectionPath(base), body } }];
 }
 
-function update(variant: Values, changes: ValueChanges): VariantWrite[] {
+function planVariantUpdate(variant: Values, changes: ValueChanges): VariantWrite[] {
   const { name, resourceVersion } = variant.metadata;
-  const entries = entriesOf(variant);
-  const stored = storedForms(variant, changes).filter(
+  const entries = dataEntries(variant);
+  const stored = encodeChanges(variant, changes).filter(
     ({ key, field, value }) => entries.get(key)?.value !== value || entries.get(key)?.field !== field,
   );
   if (stored.length === 0) return [];
-  const path = `${collectionOf(variant)}/${name}`;
+  const path = `${collectionPath(variant)}/${name}`;
   if (stored.length === entries.size && stored.every(({ value }) => value === undefined)) {
     const body = { apiVersion: "v1", kind: "DeleteOptions", preconditions: { resourceVersion } };
     return [{ variant: name, outcome: "deleted", request: { method: "DELETE", path, body } }];
   }
-  const patchOf = (wanted: string) =>
+  const patchForField = (wanted: string) =>
     Object.fromEntries(stored.map(({ key, field, value }) => [key, field === wanted ? value : null]));
   const hasBinary = variant.binaryData !== undefined || stored.some(({ field }) => field === "binaryData");
-  const body = { data: patchOf("data"), ...(hasBinary && { binaryData: patchOf("binaryData") }) };
+  const body = { data: patchForField("data"), ...(hasBinary && { binaryData: patchForField("binaryData") }) };
   const request = { method: "PATCH", path, contentType: "application/merge-patch+json", body } as const;
   return [{ variant: name, outcome: "changed", request }];
 }
 
-function storedForms({ kind }: Values, changes: ValueChanges) {
+function encodeChanges({ kind }: Values, changes: ValueChanges) {
   return Array.from(changes, ([key, bytes]) => {
     if (bytes === undefined) return { key, field: undefined, value: undefined };
-    const text = kind === "Secret" ? base64OfBytes(bytes) : utf8Of(bytes);
+    const text = kind === "Secret" ? base64OfBytes(bytes) : decodeUtf8(bytes);
     return { key, field: text === undefined ? "binaryData" : "data", value: text ?? base64OfBytes(bytes) };
   });
 }
@@ -121,15 +124,15 @@ function variantName(base: Values, variants: readonly Values[], selection: Selec
   const suffix = words.join("-").toLowerCase().slice(0, labelLengthMax);
   const name = `${base.metadata.name}-${suffix.replace(/[^a-z0-9]+/g, "-")}`.replace(/-+$/, "");
   const isTaken = [base, ...variants].some(({ metadata }) => metadata.name === name);
-  return isTaken ? `${name}-${hashName(canonical(selection))}` : name;
+  return isTaken ? `${name}-${hashName(normalizeSelector(selection))}` : name;
 }
 
 /** Normalizes a selector, so that order and spelling do not matter. */
-function canonical(selection: Selection | undefined): string {
+function normalizeSelector(selection: Selection | undefined): string {
   const parts = selection?.requirements.map(({ key, operator, values }) => `${key} ${operator} ${values.toSorted()}`);
   return parts?.sort().join(";") ?? "";
 }
 
-function collectionOf({ kind, metadata }: Values): string {
+function collectionPath({ kind, metadata }: Values): string {
   return `/api/v1/namespaces/${metadata.namespace}/${kind.toLowerCase()}s`;
 }

@@ -37,7 +37,7 @@ export interface Board {
   readonly labels?: Labels | undefined;
 }
 
-/** From the widest to the narrowest. A narrower variant wins. */
+/** What a variant can select, from the least to the most specific. The more specific variant wins. */
 export const reaches = ["group", "boards", "board"] as const;
 
 export interface Selection {
@@ -47,11 +47,11 @@ export interface Selection {
   readonly names: readonly string[] | undefined;
 }
 
-export function baseNameOf({ metadata }: Pick<Values, "metadata">): string | undefined {
+export function variantBaseName({ metadata }: Pick<Values, "metadata">): string | undefined {
   return ownValue(metadata.labels, variantOfLabel);
 }
 
-export function selectorOf({ metadata }: Pick<Values, "metadata">): string {
+export function variantSelectorText({ metadata }: Pick<Values, "metadata">): string {
   return ownValue(metadata.annotations, nodesAnnotation)?.trim() ?? "";
 }
 
@@ -66,24 +66,24 @@ export function parseSelection(text: string): Selection | { readonly mistake: st
   return { requirements, names, reach: names === undefined ? "group" : names.length === 1 ? "board" : "boards" };
 }
 
-/** Undefined for an object that is no variant, or whose selector is invalid. */
-export const selectionOf = memoize((variant: Pick<Values, "metadata">): Selection | undefined => {
-  if (baseNameOf(variant) === undefined) return undefined;
-  const selection = parseSelection(selectorOf(variant));
+/** Returns the parsed selector; undefined if the object is no variant, or its selector is invalid. */
+export const variantSelection = memoize((variant: Pick<Values, "metadata">): Selection | undefined => {
+  if (variantBaseName(variant) === undefined) return undefined;
+  const selection = parseSelection(variantSelectorText(variant));
   return "mistake" in selection ? undefined : selection;
 });
 
 /** The board's name counts, not its label `kubernetes.io/hostname`, which a board could set to another board's name. */
-export function appliesTo(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
-  const selection = selectionOf(variant);
+export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
+  const selection = variantSelection(variant);
   return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });
 }
 
 /** The labels that decide which boards get the variant. */
 export function selectedLabels(variant: Pick<Values, "metadata">): readonly string[] {
-  return selectionOf(variant)?.requirements.map(({ key }) => key) ?? [];
+  return variantSelection(variant)?.requirements.map(({ key }) => key) ?? [];
 }
 
-export function boardOf({ metadata: { name, labels } }: Pick<Values, "metadata">): Board {
+export function toBoard({ metadata: { name, labels } }: Pick<Values, "metadata">): Board {
   return { name, labels };
 }

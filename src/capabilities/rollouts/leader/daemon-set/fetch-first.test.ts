@@ -1,7 +1,12 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
-import { nextVersionOf, type Readiness, readinessCondition, timeZoneAnnotation } from "../../contract/next-version.ts";
+import {
+  announcedVersion,
+  type Readiness,
+  readinessCondition,
+  timeZoneAnnotation,
+} from "../../contract/next-version.ts";
 import { imageOf, RolloutFleet } from "../stages/testing/rollout-fleet.ts";
 
 let fleet: RolloutFleet;
@@ -15,7 +20,7 @@ afterEach(() => fleet.small.stop());
 
 async function answer(board: string, reason: Readiness["reason"]): Promise<void> {
   const pod = (await fleet.pods()).find(({ spec }) => spec.nodeName === board);
-  const next = pod && nextVersionOf(pod);
+  const next = pod && announcedVersion(pod);
   if (pod === undefined || next === undefined) throw new Error(`nothing is announced to ${board}`);
   const others = pod.status.conditions?.filter(({ type }) => !type.startsWith("bramble.io/")) ?? [];
   const conditions = [...others, readinessCondition(next.version, { reason, message: "no such image" })];

@@ -13,7 +13,12 @@ import { isOutdated } from "../../../../controllers/daemon-set/rollout.ts";
 import type { DaemonSetRules } from "../../../../controllers/daemon-set/rules.ts";
 import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { memoize } from "../../../../lib/memoize.ts";
-import { answersAnnouncements, type NextVersion, nextVersionOrder, readinessOf } from "../../contract/next-version.ts";
+import {
+  type NextVersion,
+  nextVersionOrder,
+  readNextVersionReadiness,
+  supportsImagePrefetch,
+} from "../../contract/next-version.ts";
 import { trialAnnotation, trialOrder, wentBackReason } from "../../contract/trial.ts";
 import type { TimedGate } from "../stages/gate.ts";
 
@@ -27,8 +32,8 @@ interface AnnotationChange {
 function maySwitch(board: BoardView, gate: TimedGate | undefined): boolean {
   const isHeld = gate !== undefined && (gate.isHalted || gate.closedFor(board.node) !== undefined);
   if (isHeld && !isGivenUp(board, gate)) return false;
-  const pod = announcedPod(board, gate);
-  return pod === undefined || readinessOf(pod, board.target.hash)?.reason === "Ready";
+  const pod = choosePodForAnnouncement(board, gate);
+  return pod === undefined || readNextVersionReadiness(pod, board.target.hash)?.reason === "Ready";
 }
 
 /** `current` is the version of the DaemonSet's template. */
@@ -53,19 +58,23 @@ export function planAnnotations(
   gate: TimedGate | undefined,
 ): readonly AnnotationChange[] {
   const removed = new Set(remove);
-  return boards.flatMap((board) => annotationsFor(board, gate)).filter(({ pod }) => !removed.has(pod));
+  return boards.flatMap((board) => planBoardAnnotations(board, gate)).filter(({ pod }) => !removed.has(pod));
 }
 
 /** A disconnected board gets no new announcement, because its turn may be over when it returns. */
-function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly AnnotationChange[] {
-  const announced = isOutdated(board) ? announcedPod(board, gate) : undefined;
+function planBoardAnnotations(board: BoardView, gate: TimedGate | undefined): readonly AnnotationChange[] {
+  const announced = isOutdated(board) ? choosePodForAnnouncement(board, gate) : undefined;
   return board.pods.flatMap((pod) => {
     const present = pod.metadata.annotations ?? {};
     // A board may keep a pod whose deletion arrived after the hours, for as long as the announcement exists.
-    const stands = isTerminating(pod) && (gate?.hours === undefined || isStillDue(board, pod, gate));
+    const stands = isTerminating(pod) && (gate?.hours === undefined || isReplacementStillPlanned(board, pod, gate));
     const next =
-      pod === announced ? announcement(board, pod, gate) : stands ? present[nextVersionAnnotation] : undefined;
-    const trial = isTerminating(pod) ? present[trialAnnotation] : trialText(gate, versionOfPod(pod));
+      pod === announced
+        ? nextVersionAnnotationValue(board, pod, gate)
+        : stands
+          ? present[nextVersionAnnotation]
+          : undefined;
+    const trial = isTerminating(pod) ? present[trialAnnotation] : trialAnnotationValue(gate, versionOfPod(pod));
     const changed = Object.entries({ [nextVersionAnnotation]: next, [trialAnnotation]: trial })
       .filter(([key, value]) => present[key] !== value)
       .map(([key, value]) => [key, value ?? null] as const);
@@ -75,33 +84,34 @@ function annotationsFor(board: BoardView, gate: TimedGate | undefined): readonly
 }
 
 /** Annotates a new pod with whether it is on trial. */
-export function withTrial(pod: Pod, gate: TimedGate | undefined): Pod {
-  const trial = trialText(gate, versionOfPod(pod));
+export function withTrialAnnotation(pod: Pod, gate: TimedGate | undefined): Pod {
+  const trial = trialAnnotationValue(gate, versionOfPod(pod));
   if (trial === undefined) return pod;
   const annotations = { ...pod.metadata.annotations, [trialAnnotation]: trial };
   return { ...pod, metadata: { ...pod.metadata, annotations } };
 }
 
-function trialText(gate: TimedGate | undefined, version: string): string | undefined {
+function trialAnnotationValue(gate: TimedGate | undefined, version: string): string | undefined {
   const trial = gate?.trialOf(version);
   return trial && trialOrder.text(trial);
 }
 
 /** Why the board cannot fetch its target's images; undefined while it can. */
-export function fetchTrouble(board: BoardView): string | undefined {
-  const answers = isOutdated(board) && !board.away ? board.live.map((pod) => readinessOf(pod, board.target.hash)) : [];
+export function findFetchError(board: BoardView): string | undefined {
+  const answers =
+    isOutdated(board) && !board.away ? board.live.map((pod) => readNextVersionReadiness(pod, board.target.hash)) : [];
   return answers.find((answer) => answer?.reason === "FetchFailed" || answer?.reason === "FetchDelayed")?.message;
 }
 
 /** The pod that gets the announcement, if any. A broken pod is replaced without one, unless the policy has hours. */
-function announcedPod(board: BoardView, gate: TimedGate | undefined): Pod | undefined {
-  if (!answersAnnouncements(board.node)) return undefined;
+function choosePodForAnnouncement(board: BoardView, gate: TimedGate | undefined): Pod | undefined {
+  if (!supportsImagePrefetch(board.node)) return undefined;
   const bound = board.live.filter(({ spec }) => spec.nodeName !== undefined);
   if (gate?.hours !== undefined && !isGivenUp(board, gate)) return bound[0];
   return bound.find(({ status }) => isConditionTrue(status.conditions, "ContainersReady"));
 }
 
-function isStillDue({ name }: BoardView, pod: Pod, gate: TimedGate): boolean {
+function isReplacementStillPlanned({ name }: BoardView, pod: Pod, gate: TimedGate): boolean {
   return gate.targetOf(name, false) !== versionOfPod(pod) && !gate.isGivenUp(name, versionOfPod(pod));
 }
 
@@ -109,16 +119,16 @@ function isGivenUp({ name, live }: BoardView, gate: TimedGate): boolean {
   return live.every((pod) => gate.isGivenUp(name, versionOfPod(pod)));
 }
 
-const imagesOf = memoize(({ set }: Target) => imageUsesOf({ spec: withPodDefaults(set.spec.template.spec) }));
+const targetImages = memoize(({ set }: Target) => imageUsesOf({ spec: withPodDefaults(set.spec.template.spec) }));
 
-function announcement(board: BoardView, old: Pod, gate: TimedGate | undefined): string {
+function nextVersionAnnotationValue(board: BoardView, old: Pod, gate: TimedGate | undefined): string {
   const { target } = board;
   // Admission gives a pod the pull secrets of its service account, if it names none.
   const { imagePullSecrets: own = [] } = target.set.spec.template.spec;
   const secrets = own.length > 0 ? own : (old.spec.imagePullSecrets ?? []);
   const next: NextVersion = {
     version: target.hash,
-    images: imagesOf(target),
+    images: targetImages(target),
     pullSecrets: secrets.flatMap(({ name }) => name ?? []),
     hours: gate === undefined || isGivenUp(board, gate) ? undefined : gate.hours,
   };

@@ -5,7 +5,7 @@ import type { BoardView } from "../../../../controllers/daemon-set/board-view.ts
 import { boardOfPod, podForBoard } from "../../../../controllers/daemon-set/pod-for-board.ts";
 import type { Target } from "../../../../controllers/daemon-set/targets.ts";
 import { noticeGate } from "../../contract/notice-pod.ts";
-import { fetchTrouble } from "./fetch-first.ts";
+import { findFetchError } from "./fetch-first.ts";
 
 interface Notice {
   readonly board: string;
@@ -18,7 +18,7 @@ interface Notice {
 export function planNotice(boards: readonly BoardView[], existing: readonly Pod[]): Notice | undefined {
   const notices = boards.flatMap((board): Notice | [] => {
     const { name, target } = board;
-    const trouble = fetchTrouble(board);
+    const trouble = findFetchError(board);
     if (trouble === undefined) return [];
     const pod = existing.find((each) => boardOfPod(each) === name && versionOfPod(each) === target.hash);
     return {

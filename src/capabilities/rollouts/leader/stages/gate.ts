@@ -1,9 +1,9 @@
-/** A gate defines what a rollout's state allows the workload's own controller to do. Pure. */
+/** A gate holds the limits that a staged rollout sets for the workload's own controller. Pure. */
 
 import type { RolloutHours } from "../../contract/hours.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
-import type { Terms } from "../../contract/stages/terms.ts";
+import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import type { Trial } from "../../contract/trial.ts";
 import { fallbackOf } from "./plan.ts";
 
@@ -32,12 +32,12 @@ export interface Gate {
   trialOf(version: string): Trial | undefined;
 }
 
-/** A gate at one moment. */
+/** A gate that also checks the switch hours against the current time. */
 export interface TimedGate extends Gate {
   readonly closedFor: ClosedFor;
 }
 
-export function gateOf(status: RolloutStatus, terms: Terms): Gate {
+export function buildGate(status: RolloutStatus, terms: RolloutSettings): Gate {
   const { version, good, phase, stages = [], failures = [], abandoned = [] } = status;
   const isOpen = good === undefined || good === version;
   const isHalted = terms.isPaused || (!isOpen && (phase === "Stopped" || terms.missingPolicy !== undefined));

@@ -7,13 +7,13 @@ import { controllerKey, type Watch, watch } from "../../../../client/define-cont
 import type { Informer } from "../../../../client/informer.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
-import { policyNameOf } from "../../contract/annotations.ts";
+import { rolloutPolicyName } from "../../contract/annotations.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
-import { type ClosedFor, nextMinuteInMs, switchHoursCheck } from "../../contract/stages/switch-hours.ts";
-import { type Terms, termsOf } from "../../contract/stages/terms.ts";
+import { type ClosedFor, msUntilNextMinute, switchHoursCheck } from "../../contract/stages/switch-hours.ts";
+import { type RolloutSettings, readRolloutSettings } from "../../contract/stages/terms.ts";
 import { findRolloutState } from "../find-rollout-state.ts";
-import { gateOf, type TimedGate } from "./gate.ts";
+import { buildGate, type TimedGate } from "./gate.ts";
 import { isUnderRollout, type Workload } from "./workload.ts";
 
 export class RolloutGates {
@@ -27,40 +27,40 @@ export class RolloutGates {
     this.#context = context;
   }
 
-  /** Undefined if the workload has no gate. `pending`: its state is about to be written, so nothing may change yet. */
+  /** Returns the workload's gate, if any. `pending` means that its state is outdated, so no pod may change yet. */
   of(workload: Workload, version: () => string): TimedGate | "pending" | undefined {
     if (!isUnderRollout(workload)) return undefined;
-    const status = this.stateOf(workload)?.status;
+    const status = this.findState(workload)?.status;
     if (status?.version !== version()) return "pending";
-    const terms = this.termsOf(workload);
-    return { ...gateOf(status, terms), closedFor: this.closedFor(terms) };
+    const terms = this.settingsFor(workload);
+    return { ...buildGate(status, terms), closedFor: this.closedFor(terms) };
   }
 
-  stateOf(workload: ApiObject): RolloutState | undefined {
+  findState(workload: ApiObject): RolloutState | undefined {
     return findRolloutState(this.#states.cache, workload);
   }
 
   /** The boards of the current stage, if the ReplicaSet's Deployment is in a stage with a selector. */
-  stageOf(set: ApiObject): { readonly version: string; readonly nodes: LabelSelector } | undefined {
+  currentStageSelector(set: ApiObject): { readonly version: string; readonly nodes: LabelSelector } | undefined {
     const owner = controllerOf(set);
     if (owner?.kind !== "Deployment") return undefined;
     const { name, uid } = owner;
-    const status = this.stateOf({ ...owner, metadata: { name, uid, namespace: set.metadata.namespace } })?.status;
+    const status = this.findState({ ...owner, metadata: { name, uid, namespace: set.metadata.namespace } })?.status;
     const nodes = status?.stages?.at(-1)?.nodeSelector;
     return status && nodes && { version: status.version, nodes };
   }
 
-  termsOf(workload: Workload): Terms {
-    return termsOf(workload, (name) => this.#policies.cache.get(name));
+  settingsFor(workload: Workload): RolloutSettings {
+    return readRolloutSettings(workload, (name) => this.#policies.cache.get(name));
   }
 
-  closedFor({ hours }: Terms): ClosedFor {
+  closedFor({ hours }: RolloutSettings): ClosedFor {
     return switchHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
   /** Time until the hours must be checked again; undefined if there are none. */
-  hoursRecheckMs({ hours }: Pick<Terms, "hours">): number | undefined {
-    return hours?.switch?.length ? nextMinuteInMs(this.#context.timeMs()) : undefined;
+  hoursRecheckMs({ hours }: Pick<RolloutSettings, "hours">): number | undefined {
+    return hours?.switch?.length ? msUntilNextMinute(this.#context.timeMs()) : undefined;
   }
 
   /** Wake the controller of these workloads when their states or policies change. */
@@ -69,7 +69,7 @@ export class RolloutGates {
       watch(this.#states, ({ object }) => [controllerKey(object, kind) ?? []].flat()),
       watch(this.#policies, ({ object }) =>
         Array.from(workloads.cache.values())
-          .filter((workload) => policyNameOf(workload) === object.metadata.name)
+          .filter((workload) => rolloutPolicyName(workload) === object.metadata.name)
           .map(objectKey),
       ),
     ];

@@ -4,7 +4,7 @@ import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import { MemberTimes, type Moment } from "../../contract/stages/member-times.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
-import type { Terms } from "../../contract/stages/terms.ts";
+import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import { planRollout, type RolloutPlan } from "./plan.ts";
 import { beginVersion } from "./versions.ts";
 import type { WorkloadView } from "./workload.ts";
@@ -12,7 +12,7 @@ import type { WorkloadView } from "./workload.ts";
 export interface Case {
   readonly previous: RolloutStatus | undefined;
   readonly view: WorkloadView;
-  readonly terms: Terms;
+  readonly terms: RolloutSettings;
   readonly closedFor: ClosedFor;
 }
 

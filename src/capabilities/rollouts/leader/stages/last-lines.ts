@@ -10,8 +10,8 @@ const lineLengthMax = 200;
 /** Kept short, because the rollback waits for the log. */
 const timeoutMs = 3_000;
 
-/** Undefined if the log cannot be read soon. Never rejects. */
-export async function lastLines(
+/** Returns the last log lines; undefined if reading fails or times out. Never rejects. */
+export async function readLastLogLines(
   boards: BoardStreams,
   pod: Pod,
   container: string,

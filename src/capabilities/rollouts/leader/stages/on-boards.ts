@@ -3,7 +3,7 @@ import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
 import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 
 /** Adds the selector to every term of the node affinity: terms are alternatives. */
-export function onBoards(
+export function restrictToBoards(
   template: PodTemplateSpec,
   { matchLabels = {}, matchExpressions = [] }: LabelSelector,
 ): PodTemplateSpec {

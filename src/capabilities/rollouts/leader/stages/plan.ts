@@ -1,8 +1,8 @@
 import { earliest } from "../../../../controllers/earliest.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
-import { failureText } from "../../contract/failure-text.ts";
+import { describeFailure } from "../../contract/failure-text.ts";
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
-import { type Cause, failureOf, type Member, obstacleOf } from "../../contract/stages/member.ts";
+import { type Cause, findMemberFailure, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
 import { wentBackReason } from "../../contract/trial.ts";
 import { type RolloutSnapshot, walkStages } from "./walk-stages.ts";
@@ -10,11 +10,11 @@ import { type RolloutSnapshot, walkStages } from "./walk-stages.ts";
 export interface RolloutPlan {
   readonly status: RolloutStatus;
   /** The failures in `status` that are new, each with the container whose log belongs to it. */
-  readonly found: readonly Found[];
+  readonly found: readonly NewFailure[];
   readonly recheckMs: number | undefined;
 }
 
-export interface Found {
+export interface NewFailure {
   readonly failure: RolloutFailure;
   readonly member: Member;
   readonly container: string | undefined;
@@ -26,8 +26,9 @@ export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
   if (status.version === status.good) return planLateFailures(snapshot);
   // A first version is retried for as long as it is current: its dependencies may appear later.
-  if (status.good === undefined) return onTrial({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
-  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : onTrial(snapshot);
+  if (status.good === undefined)
+    return planUnprovedVersion({ ...snapshot, terms: { ...snapshot.terms, stages: oneStage } });
+  return status.phase === "Stopped" ? { status, found: [], recheckMs: undefined } : planUnprovedVersion(snapshot);
 }
 
 /** Handles failures that a board reports late, even by days. Each board keeps the version that it now runs. */
@@ -39,10 +40,10 @@ function planLateFailures(snapshot: RolloutSnapshot): RolloutPlan {
   return { status: { ...status, failures }, found, recheckMs: undefined };
 }
 
-function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
+function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
   const { status, terms, members, times } = snapshot;
   const { version, good, attempt, earlier, abandoned } = status;
-  const failing = new Set(members.filter((member) => causeOf(member, snapshot)).map(({ name }) => name));
+  const failing = new Set(members.filter((member) => findFailureCause(member, snapshot)).map(({ name }) => name));
   const known = (status.failures ?? []).filter(({ member }) => good !== undefined || failing.has(member));
   const found = newFailures(snapshot, (member) => fallbackOf(status, member));
   const failures = [...known, ...found.map(({ failure }) => failure)];
@@ -54,7 +55,7 @@ function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
     return { status: { ...complete, failures: own }, found, recheckMs: undefined };
   }
   const deadlineMs = terms.deadlineSeconds * 1000;
-  const late = members.filter((member) => !failing.has(member.name) && obstacleOf(member, version));
+  const late = members.filter((member) => !failing.has(member.name) && findNotReadyCause(member, version));
   const deadlinesMs = late.map(({ name }) => deadlineMs - (times.get(name)?.lateMs ?? 0)).filter((ms) => ms > 0);
   if (walk.type === "waits")
     return {
@@ -65,28 +66,31 @@ function onTrial(snapshot: RolloutSnapshot): RolloutPlan {
   // Without automatic rollback, the failed pods stay for inspection.
   if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
   const [first = own[0]] = own.filter(({ member }) => walk.failed.has(member));
-  const message = first && failureText(first, own.length - 1);
+  const message = first && describeFailure(first, own.length - 1);
   return { status: { ...base, phase: "Stopped", message, needsAttention: true }, found, recheckMs: undefined };
 }
 
-/** The good version, unless that has failed for this member. */
+/** Returns the good version or, if that has failed on this member, the version that the member returned to. */
 export function fallbackOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
   return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
 }
 
-function causeOf(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
-  const failure = failureOf(member);
+function findFailureCause(member: Member, { status, terms, times }: RolloutSnapshot): Cause | undefined {
+  const failure = findMemberFailure(member);
   if (failure !== undefined || (times.get(member.name)?.lateMs ?? 0) < terms.deadlineSeconds * 1000) return failure;
-  const obstacle = obstacleOf(member, status.version);
+  const obstacle = findNotReadyCause(member, status.version);
   return obstacle && { ...obstacle, words: `not Ready after ${terms.deadlineSeconds} s: ${obstacle.words}` };
 }
 
-function newFailures(snapshot: RolloutSnapshot, returnsTo: (member: string) => string | undefined): readonly Found[] {
+function newFailures(
+  snapshot: RolloutSnapshot,
+  returnsTo: (member: string) => string | undefined,
+): readonly NewFailure[] {
   const { status, revision } = snapshot;
   const { version, failures = [] } = status;
   const known = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   return snapshot.members.flatMap((member) => {
-    const cause = known.has(member.name) ? undefined : causeOf(member, snapshot);
+    const cause = known.has(member.name) ? undefined : findFailureCause(member, snapshot);
     if (cause === undefined) return [];
     const failure = {
       version,

@@ -18,15 +18,15 @@ import type { LeaderContext } from "../../../../controllers/controller-extension
 import { earliest } from "../../../../controllers/earliest.ts";
 import { byControllerUid } from "../../../../controllers/indexes.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
-import { undoneAnnotation, wantsRollout } from "../../contract/annotations.ts";
+import { needsRolloutState, undoneAnnotation } from "../../contract/annotations.ts";
 import { type RolloutStatus, rolloutStateResource } from "../../contract/rollout-state.ts";
-import type { Terms } from "../../contract/stages/terms.ts";
+import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import type { RolloutGates } from "./gates.ts";
 import { RolloutJudge } from "./judge.ts";
-import { lastLines } from "./last-lines.ts";
-import type { Found } from "./plan.ts";
+import { readLastLogLines } from "./last-lines.ts";
+import type { NewFailure } from "./plan.ts";
 import { StateWriter } from "./state-writer.ts";
-import { revisionMarks, undone } from "./undo.ts";
+import { revisionAnnotationChanges, rolledBackWorkload } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
 import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } from "./workload.ts";
 
@@ -44,17 +44,17 @@ export function rolloutControllers(
 ): readonly Controller[] {
   const revisions = context.informers.for(controllerRevisionResource).cache.indexBy(byControllerUid);
   const sets = context.informers.for(replicaSetResource).cache.indexBy(byControllerUid);
-  const uidOf = ({ metadata }: ApiObject) => metadata.uid ?? "";
+  const objectUid = ({ metadata }: ApiObject) => metadata.uid ?? "";
   const shared = { context, gates, boards, writer: new StateWriter(context) };
   return [
     rolloutController(shared, daemonSetResource, "daemon-set-rollout", (set, held) =>
-      daemonSetView(set, revisions.get(uidOf(set)), held),
+      daemonSetView(set, revisions.get(objectUid(set)), held),
     ),
     rolloutController(shared, statefulSetResource, "stateful-set-rollout", (set, held) =>
-      statefulSetView(set, revisions.get(uidOf(set)), held),
+      statefulSetView(set, revisions.get(objectUid(set)), held),
     ),
     rolloutController(shared, deploymentResource, "deployment-rollout", (one, held) =>
-      deploymentView(one, sets.get(uidOf(one)), held),
+      deploymentView(one, sets.get(objectUid(one)), held),
     ),
   ];
 }
@@ -84,7 +84,7 @@ function rolloutController<T extends Workload>(
     const workload = workloads.cache.get(key);
     if (workload === undefined || workload.metadata.deletionTimestamp !== undefined || !isUnderRollout(workload)) {
       judges.delete(key);
-      if (workload !== undefined && !wantsRollout(workload)) await forget(workload, signal);
+      if (workload !== undefined && !needsRolloutState(workload)) await deleteRolloutState(workload, signal);
       return done;
     }
     const judge = judges.get(key) ?? new RolloutJudge();
@@ -93,16 +93,16 @@ function rolloutController<T extends Workload>(
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
       podsOf: ({ metadata }) => podsByController.get(metadata.uid ?? ""),
     });
-    const state = gates.stateOf(workload);
-    const terms = gates.termsOf(workload);
+    const state = gates.findState(workload);
+    const terms = gates.settingsFor(workload);
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
     const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
-    const status = await withLogs(plan.status, plan.found, signal);
+    const status = await addFailureLogs(plan.status, plan.found, signal);
     // Write the state first: it closes the stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
     if (status.phase === "Stopped")
-      await goBack(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
-    else await tidy(workload, view, status, signal);
+      await rollBackOrWarn(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
+    else await updateRollbackAnnotations(workload, view, status, signal);
     const delayMs = earliest([
       plan.recheckMs,
       status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined,
@@ -111,26 +111,30 @@ function rolloutController<T extends Workload>(
   }
 
   /** The logs are read while the failed pods still exist. */
-  async function withLogs(status: RolloutStatus, found: readonly Found[], signal: AbortSignal): Promise<RolloutStatus> {
+  async function addFailureLogs(
+    status: RolloutStatus,
+    found: readonly NewFailure[],
+    signal: AbortSignal,
+  ): Promise<RolloutStatus> {
     const read = found.slice(0, logsMax).map(async ({ failure, member: { pod }, container }) => {
-      const log = pod && container !== undefined ? await lastLines(boards, pod, container, signal) : failure.log;
+      const log = pod && container !== undefined ? await readLastLogLines(boards, pod, container, signal) : failure.log;
       return [failure, { ...failure, log }] as const;
     });
     const logged = new Map(await Promise.all(read));
     return { ...status, failures: status.failures?.map((failure) => logged.get(failure) ?? failure) };
   }
 
-  async function goBack(
+  async function rollBackOrWarn(
     workload: T,
     view: WorkloadView,
     status: RolloutStatus,
-    terms: Terms,
+    terms: RolloutSettings,
     isNew: boolean,
     signal: AbortSignal,
   ) {
     const good = view.revisions.find(({ version }) => version === status.good);
     if (good !== undefined && terms.goesBack) {
-      await change(undone(workload, good, status), signal);
+      await change(rolledBackWorkload(workload, good, status), signal);
       writer.record(
         workload,
         "Warning",
@@ -146,23 +150,28 @@ function rolloutController<T extends Workload>(
     }
   }
 
-  async function tidy(workload: T, view: WorkloadView, status: RolloutStatus, signal: AbortSignal): Promise<void> {
+  async function updateRollbackAnnotations(
+    workload: T,
+    view: WorkloadView,
+    status: RolloutStatus,
+    signal: AbortSignal,
+  ): Promise<void> {
     for (const revision of view.revisions) {
-      const annotations = revisionMarks(revision, status);
+      const annotations = revisionAnnotationChanges(revision, status);
       if (annotations === undefined) continue;
       await client.mergePatch(revision.resource, revision.object.metadata, { metadata: { annotations } }, signal);
     }
-    if (status.phase !== "Undone") await unmark(workload, signal);
+    if (status.phase !== "Undone") await removeUndoneAnnotation(workload, signal);
   }
 
-  async function forget(workload: T, signal: AbortSignal): Promise<void> {
-    const state = gates.stateOf(workload);
+  async function deleteRolloutState(workload: T, signal: AbortSignal): Promise<void> {
+    const state = gates.findState(workload);
     if (state === undefined) return;
-    await unmark(workload, signal);
+    await removeUndoneAnnotation(workload, signal);
     await client.remove(rolloutStateResource, state, {}, signal);
   }
 
-  async function unmark(workload: T, signal: AbortSignal): Promise<void> {
+  async function removeUndoneAnnotation(workload: T, signal: AbortSignal): Promise<void> {
     const { [undoneAnnotation]: mark, ...annotations } = workload.metadata.annotations ?? {};
     if (mark !== undefined) await change({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
   }
@@ -173,20 +182,20 @@ function rolloutController<T extends Workload>(
     await workloads.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  const judged = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
+  const keysIfTracked = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
   const ownerKey = (pod: Pod) => {
     const owner = judges.size === 0 ? undefined : podOwner(pod);
     if (owner?.resource !== resource.plural) return undefined;
     return objectKey({ metadata: { name: owner.name, namespace: pod.metadata.namespace } });
   };
-  const byOwner = ({ object }: { readonly object: ApiObject }) => judged(controllerKey(object, resource.kind));
+  const byOwner = ({ object }: { readonly object: ApiObject }) => keysIfTracked(controllerKey(object, resource.kind));
   return defineController(context, {
     name,
     concurrency: 4,
     for: resource,
     watches: [
       ...gates.watches(resource.kind, workloads),
-      watch(pods, ({ object }) => judged(ownerKey(object)), gatherMs),
+      watch(pods, ({ object }) => keysIfTracked(ownerKey(object)), gatherMs),
       watch(informers.for(controllerRevisionResource), byOwner),
       watch(informers.for(replicaSetResource), byOwner, gatherMs),
       watch(nodes, (change) =>

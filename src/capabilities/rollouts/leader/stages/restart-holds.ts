@@ -1,4 +1,4 @@
-/** A pause and the hours for switching also hold back the restarts of pods whose values have changed. */
+/** Delays restarts for changed values while a rollout is paused or outside its switch hours. */
 
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -14,7 +14,7 @@ export function restartHolds({ informers }: ControllerContext, gates: RolloutGat
     of(workload, pods) {
       const held = new Map<string, string>();
       if (!isUnderRollout(workload)) return { held };
-      const terms = gates.termsOf(workload);
+      const terms = gates.settingsFor(workload);
       const closedFor = gates.closedFor(terms);
       const always = terms.isPaused
         ? "the rollout is paused"
@@ -26,7 +26,7 @@ export function restartHolds({ informers }: ControllerContext, gates: RolloutGat
       return { held, recheckMs: gates.hoursRecheckMs(terms) };
     },
     goneBack(workload) {
-      const { version, failures = [] } = gates.stateOf(workload)?.status ?? {};
+      const { version, failures = [] } = gates.findState(workload)?.status ?? {};
       return new Set(failures.filter((each) => each.version === version && each.returnsTo).map(({ member }) => member));
     },
     onChange: (listener) => void policies.onChange(listener),

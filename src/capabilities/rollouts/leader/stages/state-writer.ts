@@ -6,7 +6,7 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { controllerReference } from "../../../../controllers/pod-from-template.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { failureText, withLog } from "../../contract/failure-text.ts";
+import { appendLogLines, describeFailure } from "../../contract/failure-text.ts";
 import {
   type RolloutState,
   type RolloutStatus,
@@ -33,12 +33,12 @@ export class StateWriter {
     signal: AbortSignal,
   ): Promise<void> {
     const { client, informers } = this.#context;
-    const next = compact(status);
-    if (state !== undefined && canonicalJson(compact(state.status)) === canonicalJson(next)) return;
+    const next = withoutEmptyFields(status);
+    if (state !== undefined && canonicalJson(withoutEmptyFields(state.status)) === canonicalJson(next)) return;
     const written = await (state === undefined
       ? this.#create(workload, next, signal)
       : client.update(rolloutStateResource, { ...state, status: next }, signal));
-    this.#tell(workload, state?.status, next);
+    this.#recordChangeEvents(workload, state?.status, next);
     await informers.for(rolloutStateResource).caughtUp(written.metadata.resourceVersion, signal);
   }
 
@@ -75,12 +75,12 @@ export class StateWriter {
     }
   }
 
-  #tell(workload: Workload, before: RolloutStatus | undefined, status: RolloutStatus): void {
+  #recordChangeEvents(workload: Workload, before: RolloutStatus | undefined, status: RolloutStatus): void {
     const { phase, message = "", stages = [], failures = [] } = status;
     const same = before?.attempt === status.attempt ? before : undefined;
     const known = new Set(before?.failures?.map(({ member, version }) => `${member} ${version}`));
     for (const failure of failures.filter(({ member, version }) => !known.has(`${member} ${version}`)))
-      this.record(workload, "Warning", "VersionFailed", withLog(failureText(failure), failure.log));
+      this.record(workload, "Warning", "VersionFailed", appendLogLines(describeFailure(failure), failure.log));
     const stage = stages.at(-1)?.name;
     if (stage !== undefined && stage !== oneStage[0]?.name && stage !== same?.stages?.at(-1)?.name)
       this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);
@@ -93,6 +93,6 @@ export class StateWriter {
 }
 
 /** Removes empty lists and absent fields, to match the stored form. */
-function compact(status: RolloutStatus): RolloutStatus {
+function withoutEmptyFields(status: RolloutStatus): RolloutStatus {
   return JSON.parse(JSON.stringify(status, (_, value) => (value === "" || value?.length === 0 ? undefined : value)));
 }

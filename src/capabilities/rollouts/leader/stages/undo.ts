@@ -2,14 +2,18 @@
 
 import { changeCauseKey, failureAnnotation } from "../../../../api/rules/deployment/names.ts";
 import { undoneAnnotation } from "../../contract/annotations.ts";
-import { decisiveFailure, withLog } from "../../contract/failure-text.ts";
+import { appendLogLines, findMainFailure } from "../../contract/failure-text.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Revision, Workload } from "./workload.ts";
 
 type Annotations = Readonly<Record<string, string | null>>;
 
-/** The workload with the template of `good`. */
-export function undone<T extends Workload>(workload: T, good: Revision, { message = "" }: RolloutStatus): T {
+/** Returns the workload with the template of `good`, and an annotation that explains the rollback. */
+export function rolledBackWorkload<T extends Workload>(
+  workload: T,
+  good: Revision,
+  { message = "" }: RolloutStatus,
+): T {
   const { [changeCauseKey]: _, ...others } = workload.metadata.annotations ?? {};
   const cause = good.object.metadata.annotations?.[changeCauseKey];
   const annotations = {
@@ -27,13 +31,16 @@ export function undone<T extends Workload>(workload: T, good: Revision, { messag
 const causeMark = "undone, because ";
 
 /** Annotation changes that a revision needs for `rollout history`, if any. They are removed if it proves good later. */
-export function revisionMarks({ version, object }: Revision, status: RolloutStatus): Annotations | undefined {
+export function revisionAnnotationChanges(
+  { version, object }: Revision,
+  status: RolloutStatus,
+): Annotations | undefined {
   const { [changeCauseKey]: cause = "", [failureAnnotation]: marked } = object.metadata.annotations ?? {};
   const [own = ""] = cause.split(causeMark).map((part) => part.replace(/; $/, ""));
   if (version === status.good)
     return marked === undefined ? undefined : { [failureAnnotation]: null, [changeCauseKey]: own || null };
-  const failure = status.phase === "Undone" ? decisiveFailure(status) : undefined;
-  const text = withLog(status.message ?? "", failure?.log);
+  const failure = status.phase === "Undone" ? findMainFailure(status) : undefined;
+  const text = appendLogLines(status.message ?? "", failure?.log);
   if (failure?.version !== version || marked === text) return undefined;
   return { [failureAnnotation]: text, [changeCauseKey]: `${own && `${own}; `}${causeMark}${status.message}` };
 }

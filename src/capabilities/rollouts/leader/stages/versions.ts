@@ -2,7 +2,7 @@
 
 import { isPodReady } from "../../../../api/kinds/pod-state.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
-import { type Member, restartsOf } from "../../contract/stages/member.ts";
+import { countRestarts, type Member } from "../../contract/stages/member.ts";
 
 export interface VersionChange {
   readonly previous: RolloutStatus | undefined;
@@ -39,8 +39,8 @@ export function beginVersion(change: VersionChange): RolloutStatus {
 function countsAsGood({ phase, failures = [], version }: RolloutStatus, members: readonly Member[]): boolean {
   const failed = new Set(failures.filter((failure) => failure.version === version).map(({ member }) => member));
   const present = members.filter(({ name, isAway, isLeft }) => !isAway && !isLeft && !failed.has(name));
-  const isWell = ({ pod }: Member) => pod !== undefined && isPodReady(pod) && restartsOf(pod) === 0;
-  return phase === "Progressing" && present.length > 0 && present.every(isWell);
+  const isHealthy = ({ pod }: Member) => pod !== undefined && isPodReady(pod) && countRestarts(pod) === 0;
+  return phase === "Progressing" && present.length > 0 && present.every(isHealthy);
 }
 
 /** Without a proved version, the version with the most Ready pods is the best rollback target. */

@@ -34,14 +34,14 @@ export function daemonSetView(
   const revisions = kept.map((revision) => controllerRevision(revision, hashLabel));
   const pods = holdings.podsOf(set).filter((pod) => !isNoticePod(pod));
   const versionOf = versionOfPod;
-  const setOf = (version: string | undefined): DaemonSet => {
+  const daemonSetAtVersion = (version: string | undefined): DaemonSet => {
     const template = version === current ? undefined : revisions.find((each) => each.version === version)?.template();
     return template === undefined ? set : { ...set, spec: { ...set.spec, template } };
   };
   const membersFor = (version: string, good: string | undefined) => {
     const byBoard = Map.groupBy(pods, boardOfPod);
-    const tried = setOf(version);
-    const fallback = setOf(good);
+    const tried = daemonSetAtVersion(version);
+    const fallback = daemonSetAtVersion(good);
     const nodes = Array.from(holdings.nodes.values()).sort((one, other) =>
       one.metadata.name < other.metadata.name ? -1 : 1,
     );
@@ -52,7 +52,7 @@ export function daemonSetView(
       if (isLeft && (placement === "keep" || placementOn(fallback, node) !== "run")) return [];
       const own = byBoard.get(name) ?? [];
       return {
-        ...memberOf(name, node, own, (pod) => versionOf(pod) === version),
+        ...buildMember(name, node, own, (pod) => versionOf(pod) === version),
         isLeft,
         isMissing: !isLeft && own.length === 0,
       };
@@ -81,7 +81,7 @@ export function statefulSetView(
     const isIdle = pods.every(isPodReady);
     return names.map((name) => {
       const own = byName.get(name) ?? [];
-      const member = memberOf(name, nodeOf(own[0], holdings), own, (pod) => versionOf(pod) === version);
+      const member = buildMember(name, nodeOfPod(own[0], holdings), own, (pod) => versionOf(pod) === version);
       return { ...member, isMissing: isIdle && own.length === 0 };
     });
   };
@@ -102,13 +102,13 @@ export function deploymentView(
     const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(byAge);
     const [tried, old] = [true, false].map((is) => staying.filter((pod) => (versionOf(pod) === version) === is));
     const set = sets.find((_, index) => revisions[index]?.version === version);
-    // Pods that fail as a whole are replaced, and leave no trace in a member.
+    // Failed pods are replaced, so no member shows them.
     const hasFailedPods = pods.some((pod) => versionOf(pod) === version && isPodFinished(pod));
     const isRefused = isConditionTrue(set?.status.conditions, "ReplicaFailure") || hasFailedPods;
     return Array.from({ length: deployment.spec.replicas }, (_, index): Member => {
       const pod = tried?.[index];
       const own = [pod ?? old?.[index - (tried?.length ?? 0)] ?? []].flat();
-      const member = memberOf(`${index + 1}`, nodeOf(own[0], holdings), own, (each) => each === pod);
+      const member = buildMember(`${index + 1}`, nodeOfPod(own[0], holdings), own, (each) => each === pod);
       return { ...member, isMissing: pod === undefined && isRefused && index < (set?.spec.replicas ?? 0) };
     });
   };
@@ -116,14 +116,14 @@ export function deploymentView(
     version: templateVersion(deployment.spec.template),
     revisions,
     pods,
-    layout: { type: "replicas", hosts: hostsOf(deployment, holdings) },
+    layout: { type: "replicas", hosts: eligibleNodes(deployment, holdings) },
     versionOf,
     membersFor,
   };
 }
 
-/** Empty for pods with PersistentVolumeClaims, which stay with their volumes. */
-function hostsOf(
+/** Returns the nodes that could run a new pod. Empty if a `nodeName` or a claim ties the pods to their boards. */
+function eligibleNodes(
   {
     spec: {
       template: { spec },
@@ -133,14 +133,19 @@ function hostsOf(
 ): readonly Node[] {
   if (spec.nodeName !== undefined || spec.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim))
     return [];
-  const takesPods = (node: Node) =>
+  const acceptsPods = (node: Node) =>
     !isNodeReady(node) || toleratesTaints(spec.tolerations, node.spec.taints, ["NoSchedule", "NoExecute"]);
   return Array.from(nodes.values()).filter(
-    (node) => !node.spec.unschedulable && matchesNodeSelectorAndAffinity(spec, node) && takesPods(node),
+    (node) => !node.spec.unschedulable && matchesNodeSelectorAndAffinity(spec, node) && acceptsPods(node),
   );
 }
 
-function memberOf(name: string, node: Node | undefined, pods: readonly Pod[], isTried: (pod: Pod) => boolean): Member {
+function buildMember(
+  name: string,
+  node: Node | undefined,
+  pods: readonly Pod[],
+  isTried: (pod: Pod) => boolean,
+): Member {
   const tried = pods.filter((pod) => isTried(pod) && !isTerminating(pod));
   return {
     name,
@@ -153,7 +158,7 @@ function memberOf(name: string, node: Node | undefined, pods: readonly Pod[], is
   };
 }
 
-function nodeOf(pod: Pod | undefined, { nodes }: CachedObjects): Node | undefined {
+function nodeOfPod(pod: Pod | undefined, { nodes }: CachedObjects): Node | undefined {
   return nodes.get(pod?.spec.nodeName ?? "");
 }
 

@@ -5,7 +5,7 @@ import { namesOf } from "../../../../controllers/boards-reached.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { StageProgress } from "../../contract/stages/stages.ts";
-import type { Terms } from "../../contract/stages/terms.ts";
+import type { RolloutSettings } from "../../contract/stages/terms.ts";
 
 export type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval">;
 
@@ -22,12 +22,12 @@ export const waits = {
   }),
 };
 
-/** Undefined if nothing is left to wait for. `subject` names the stage. */
-export function pendingWait(
+/** Returns why the stage still waits; undefined if it does not. `subject` names the stage in the message. */
+export function describeStageWait(
   subject: string,
   { pending, awaited, recheckMs }: StageProgress,
   steadySeconds: number,
-  { terms, closedFor }: { readonly terms: Terms; closedFor(member: Member): string | undefined },
+  { terms, closedFor }: { readonly terms: RolloutSettings; closedFor(member: Member): string | undefined },
 ): Wait | undefined {
   const unbegun = pending.filter(({ pod }) => pod === undefined);
   if (unbegun.length > 0 && terms.isPaused) return waits.paused;
@@ -37,7 +37,7 @@ export function pendingWait(
   if (awaited.length > 0) {
     const limit = shortDuration(terms.deadlineSeconds * 1000);
     return {
-      message: `${subject} waits up to ${limit} for boards that went away with this version: ${namesOf(placesOf(awaited))}`,
+      message: `${subject} waits up to ${limit} for boards that went away with this version: ${namesOf(boardOrMemberNames(awaited))}`,
     };
   }
   if (recheckMs === undefined) return undefined;
@@ -46,7 +46,7 @@ export function pendingWait(
   };
 }
 
-export function untestedVersionWait(subject: string, away: readonly string[]): Wait {
+export function describeUntestedVersion(subject: string, away: readonly string[]): Wait {
   const why =
     away.length > 0
       ? `its boards are away (${namesOf(away)}); bring one back, or choose others`
@@ -54,11 +54,11 @@ export function untestedVersionWait(subject: string, away: readonly string[]): W
   return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
-export function leftOutWait(members: readonly Member[]): Wait {
-  const message = `no stage of the policy has ${namesOf(placesOf(members))}: label them, or add a last stage with only a name`;
+export function describeUnstagedMembers(members: readonly Member[]): Wait {
+  const message = `no stage of the policy has ${namesOf(boardOrMemberNames(members))}: label them, or add a last stage with only a name`;
   return { message, needsAttention: true };
 }
 
-export function placesOf(members: readonly Member[]): readonly string[] {
+export function boardOrMemberNames(members: readonly Member[]): readonly string[] {
   return [...new Set(members.map(({ name, node }) => node?.metadata.name ?? name))];
 }

@@ -4,22 +4,29 @@ import type { RolloutStatus, StageStatus } from "../../contract/rollout-state.ts
 import type { Member } from "../../contract/stages/member.ts";
 import type { Times } from "../../contract/stages/member-times.ts";
 import {
-  hostsIn,
-  membersOf,
-  progressOf,
-  replicasOf,
+  chooseStageMembers,
+  chooseStageReplicas,
+  measureStageProgress,
+  nodesMatchingStage,
+  stageWaitSeconds,
   toleratesFailures,
-  waitSecondsOf,
 } from "../../contract/stages/stages.ts";
-import { oneStage, type Terms } from "../../contract/stages/terms.ts";
-import { leftOutWait, pendingWait, placesOf, untestedVersionWait, type Wait, waits } from "./waits.ts";
+import { oneStage, type RolloutSettings } from "../../contract/stages/terms.ts";
+import {
+  boardOrMemberNames,
+  describeStageWait,
+  describeUnstagedMembers,
+  describeUntestedVersion,
+  type Wait,
+  waits,
+} from "./waits.ts";
 import type { Layout } from "./workload.ts";
 
 export interface RolloutSnapshot {
   /** `status.version` is the workload's current version. */
   readonly status: RolloutStatus;
   readonly revision: number | undefined;
-  readonly terms: Terms;
+  readonly terms: RolloutSettings;
   readonly members: readonly Member[];
   readonly times: ReadonlyMap<string, Times>;
   readonly layout: Layout;
@@ -52,12 +59,14 @@ export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string
       chosen: new Set(before?.members),
       hasPassed: before?.passed === true,
     };
-    const own = layout.type === "replicas" ? replicasOf(stage, choice, layout.hosts) : membersOf(stage, choice);
-    const hosts = layout.type === "replicas" ? hostsIn(stage, layout.hosts).map(({ metadata }) => metadata.name) : [];
+    const own =
+      layout.type === "replicas" ? chooseStageReplicas(stage, choice, layout.hosts) : chooseStageMembers(stage, choice);
+    const hosts =
+      layout.type === "replicas" ? nodesMatchingStage(stage, layout.hosts).map(({ metadata }) => metadata.name) : [];
     if (own.length === 0 && isFirst && hosts.length > 0)
-      return { type: "waits", stages, wait: untestedVersionWait(subjectOf(stage, terms), hosts) };
+      return { type: "waits", stages, wait: describeUntestedVersion(describeStage(stage, terms), hosts) };
     if (own.length === 0 && (!isFirst || layout.type !== "boards")) continue;
-    const wait = before === undefined ? entryWait(stage, snapshot) : undefined;
+    const wait = before === undefined ? reasonNotToStartStage(stage, snapshot) : undefined;
     if (wait !== undefined) return { type: "waits", stages, wait };
     const taken = new Set(own.map((member) => member.name));
     free = free.filter((member) => !taken.has(member.name));
@@ -66,11 +75,14 @@ export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string
     if (!toleratesFailures(stage, own.length - working.length, own.length))
       return { type: "failed", stages: [...stages, entry], failed: taken };
     const isLast = free.length === 0;
-    const outcome = choice.hasPassed && !isLast ? undefined : stageWait(stage, working, { isFirst, isLast }, snapshot);
+    const outcome =
+      choice.hasPassed && !isLast ? undefined : reasonNotToPassStage(stage, working, { isFirst, isLast }, snapshot);
     if (outcome !== undefined) return { ...outcome, stages: [...stages, entry] };
     stages.push({ ...entry, passed: true });
   }
-  return free.length === 0 ? { type: "passed", stages } : { type: "waits", stages, wait: leftOutWait(free) };
+  return free.length === 0
+    ? { type: "passed", stages }
+    : { type: "waits", stages, wait: describeUnstagedMembers(free) };
 }
 
 function haltReason({ status, terms, members }: RolloutSnapshot): Wait | undefined {
@@ -78,15 +90,15 @@ function haltReason({ status, terms, members }: RolloutSnapshot): Wait | undefin
   return members.length === 0 ? waits.pods : undefined;
 }
 
-function entryWait({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
+function reasonNotToStartStage({ name, approval }: RolloutStage, { status, terms }: RolloutSnapshot): Wait | undefined {
   if (status.good === undefined) return undefined;
   if (terms.isPaused) return waits.paused;
   const token = `${status.version}.${status.attempt}/${name}`;
   return approval === true && terms.approved !== token ? waits.approval(name, token) : undefined;
 }
 
-/** Undefined if the stage passes now. */
-function stageWait(
+/** Returns a `waits` outcome with the reason; undefined if the stage passes now. */
+function reasonNotToPassStage(
   stage: RolloutStage,
   members: readonly Member[],
   { isFirst, isLast }: { readonly isFirst: boolean; readonly isLast: boolean },
@@ -95,16 +107,21 @@ function stageWait(
   const { terms, times } = snapshot;
   // The last stage is watched until the deadline: a version that has passed it is no longer undone.
   const lastSeconds = terms.goesBack ? Math.max(terms.deadlineSeconds, stage.waitSeconds ?? 0) : 0;
-  const seconds = isLast ? lastSeconds : waitSecondsOf(stage);
-  const progress = progressOf({ members, times, steadyMs: seconds * 1000, deadlineMs: terms.deadlineSeconds * 1000 });
-  const subject = subjectOf(stage, terms);
-  const away = placesOf(members.filter(({ isAway }) => isAway));
+  const seconds = isLast ? lastSeconds : stageWaitSeconds(stage);
+  const progress = measureStageProgress({
+    members,
+    times,
+    steadyMs: seconds * 1000,
+    deadlineMs: terms.deadlineSeconds * 1000,
+  });
+  const subject = describeStage(stage, terms);
+  const away = boardOrMemberNames(members.filter(({ isAway }) => isAway));
   const wait =
-    pendingWait(subject, progress, seconds, snapshot) ??
-    (isFirst && progress.proved === 0 ? untestedVersionWait(subject, away) : undefined);
+    describeStageWait(subject, progress, seconds, snapshot) ??
+    (isFirst && progress.proved === 0 ? describeUntestedVersion(subject, away) : undefined);
   return wait && { type: "waits", wait, recheckMs: progress.recheckMs };
 }
 
-function subjectOf({ name }: RolloutStage, { stages }: Terms): string {
+function describeStage({ name }: RolloutStage, { stages }: RolloutSettings): string {
   return stages === oneStage ? "the workload" : `the stage ${name}`;
 }

@@ -5,15 +5,15 @@ import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
 import type { ApiObject } from "../../../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../../../api/resource.ts";
 import { stoppedLabel } from "../../../../api/rules/stopped-workload.ts";
-import { wantsRollout } from "../../contract/annotations.ts";
+import { needsRolloutState } from "../../contract/annotations.ts";
 import type { Member } from "../../contract/stages/member.ts";
-import type { Governed } from "../../contract/stages/terms.ts";
+import type { RolloutWorkload } from "../../contract/stages/terms.ts";
 
-export type Workload = ApiObject & Governed & { readonly spec: { readonly template: PodTemplateSpec } };
+export type Workload = ApiObject & RolloutWorkload & { readonly spec: { readonly template: PodTemplateSpec } };
 
 /** Stopping a DaemonSet changes its template, but that change is not rolled out as a version. */
 export function isUnderRollout(workload: Workload): boolean {
-  return wantsRollout(workload) && workload.spec.template.spec.nodeSelector?.[stoppedLabel] === undefined;
+  return needsRolloutState(workload) && workload.spec.template.spec.nodeSelector?.[stoppedLabel] === undefined;
 }
 
 /** A ControllerRevision or a ReplicaSet. */

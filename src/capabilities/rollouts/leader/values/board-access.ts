@@ -8,10 +8,10 @@ import { ofKind } from "../../../../apiserver/admission/admission.ts";
 import { nodeOf } from "../../../../apiserver/authentication/well-known-groups.ts";
 import { changedLabels } from "../../../../apiserver/authorization/node/restrict-node.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
-import { appliesTo, type Board, baseNameOf, selectedLabels } from "../../contract/values/variant.ts";
+import { type Board, selectedLabels, selectsBoard, variantBaseName } from "../../contract/values/variant.ts";
 
 export function isVariantForOthers(object: ApiObject, board: Board): boolean {
-  return baseNameOf(object) !== undefined && !appliesTo(object, board);
+  return variantBaseName(object) !== undefined && !selectsBoard(object, board);
 }
 
 /** A board may not change those labels of its Node that select variants of Secrets. */

@@ -14,16 +14,16 @@ import type {
 import { objectKey } from "../../../../apiserver/storage/object-key.ts";
 import { readCollection } from "../../../../apiserver/storage/object-store.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
-import { faultsOf } from "../../contract/values/family.ts";
+import { findFaultsOfVariant } from "../../contract/values/family.ts";
 import {
-  baseNameOf,
-  boardOf,
   nodesAnnotation,
   parseSelection,
   restartAnnotation,
-  selectorOf,
+  toBoard,
   type Values,
+  variantBaseName,
   variantOfLabel,
+  variantSelectorText,
 } from "../../contract/values/variant.ts";
 
 const asValues = (object: ApiObject | undefined): Values | undefined =>
@@ -31,29 +31,29 @@ const asValues = (object: ApiObject | undefined): Values | undefined =>
 
 function asVariant(object: ApiObject | undefined): Values | undefined {
   const values = asValues(object);
-  return values !== undefined && baseNameOf(values) !== undefined ? values : undefined;
+  return values !== undefined && variantBaseName(values) !== undefined ? values : undefined;
 }
 
 /** Runs before the kind's validation, whose message about `other/name` as a label's value would not name the cause. */
-export const checkVariantMarks: MutatingStep = (_, { resource, name, subresource, object, oldObject, warn }) => {
+export const validateVariantMetadata: MutatingStep = (_, { resource, name, subresource, object, oldObject, warn }) => {
   const { annotations } = object.metadata;
   const template = (object as { spec?: { template?: Partial<ApiObject> } }).spec?.template;
   if (subresource === undefined && template?.metadata?.annotations?.[restartAnnotation] !== undefined)
     warn(`${restartAnnotation} has no effect in a template: move it to the workload's own metadata.annotations`);
   if (asValues(object) === undefined) return object;
-  const base = baseNameOf(object);
+  const base = variantBaseName(object);
   if (base === undefined) {
     if (annotations?.[nodesAnnotation] !== undefined || annotations?.[variantOfLabel] !== undefined)
       warn(`${name} is no variant, because it lacks the label ${variantOfLabel}`);
     return object;
   }
-  const isSame = oldObject !== undefined && sameJson(marksOf(oldObject), marksOf(object));
-  const causes = isSame ? [] : variantMarkErrors(name, base, selectorOf(object));
+  const isSame = oldObject !== undefined && sameJson(baseNameAndSelector(oldObject), baseNameAndSelector(object));
+  const causes = isSame ? [] : variantMetadataErrors(name, base, variantSelectorText(object));
   if (causes.length > 0) throw ApiError.invalid(resource, name, causes);
   return object;
 };
 
-function variantMarkErrors(name: string, base: string, selector: string): Cause[] {
+function variantMetadataErrors(name: string, base: string, selector: string): Cause[] {
   const causes: Cause[] = [];
   const label = `metadata.labels[${variantOfLabel}]`;
   if (base === name)
@@ -71,40 +71,43 @@ export const guardVariants: ValidatingStep = (context, request) => {
   const before = asVariant(request.oldObject);
   const after = asVariant(request.object);
   if (before === undefined && after === undefined) return undefined;
-  const effectOf = (variant?: Values) => variant && [marksOf(variant), variant.data, variant.binaryData];
-  return sameJson(effectOf(before), effectOf(after)) ? undefined : judge(context, request, before, after);
+  const effectiveFields = (variant?: Values) =>
+    variant && [baseNameAndSelector(variant), variant.data, variant.binaryData];
+  return sameJson(effectiveFields(before), effectiveFields(after))
+    ? undefined
+    : authorizeVariantChange(context, request, before, after);
 };
 
-async function judge(
+async function authorizeVariantChange(
   context: AdmissionContext,
   request: Submitted,
   before: Values | undefined,
   after: Values | undefined,
 ): Promise<undefined> {
   const { resource, namespace, name, operation } = request;
-  for (const baseName of new Set([before, after].flatMap((variant) => (variant && baseNameOf(variant)) ?? []))) {
+  for (const baseName of new Set([before, after].flatMap((variant) => (variant && variantBaseName(variant)) ?? []))) {
     const base = asValues((await context.fleet.get(objectKey(resource, { namespace, name: baseName })))?.object);
     const isImmutable = base?.immutable === true;
     // Overriding an immutable object's values requires the right to delete that object.
-    if (!(await mayDo(context, request, isImmutable ? ["delete"] : ["update", "patch"], baseName))) {
+    if (!(await isAnyVerbAllowed(context, request, isImmutable ? ["delete"] : ["update", "patch"], baseName))) {
       const why = `a variant changes ${resource.kind} ${baseName} on some boards, so it needs the right to ${isImmutable ? "delete" : "update"} ${baseName}`;
       throw ApiError.forbidden(resource, name, why);
     }
     if (
       isImmutable &&
       after !== undefined &&
-      baseNameOf(after) === baseName &&
+      variantBaseName(after) === baseName &&
       (operation !== "CREATE" || !after.immutable)
     ) {
       const why = `${baseName} is immutable, so its variants must be created with \`immutable: true\`, and cannot be changed`;
       throw ApiError.invalid(resource, name, [forbidden("immutable", why)]);
     }
   }
-  if (after !== undefined) await warnOfFaults(context, request, after);
+  if (after !== undefined) await warnAboutVariantFaults(context, request, after);
   return undefined;
 }
 
-async function mayDo(
+async function isAnyVerbAllowed(
   { access }: AdmissionContext,
   { identity, resource, namespace = "" }: Submitted,
   verbs: readonly string[],
@@ -123,17 +126,21 @@ async function mayDo(
   return false;
 }
 
-async function warnOfFaults({ fleet }: AdmissionContext, request: Submitted, submitted: Values): Promise<void> {
+async function warnAboutVariantFaults(
+  { fleet }: AdmissionContext,
+  request: Submitted,
+  submitted: Values,
+): Promise<void> {
   const { resource, namespace, name, warn } = request;
-  const baseName = baseNameOf(submitted);
+  const baseName = variantBaseName(submitted);
   const variant = { ...submitted, metadata: { ...submitted.metadata, resourceVersion: undefined } };
   const all = (await readCollection(fleet, resource, namespace)).flatMap(({ object }) => asValues(object) ?? []);
-  const others = all.filter((other) => baseNameOf(other) === baseName && other.metadata.name !== name);
+  const others = all.filter((other) => variantBaseName(other) === baseName && other.metadata.name !== name);
   const family = { base: all.find(({ metadata }) => metadata.name === baseName), variants: [...others, variant] };
-  const boards = (await readCollection(fleet, nodeResource, undefined)).map(({ object }) => boardOf(object));
-  for (const { message } of faultsOf(variant, family, boards)) warn(message);
+  const boards = (await readCollection(fleet, nodeResource, undefined)).map(({ object }) => toBoard(object));
+  for (const { message } of findFaultsOfVariant(variant, family, boards)) warn(message);
 }
 
-function marksOf(object: Pick<Values, "metadata">): readonly (string | undefined)[] {
-  return [baseNameOf(object), selectorOf(object)];
+function baseNameAndSelector(object: Pick<Values, "metadata">): readonly (string | undefined)[] {
+  return [variantBaseName(object), variantSelectorText(object)];
 }

@@ -6,27 +6,27 @@ import { versionsOf } from "../../../../client/define-controller.ts";
 import type { SharedInformers } from "../../../../client/shared-informers.ts";
 import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
 import {
-  appliesTo,
   type Board,
-  baseNameOf,
-  boardOf,
   selectedLabels,
-  selectionOf,
+  selectsBoard,
+  toBoard,
   type Values,
   type ValuesKind,
+  variantBaseName,
+  variantSelection,
 } from "../../contract/values/variant.ts";
 
 const anyBoard = "*";
 
 /** `<namespace>/<base> <board>` for each board that a variant names, or with `*` for a group. */
 function byBaseAndBoard(variant: Values): readonly string[] {
-  const selection = selectionOf(variant);
+  const selection = variantSelection(variant);
   const boards = selection === undefined ? [] : (selection.names ?? [anyBoard]);
-  return boards.map((board) => `${variant.metadata.namespace}/${baseNameOf(variant)} ${board}`);
+  return boards.map((board) => `${variant.metadata.namespace}/${variantBaseName(variant)} ${board}`);
 }
 
 function byBase(variant: Values): readonly string[] {
-  const base = baseNameOf(variant);
+  const base = variantBaseName(variant);
   return base === undefined ? [] : [`${variant.metadata.namespace}/${base}`, anyBoard];
 }
 
@@ -73,12 +73,12 @@ export class FleetValues {
     const candidates = [anyBoard, board].flatMap((each): readonly Values[] =>
       byBoard.get(`${namespace}/${name} ${each}`),
     );
-    return candidates.filter((variant) => appliesTo(variant, this.board(board)));
+    return candidates.filter((variant) => selectsBoard(variant, this.board(board)));
   }
 
   /** Whether the object is a variant that does not select the board. The board never gets it, even if a pod names it. */
   isWithheld(board: string, object: Pick<Values, "metadata">): boolean {
-    return baseNameOf(object) !== undefined && !appliesTo(object, this.board(board));
+    return variantBaseName(object) !== undefined && !selectsBoard(object, this.board(board));
   }
 
   resolve(board: string, kind: ValuesKind, base: Values): Resolved {
@@ -88,11 +88,11 @@ export class FleetValues {
 
   /** The boards that a variant selects. */
   boardsOf(variant: Values): readonly Board[] {
-    const selection = selectionOf(variant);
+    const selection = variantSelection(variant);
     if (selection === undefined) return [];
     const { cache } = this.#nodes;
     const nodes = selection.names?.flatMap((name) => cache.get(name) ?? []) ?? cache.values();
-    return Array.from(nodes, boardOf).filter((board) => appliesTo(variant, board));
+    return Array.from(nodes, toBoard).filter((board) => selectsBoard(variant, board));
   }
 
   /** Whether a Node's label decides which Secrets the board gets. */

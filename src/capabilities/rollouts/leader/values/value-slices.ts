@@ -4,8 +4,8 @@ import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import type { SliceObject } from "../../../../protocol/board-link.ts";
 import { nextVersionCondition } from "../../contract/next-version.ts";
-import { contentOf } from "../../contract/values/resolve.ts";
-import { baseNameOf } from "../../contract/values/variant.ts";
+import { resolvedDataFields } from "../../contract/values/resolve.ts";
+import { variantBaseName } from "../../contract/values/variant.ts";
 import { FleetValues } from "./fleet-values.ts";
 
 export const valueSlices: SliceExtension = ({ informers, touch }) => {
@@ -17,11 +17,15 @@ export const valueSlices: SliceExtension = ({ informers, touch }) => {
     const { namespace = "", name } = metadata;
     const stored = values.stored(kind, namespace, name);
     if (stored === undefined) return object;
-    if (baseNameOf(stored) !== undefined) return values.isWithheld(board, stored) ? undefined : object;
+    if (variantBaseName(stored) !== undefined) return values.isWithheld(board, stored) ? undefined : object;
     if (values.variantsOn(board, kind, namespace, name).length === 0) return object;
     const resolved = values.resolve(board, kind, stored);
     const versions = [stored, ...resolved.variants].map((layer) => layer.metadata.resourceVersion);
-    return { ...object, ...contentOf(resolved), metadata: { ...metadata, resourceVersion: contentVersion(versions) } };
+    return {
+      ...object,
+      ...resolvedDataFields(resolved),
+      metadata: { ...metadata, resourceVersion: contentVersion(versions) },
+    };
   };
   return {
     adapt,

@@ -6,7 +6,7 @@ import { type Pod, podResource } from "../../../../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../../../../api/kinds/pod-state.ts";
 import { SmallFleet } from "../../../../../boards/testing/small-fleet.ts";
 import { readBoardSecret } from "../../../../images/linux/read-board-secret.ts";
-import { digestOf } from "./plan.ts";
+import { recordedValuesDigest } from "./plan.ts";
 
 let fleet: SmallFleet;
 afterEach(() => fleet.stop());
@@ -75,7 +75,7 @@ async function run(plural: string, count: number, { spec, pod, isAsking = true }
     metadata,
     spec: { selector: { matchLabels: labels }, template, ...sized, ...spec },
   });
-  const isUp = (each: Pod) => !isAsking || digestOf(each) !== undefined;
+  const isUp = (each: Pod) => !isAsking || recordedValuesDigest(each) !== undefined;
   await fleet.until("all pods run", async () => (await serving()).filter(isUp).length === count);
   await fleet.pass(200);
 }

@@ -7,7 +7,7 @@ import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state
 import { findCondition, isConditionTrue } from "../../../../../api/meta/condition.ts";
 import { earliest } from "../../../../../controllers/earliest.ts";
 import { availableInMs } from "../../../../../controllers/pod-availability.ts";
-import { listed } from "../../../contract/values/variant-faults.ts";
+import { formatNameList } from "../../../contract/values/variant-faults.ts";
 import type { RestartRules } from "./restart-rules.ts";
 
 /** The digest of the values with which the pod started. */
@@ -59,12 +59,12 @@ export interface ValuesPlan {
   readonly recheckMs: number | undefined;
 }
 
-export const digestOf = ({ metadata }: Pod) => metadata.annotations?.[digestAnnotation];
+export const recordedValuesDigest = ({ metadata }: Pod) => metadata.annotations?.[digestAnnotation];
 export const isRestarting = ({ metadata }: Pod) => metadata.annotations?.[restartingAnnotation] !== undefined;
 const isLive = (pod: Pod) => !isTerminating(pod) && !isPodFinished(pod);
 /** Workload templates cannot set `activeDeadlineSeconds`, so the restart method `stop` must have set it. */
 const isStopping = ({ spec }: Pod) => spec.activeDeadlineSeconds !== undefined;
-const hasDigest = (pod: Pod) => pod.spec.nodeName !== undefined && (digestOf(pod) ?? noBoard) !== noBoard;
+const hasDigest = (pod: Pod) => pod.spec.nodeName !== undefined && (recordedValuesDigest(pod) ?? noBoard) !== noBoard;
 
 export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
   const { rules, pods, valuesOf, nowMs } = snapshot;
@@ -78,12 +78,12 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
     recheckMs: earliest(waitsMs),
   };
   if (!rules.isAsked) {
-    const marked = live.filter((pod) => digestOf(pod) !== undefined || isRestarting(pod));
+    const marked = live.filter((pod) => recordedValuesDigest(pod) !== undefined || isRestarting(pod));
     return { ...rest, mark: marked.map((pod) => ({ pod, digest: undefined, isRestarting: false })) };
   }
-  const outdated = live.filter((pod) => hasDigest(pod) && digestOf(pod) !== valuesOf(pod).digest);
-  const mark = planMarks(snapshot, live, outdated.length + snapshot.released.length > 0);
-  // The marks decide what may be restarted, and writing them causes the next reconcile.
+  const outdated = live.filter((pod) => hasDigest(pod) && recordedValuesDigest(pod) !== valuesOf(pod).digest);
+  const mark = planPodAnnotations(snapshot, live, outdated.length + snapshot.released.length > 0);
+  // The annotations decide which pods may restart, and writing them causes the next reconcile.
   if (mark.length > 0 || outdated.length === 0) return { ...rest, mark };
   const fault = outdated.map((pod) => valuesOf(pod).fault).find((each) => each !== undefined);
   const sound = outdated.filter((pod) => valuesOf(pod).fault === undefined && !isStopping(pod));
@@ -91,9 +91,9 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
 }
 
 /** A new pod counts as restarted while others have old values, because the new values are still untested. */
-function planMarks(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
+function planPodAnnotations(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
   return live.flatMap((pod) => {
-    const before = digestOf(pod);
+    const before = recordedValuesDigest(pod);
     const isBound = pod.spec.nodeName !== undefined;
     if (!isBound && findCondition(pod.status.conditions, "PodScheduled")?.status !== "False") return [];
     const digest = hasDigest(pod)
@@ -121,33 +121,34 @@ function planRestarts(
   if (due.length === 0) return { restart: [], waitsFor: first && reasonToKeep(first) };
   // Does not use `Ready`, which is restored only a moment after a board reconnects.
   const broken = due.filter((pod) => !isConditionTrue(pod.status.conditions, "ContainersReady"));
-  const unproved = unprovedRestarts(snapshot, live);
+  const unproved = reasonToDelayRestarts(snapshot, live);
   // A restarted pod that fails may get newer values at once, because they may fix it.
-  if (unproved !== undefined) return waiting(broken.filter(isRestarting), unproved);
-  if (rules.isUpdating) return waiting(broken, "a new template is being rolled out");
+  if (unproved !== undefined) return restartOrWait(broken.filter(isRestarting), unproved);
+  if (rules.isUpdating) return restartOrWait(broken, "a new template is being rolled out");
   const unavailable = live.filter((pod) => !isOnAbsentBoard(snapshot, pod) && !isAvailable(snapshot, pod));
   const working = due.filter((pod) => isAvailable(snapshot, pod));
   const budget = Math.max(0, rules.atOnceMax - unavailable.length);
-  const why = `no more pods may be unavailable than ${namesOf(unavailable)}: repair them, or raise maxUnavailable`;
-  return waiting([...broken, ...working.slice(0, budget)], why);
+  const why = `no more pods may be unavailable than ${formatPodNames(unavailable)}: repair them, or raise maxUnavailable`;
+  return restartOrWait([...broken, ...working.slice(0, budget)], why);
 }
 
-function waiting(restart: readonly Pod[], why: string): Pick<ValuesPlan, "restart" | "waitsFor"> {
+function restartOrWait(restart: readonly Pod[], why: string): Pick<ValuesPlan, "restart" | "waitsFor"> {
   return { restart, waitsFor: restart.length > 0 ? undefined : why };
 }
 
 /** Why the pods that were restarted last have not shown that their values work; undefined if they have. */
-function unprovedRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): string | undefined {
+function reasonToDelayRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): string | undefined {
   const { rules, pods, released } = snapshot;
   // A Deployment replaces the pods of a lost board elsewhere.
   const isReplaced = (pod: Pod) => rules.kind === "Deployment" && !isLive(pod) && isOnAbsentBoard(snapshot, pod);
   const restarting = pods.filter((pod) => isRestarting(pod) && !isReplaced(pod));
   const lost = restarting.filter((pod) => isOnAbsentBoard(snapshot, pod)).flatMap(({ spec }) => spec.nodeName ?? []);
   if (lost.length > 0)
-    return `${listed(lost)} went away during the restart, perhaps because of the new values: bring the board back, or delete its Node`;
+    return `${formatNameList(lost)} went away during the restart, perhaps because of the new values: bring the board back, or delete its Node`;
   if (restarting.length > 0)
-    return `the restarted pod ${namesOf(restarting)} is not available: if that lasts, read its log and correct the values`;
-  const isComing = rules.missing > 0 || released.some(isLive) || live.some((pod) => digestOf(pod) === undefined);
+    return `the restarted pod ${formatPodNames(restarting)} is not available: if that lasts, read its log and correct the values`;
+  const isComing =
+    rules.missing > 0 || released.some(isLive) || live.some((pod) => recordedValuesDigest(pod) === undefined);
   return isComing ? "the workload lacks pods: if that lasts, read its events" : undefined;
 }
 
@@ -170,6 +171,6 @@ function isAvailable(snapshot: ValuesSnapshot, pod: Pod): boolean {
   return isStaying && availableInMs(pod, snapshot.rules.minReadySeconds, snapshot.nowMs) === 0;
 }
 
-function namesOf(pods: readonly Pod[]): string {
-  return listed(pods.map(({ metadata }) => metadata.name));
+function formatPodNames(pods: readonly Pod[]): string {
+  return formatNameList(pods.map(({ metadata }) => metadata.name));
 }

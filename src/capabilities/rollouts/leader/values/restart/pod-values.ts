@@ -26,7 +26,7 @@ interface Source {
 }
 
 /** Omits pull secrets, the fleet's CA and debug containers, which never require a restart. */
-export const usesOf = memoize(({ spec }: Pod): readonly Use[] => {
+export const listValueReferences = memoize(({ spec }: Pod): readonly Use[] => {
   const uses: Use[] = [];
   const add = (isVariable: boolean, configMap: Source | undefined, secret: Source | undefined) => {
     for (const [kind, source] of [
@@ -54,25 +54,25 @@ export const usesOf = memoize(({ spec }: Pod): readonly Use[] => {
  * Returns a function that computes a bound pod's values, cached until one of its objects changes. Pods store these
  * digests, so a release that computed them differently would restart all pods.
  */
-export function podValues(values: FleetValues): (pod: Pod) => PodValues {
+export function createPodValuesReader(values: FleetValues): (pod: Pod) => PodValues {
   const digestOfEntry = memoize(({ value }: Entry) => hash("sha256", value));
   const known = new WeakMap<Pod, { readonly inputs: readonly (Values | undefined)[]; readonly result: PodValues }>();
   return (pod) => {
     const namespace = pod.metadata.namespace ?? "";
     const board = pod.spec.nodeName ?? "";
-    const baseOf = ({ kind, name }: Use) => {
+    const findBase = ({ kind, name }: Use) => {
       const stored = values.stored(kind, namespace, name);
       return stored === undefined || values.isWithheld(board, stored) ? undefined : stored;
     };
-    const inputs = usesOf(pod).flatMap((use) => [
-      baseOf(use),
+    const inputs = listValueReferences(pod).flatMap((use) => [
+      findBase(use),
       ...values.variantsOn(board, use.kind, namespace, use.name),
     ]);
     const before = known.get(pod);
     if (before?.inputs.length === inputs.length && inputs.every((input, place) => input === before.inputs[place]))
       return before.result;
-    const read = usesOf(pod).map((use) => {
-      const base = baseOf(use);
+    const read = listValueReferences(pod).map((use) => {
+      const base = findBase(use);
       return readValues(use, base && values.resolve(board, use.kind, base), board, digestOfEntry);
     });
     const result = {
@@ -93,7 +93,7 @@ function readValues(use: Use, resolved: Resolved | undefined, board: string, dig
   const salt = kind === "Secret" && entries.length > 0 ? resolved?.base.metadata.uid : "";
   const content = [salt, ...entries.map(([key, entry]) => `${key} ${digestOfEntry(entry)}`)];
   const lacking = use.keys?.find((key) => !entries.some(([each]) => each === key));
-  const faultOf = () => {
+  const findFault = () => {
     if (resolved === undefined) return isOptional ? undefined : `${kind} ${name} does not exist: create it`;
     if (resolved.ties.length + resolved.oversized.length > 0)
       return `the variants of ${kind} ${name} conflict on ${board}: \`bramble values show --board ${board}\` has the remedy`;
@@ -101,5 +101,5 @@ function readValues(use: Use, resolved: Resolved | undefined, board: string, dig
       ? undefined
       : `${kind} ${name} has no key ${lacking} on ${board}: set it`;
   };
-  return { content, fault: faultOf() };
+  return { content, fault: findFault() };
 }

@@ -21,17 +21,17 @@ import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
 import { inParallel } from "../../../../../lib/in-parallel.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
-import { baseNameOf, restartAnnotation } from "../../../contract/values/variant.ts";
+import { restartAnnotation, variantBaseName } from "../../../contract/values/variant.ts";
 import { FleetValues } from "../fleet-values.ts";
 import {
   digestAnnotation,
-  digestOf,
   isRestarting,
   planValuesRestart,
+  recordedValuesDigest,
   restartingAnnotation,
   type ValuesPlan,
 } from "./plan.ts";
-import { podValues, usesOf } from "./pod-values.ts";
+import { createPodValuesReader, listValueReferences } from "./pod-values.ts";
 import { asksForRestarts, type RestartRules, restartRules, type Workload } from "./restart-rules.ts";
 
 /** Lets other code delay the restarts of single pods. */
@@ -55,7 +55,7 @@ const reportAfterMs = 30_000;
 const writesMax = 32;
 
 const byRestartAnnotation = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
-const keyOf = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
+const workloadKey = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
 
 export function valuesRestartController(context: ControllerContext, holds: RestartHolds): Controller {
   const { client, informers, clock } = context;
@@ -69,19 +69,19 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   const podsByController = pods.cache.indexBy(byControllerUid);
   const setsByController = informers.for(replicaSetResource).cache.indexBy(byControllerUid);
   const values = new FleetValues(informers);
-  const valuesOf = podValues(values);
+  const valuesOf = createPodValuesReader(values);
   const recorder = new EventRecorder(context, "values-controller");
   const events = new LastingEvents(recorder);
   /** By uid, until the pod has its annotation: the values may change before that is written. */
   const digestsAtBinding = new Map<string | undefined, string>();
   const waits = new Map<string, { readonly why: string; readonly sinceMs: number }>();
 
-  const asking = () =>
+  const workloadsWithRestartOnChange = () =>
     Array.from(workloads.values()).flatMap(({ cache }) => cache.indexBy(byRestartAnnotation).get(""));
-  const find = (key: string) =>
+  const findWorkload = (key: string) =>
     workloads.get(key.slice(0, key.indexOf("/")))?.cache.get(key.slice(key.indexOf("/") + 1));
 
-  function podsOf({ kind, metadata: { uid = "" } }: Workload) {
+  function listWorkloadPods({ kind, metadata: { uid = "" } }: Workload) {
     const own = podsByController.get(uid);
     if (kind !== "Deployment") return { pods: own, released: [] };
     const members = setsByController.get(uid).flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""));
@@ -89,21 +89,22 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    const workload = find(key);
+    const workload = findWorkload(key);
     if (workload === undefined || workload.metadata.deletionTimestamp !== undefined) {
       waits.delete(key);
       return done;
     }
-    const own = podsOf(workload);
+    const own = listWorkloadPods(workload);
     const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), holds.goneBack(workload));
     const { held, recheckMs: holdMs } = holds.of(workload, own.pods);
     // StatefulSets begin with their highest number.
     const direction = workload.kind === "StatefulSet" ? -1 : 1;
-    const placeOf = ({ metadata, spec }: Pod) => (workload.kind === "DaemonSet" && spec.nodeName) || metadata.name;
+    const restartSortKey = ({ metadata, spec }: Pod) =>
+      (workload.kind === "DaemonSet" && spec.nodeName) || metadata.name;
     const plan = planValuesRestart({
       rules,
       pods: own.pods.toSorted(
-        (one, other) => direction * placeOf(one).localeCompare(placeOf(other), "en", { numeric: true }),
+        (one, other) => direction * restartSortKey(one).localeCompare(restartSortKey(other), "en", { numeric: true }),
       ),
       released: own.released,
       valuesOf,
@@ -123,7 +124,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     await inParallel(plan.restart, writesMax, (pod) => restart(workload, rules.method, pod, signal));
     const delayMs = earliest([
       plan.recheckMs,
-      report(key, workload, plan),
+      reportRestartProblems(key, workload, plan),
       plan.waitsFor === undefined ? undefined : holdMs,
     ]);
     return delayMs === undefined ? done : { kind: "after", delayMs };
@@ -151,7 +152,11 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   }
 
   /** Returns the time until the current wait must be reported as an event. */
-  function report(key: string, workload: Workload, { waitsFor, fault, mark }: ValuesPlan): number | undefined {
+  function reportRestartProblems(
+    key: string,
+    workload: Workload,
+    { waitsFor, fault, mark }: ValuesPlan,
+  ): number | undefined {
     const invalid = `the annotation ${restartAnnotation} has no effect: set it to "true" or "false"`;
     events.report(
       workload,
@@ -173,28 +178,33 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     return leftMs > 0 ? leftMs : undefined;
   }
 
-  function concernedByPod(change: Change<Pod>): readonly string[] {
+  function handlePodChange(change: Change<Pod>): readonly string[] {
     const { object: pod } = change;
     const owner = podOwner(pod);
     const key = `${owner?.resource}/${objectKey({ metadata: { ...pod.metadata, name: owner?.name ?? "" } })}`;
-    const workload = owner && find(key);
+    const workload = owner && findWorkload(key);
     const isAsked = workload !== undefined && asksForRestarts(workload) === true;
     const isBinding =
       pod.spec.nodeName !== undefined && change.type === "updated" && change.old.spec.nodeName === undefined;
     if (isAsked && isBinding) digestsAtBinding.set(pod.metadata.uid, valuesOf(pod).digest);
-    else if (change.type === "deleted" || digestOf(pod) === digestsAtBinding.get(pod.metadata.uid))
+    else if (change.type === "deleted" || recordedValuesDigest(pod) === digestsAtBinding.get(pod.metadata.uid))
       digestsAtBinding.delete(pod.metadata.uid);
-    return isAsked || (owner !== undefined && (digestOf(pod) !== undefined || isRestarting(pod))) ? [key] : [];
+    return isAsked || (owner !== undefined && (recordedValuesDigest(pod) !== undefined || isRestarting(pod)))
+      ? [key]
+      : [];
   }
 
   const valueChanges: Watch = (wake) =>
     values.onChange((kind, object) => {
-      const name = baseNameOf(object) ?? object.metadata.name;
-      const isUser = (pod: Pod) =>
-        usesOf(pod).some((use) => use.kind === kind && [name, object.metadata.name].includes(use.name));
-      for (const workload of asking())
-        if (workload.metadata.namespace === object.metadata.namespace && podsOf(workload).pods.some(isUser))
-          wake(keyOf(workload), settleMs);
+      const name = variantBaseName(object) ?? object.metadata.name;
+      const usesChangedObject = (pod: Pod) =>
+        listValueReferences(pod).some((use) => use.kind === kind && [name, object.metadata.name].includes(use.name));
+      for (const workload of workloadsWithRestartOnChange())
+        if (
+          workload.metadata.namespace === object.metadata.namespace &&
+          listWorkloadPods(workload).pods.some(usesChangedObject)
+        )
+          wake(workloadKey(workload), settleMs);
     });
 
   const isAnnotated = ({ metadata }: Workload) => metadata.annotations?.[restartAnnotation] !== undefined;
@@ -203,21 +213,21 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     concurrency: 4,
     watches: [
       ...Array.from(workloads.values(), (informer) =>
-        watch(informer, (change) => versionsOf(change).filter(isAnnotated).map(keyOf), gatherMs),
+        watch(informer, (change) => versionsOf(change).filter(isAnnotated).map(workloadKey), gatherMs),
       ),
-      watch(pods, concernedByPod, gatherMs),
+      watch(pods, handlePodChange, gatherMs),
       valueChanges,
       watch(
         nodes,
         (change) => {
           const facts = versionsOf(change).map((node) => [node.metadata.labels, node.spec.taints, isNodeReady(node)]);
-          return sameJson(facts[0], facts[1]) ? [] : asking().map(keyOf);
+          return sameJson(facts[0], facts[1]) ? [] : workloadsWithRestartOnChange().map(workloadKey);
         },
         settleMs,
       ),
       (wake) =>
         holds.onChange(() => {
-          for (const workload of asking()) wake(keyOf(workload));
+          for (const workload of workloadsWithRestartOnChange()) wake(workloadKey(workload));
         }),
     ],
     reconcile,

@@ -1,4 +1,4 @@
-/** What differs between DaemonSets, Deployments and StatefulSets when their pods are restarted for new values. Pure. */
+/** The rules for restarting pods after a change of values, for each kind of workload. Pure. */
 import type { DaemonSet } from "../../../../../api/kinds/apps/daemon-set.ts";
 import type { Deployment } from "../../../../../api/kinds/apps/deployment.ts";
 import type { StatefulSet } from "../../../../../api/kinds/apps/stateful-set.ts";
@@ -30,7 +30,7 @@ export interface RestartRules {
   readonly minReadySeconds: number;
   /** Whether the workload's own controller is replacing pods, and needs the whole `maxUnavailable`. */
   readonly isUpdating: boolean;
-  /** Why the workload itself keeps the pod. */
+  /** Returns why the workload's state forbids restarting this pod; undefined if the restart is allowed. */
   readonly reasonToKeep: (pod: Pod) => string | undefined;
 }
 
@@ -39,7 +39,7 @@ type KindRules = Omit<RestartRules, "kind" | "isAsked" | "minReadySeconds">;
 /** Deleting such a pod would roll the template out, past partitions, stages and `OnDelete`. */
 const olderTemplate = "pods of an older template get the values with the new template";
 
-/** Undefined if the annotation is neither true nor false. */
+/** Reads `restartAnnotation`: false if it is absent, undefined if it is neither "true" nor "false". */
 export function asksForRestarts({ metadata }: Pick<Workload, "metadata">): boolean | undefined {
   const text = metadata.annotations?.[restartAnnotation]?.trim().toLowerCase() ?? "false";
   return text === "true" || text === "false" ? text === "true" : undefined;

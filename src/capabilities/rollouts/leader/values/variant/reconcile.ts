@@ -8,7 +8,13 @@ import { defineController, versionsOf, type Wake, watch } from "../../../../../c
 import { EventRecorder } from "../../../../../client/event-recorder.ts";
 import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
-import { appliesTo, baseNameOf, boardOf, type Values, type ValuesKind } from "../../../contract/values/variant.ts";
+import {
+  selectsBoard,
+  toBoard,
+  type Values,
+  type ValuesKind,
+  variantBaseName,
+} from "../../../contract/values/variant.ts";
 import { variantFaults, variantReasons } from "../../../contract/values/variant-faults.ts";
 import { FleetValues } from "../fleet-values.ts";
 
@@ -16,7 +22,7 @@ import { FleetValues } from "../fleet-values.ts";
 const settleMs = 2_000;
 const kinds = ["ConfigMap", "Secret"] as const;
 
-const keyOf = ({ kind, metadata }: Values) => `${kind}/${metadata.namespace}/${metadata.name}`;
+const variantKey = ({ kind, metadata }: Values) => `${kind}/${metadata.namespace}/${metadata.name}`;
 
 export function variantController(context: ControllerContext): Controller {
   const { informers } = context;
@@ -28,7 +34,7 @@ export function variantController(context: ControllerContext): Controller {
     const [kindName, namespace = "", name = ""] = key.split("/");
     const kind = kindName === "Secret" ? kindName : "ConfigMap";
     const variant = values.stored(kind, namespace, name);
-    const baseName = variant && baseNameOf(variant);
+    const baseName = variant && variantBaseName(variant);
     if (variant === undefined || baseName === undefined) return done;
     const base = values.stored(kind, namespace, baseName);
     const faults = variantFaults(variant, base, values.boardsOf(variant), (found, board) =>
@@ -43,7 +49,7 @@ export function variantController(context: ControllerContext): Controller {
   function affectedVariants(kind: ValuesKind, object: Values): readonly Values[] {
     const { namespace = "", name } = object.metadata;
     const own = values.variants(kind, { namespace, name });
-    const base = baseNameOf(object);
+    const base = variantBaseName(object);
     if (base === undefined) return own;
     return [
       object,
@@ -52,7 +58,7 @@ export function variantController(context: ControllerContext): Controller {
     ];
   }
 
-  // The board can only report that the object is missing.
+  // Explain a withheld variant in an event, because the board can only report that the object is missing.
   informers.for(podResource).onChange(({ type, object: pod }) => {
     const { nodeName } = pod.spec;
     if (type === "deleted" || nodeName === undefined || !hasVariants()) return;
@@ -63,7 +69,7 @@ export function variantController(context: ControllerContext): Controller {
     });
     const message =
       named &&
-      `${nodeName} does not get ${named.kind} ${named.metadata.name}, which is a variant for other boards: name ${baseNameOf(named)} in the pod`;
+      `${nodeName} does not get ${named.kind} ${named.metadata.name}, which is a variant for other boards: name ${variantBaseName(named)} in the pod`;
     events.report(pod, { type: "Warning", reason: "VariantWithheld" }, message);
   });
 
@@ -72,16 +78,16 @@ export function variantController(context: ControllerContext): Controller {
     watches: [
       (wake: Wake) =>
         values.onChange((kind, object) => {
-          for (const variant of affectedVariants(kind, object)) wake(keyOf(variant), settleMs);
+          for (const variant of affectedVariants(kind, object)) wake(variantKey(variant), settleMs);
         }),
       watch(
         informers.for(nodeResource),
         (change) => {
           if (change.type === "updated" && sameJson(change.old.metadata.labels, change.object.metadata.labels))
             return [];
-          const boards = versionsOf(change).map(boardOf);
+          const boards = versionsOf(change).map(toBoard);
           const all = kinds.flatMap((kind) => values.variants(kind));
-          return all.filter((variant) => boards.some((board) => appliesTo(variant, board))).map(keyOf);
+          return all.filter((variant) => boards.some((board) => selectsBoard(variant, board))).map(variantKey);
         },
         settleMs,
       ),
