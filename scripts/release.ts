@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
 import { readSecretKey } from "../src/capabilities/upgrades/linux/key-files.ts";
-import { listRelease } from "../src/capabilities/upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "../src/capabilities/upgrades/linux/list-release.ts";
 import { messageOf } from "../src/lib/errors.ts";
 import { bundledVersion } from "./bundle.ts";
 import { type Architecture, architectures } from "./releasing/architectures.ts";
@@ -51,7 +51,7 @@ await new Command("release")
       copyFileSync(join(root, "scripts/install.sh"), join(out, "install.sh"));
       for (const file of ["voter.Dockerfile", "voter.compose.yaml"])
         copyFileSync(join(root, "packaging", file), join(out, file));
-      await listRelease(out, { version: bundledVersion, packageMin, key });
+      await writeReleaseLists(out, { version: bundledVersion, packageMin, key });
       const signed =
         key === undefined
           ? "not signed: fleets need --key, or 'bramble release sign'"

@@ -3,9 +3,9 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
-import { blobOf, collect } from "../../src/capabilities/images/board/bytes.ts";
+import { collect, describeBlob } from "../../src/capabilities/images/board/bytes.ts";
 import { dockerArchive, type MadeImage, makeImage } from "../../src/capabilities/images/board/testing/made-image.ts";
-import { outputOf } from "../../src/capabilities/images/linux/unpack-with.ts";
+import { streamCommandOutput } from "../../src/capabilities/images/linux/unpack-with.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { brambleProcess, bytesToStorage } from "../../test/lab/bramble-process.ts";
 import { brambleProgram } from "../../test/lab/lab-board.ts";
@@ -206,9 +206,12 @@ async function difference({ directory }: BenchRun) {
     mkdirSync(place);
     const flags = ["--omit=optional", "--ignore-scripts", "--no-audit", "--no-fund"];
     await runLongCommand(["npm", "install", "--prefix", place, ...flags, `node-red@${version}`]);
-    const layer = await collect(outputOf(["tar", "--create", "--sort=name", "--directory", place, "."]));
+    const layer = await collect(streamCommandOutput(["tar", "--create", "--sort=name", "--directory", place, "."]));
     const { config, ...rest }: MadeImage = await makeImage([[]]);
-    const named = { ...JSON.parse(config.toString()), rootfs: { type: "layers", diff_ids: [blobOf(layer).digest] } };
+    const named = {
+      ...JSON.parse(config.toString()),
+      rootfs: { type: "layers", diff_ids: [describeBlob(layer).digest] },
+    };
     const archive = join(directory, "node-red.tar");
     writeFileSync(
       archive,

@@ -94,7 +94,7 @@ it("both boards have every blob of the loaded image", async () => {
     expect(blobs).toHaveLength(4);
     expect(blobs.map(({ digest }) => digest)).toContain(build?.digest);
     for (const { digest } of blobs) {
-      expect(`sha256:${hash("sha256", (await store.document(digest)) ?? "")}`).toBe(digest);
+      expect(`sha256:${hash("sha256", (await store.readDocument(digest)) ?? "")}`).toBe(digest);
       expect(catalogue.get(digest)).toBeDefined();
     }
   }

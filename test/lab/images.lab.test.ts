@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
-import { blobOf, hexOf } from "../../src/capabilities/images/board/bytes.ts";
+import { describeBlob, digestHex } from "../../src/capabilities/images/board/bytes.ts";
 import {
   dockerArchive,
   file,
@@ -306,7 +306,7 @@ describe("from a registry", () => {
     expect(bytes).toBeLessThan(content.length * 1.05 + powerCuts * lossBytesMax);
     await expect
       .poll(() => kubectl(`exec ${large} -- sha256sum /large`), patiently)
-      .toContain(hexOf(blobOf(content).digest));
+      .toContain(digestHex(describeBlob(content).digest));
   }, 3_600_000);
 });
 

@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { z } from "zod";
 import { readSecretKey, writeNewKey } from "../../src/capabilities/upgrades/linux/key-files.ts";
-import { listRelease } from "../../src/capabilities/upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
 import { type FleetVoters, fleetVotersSchema, type VoterStatus } from "../../src/protocol/operations-exchange.ts";
 import { FleetApi } from "./fleet-api.ts";
 import { type Lab, upLab } from "./lab.ts";
@@ -129,7 +129,7 @@ describe("the voters of a fleet", () => {
     const release = mkdtempSync(join(dataOf("b1"), "../release-"));
     writeFileSync(join(release, `bramble-linux-${process.arch}`), "a program");
     await writeNewKey(`${release}.key`, `${release}.pub`);
-    await listRelease(release, { version: "99.0.0", key: await readSecretKey(`${release}.key`) });
+    await writeReleaseLists(release, { version: "99.0.0", key: await readSecretKey(`${release}.key`) });
     expect(await bramble(`upgrade trust ${release}.pub`)).toContain("3 of 3 boards have stored that");
     // The leader is named last, and any of them may lead by now.
     const refusal = /(b2, b3, b1|b1, b3, b2|b1, b2, b3): the program runs from a checkout/;

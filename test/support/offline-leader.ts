@@ -11,7 +11,7 @@ import { SimulatedAuthority } from "../../src/capabilities/ingress/leader/certif
 import { ingressLeader } from "../../src/capabilities/ingress/leader/ingress-leader.ts";
 import { namesLeader } from "../../src/capabilities/names/leader/names-leader.ts";
 import { rolloutsLeader } from "../../src/capabilities/rollouts/leader/rollouts-leader.ts";
-import { mayBeTrying } from "../../src/capabilities/upgrades/contract/board-report.ts";
+import { mayBeOnTrial } from "../../src/capabilities/upgrades/contract/board-report.ts";
 import { volumesLeader } from "../../src/capabilities/volumes/leader/volumes-leader.ts";
 import type { Controller } from "../../src/client/controller.ts";
 import type { ControllerContext } from "../../src/client/controller-context.ts";
@@ -49,7 +49,7 @@ export function offlineLeader(
     imagesLeader(leader, noRegistry),
     {
       controllers: [],
-      hooks: { mayRestartSlowly: mayBeTrying },
+      hooks: { mayRestartSlowly: mayBeOnTrial },
       scheduling: { isFilledOnBoard: (claim) => restoreRequestOf(claim) !== undefined },
     },
   ];

@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from "node:http";
 import { expect, it, onTestFinished } from "vitest";
 import { collect } from "../../capabilities/images/board/bytes.ts";
 import { listen } from "../../capabilities/images/board/testing/test-registry.ts";
-import { proxyFor } from "../../capabilities/images/linux/engine-network.ts";
+import { chooseProxy } from "../../capabilities/images/linux/engine-network.ts";
 import { bodyOf, exchange } from "./http-exchange.ts";
 import { readSocket } from "./read-socket.ts";
 
@@ -44,10 +44,10 @@ it.each([
   ["http://ghcr.io", undefined],
 ])("the engine's proxy for %s is %s", (url, proxy) => {
   const proxies = { http: "", https: "proxy:3128", exceptions: "*.HOME, 10.0.0.0/8,quay.io:8443" };
-  expect(proxyFor({ proxies }, new URL(url))).toBe(proxy);
+  expect(chooseProxy({ proxies }, new URL(url))).toBe(proxy);
 });
 
 it("a SOCKS proxy is left to the engine", () => {
   const proxies = { http: "", https: "socks5://proxy:1080", exceptions: "" };
-  expect(() => proxyFor({ proxies }, new URL("https://ghcr.io"))).toThrow("only the engine");
+  expect(() => chooseProxy({ proxies }, new URL("https://ghcr.io"))).toThrow("only the engine");
 });

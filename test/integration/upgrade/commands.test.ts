@@ -18,10 +18,10 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { administrator, TestApi } from "../../../src/apiserver/testing/test-api.ts";
 import { uploadFile } from "../../../src/capabilities/images/linux/upload-file.ts";
-import { followKeys } from "../../../src/capabilities/upgrades/board/follow-keys.ts";
+import { applyKeyChanges } from "../../../src/capabilities/upgrades/board/follow-keys.ts";
 import { readKeptKeys } from "../../../src/capabilities/upgrades/linux/kept-keys.ts";
 import { readPublicKey, readSecretKey, writeNewKey } from "../../../src/capabilities/upgrades/linux/key-files.ts";
-import { listRelease } from "../../../src/capabilities/upgrades/linux/list-release.ts";
+import { writeReleaseLists } from "../../../src/capabilities/upgrades/linux/list-release.ts";
 import { openRelease } from "../../../src/capabilities/upgrades/linux/open-release.ts";
 import { keepKeys, signKeyList } from "../../../src/capabilities/upgrades/linux/trusted-keys.ts";
 import { brambleCommand, connectionTo } from "../../../src/cli/testing/bramble-command.ts";
@@ -53,7 +53,7 @@ function bramble(line: string | readonly string[], nowMs = Date.now()) {
 }
 
 const sign = async (key = "farm.key") =>
-  listRelease(at("release"), { version: "1.1.0", key: await readSecretKey(at(key)) });
+  writeReleaseLists(at("release"), { version: "1.1.0", key: await readSecretKey(at(key)) });
 
 beforeEach(async () => {
   fleet = await TestApi.open();
@@ -158,12 +158,12 @@ describe("bramble upgrade trust", () => {
   it("changes the keys only with a signature that boards will take", async () => {
     const line = `upgrade trust ${at("other.pub")}`;
     const trust = async () => (await fleet.get(`${group}/releasetrusts/fleet`)).body.spec;
-    const first = followKeys(undefined, await trust());
+    const first = applyKeyChanges(undefined, await trust());
     expect((await bramble(line)).err).toContain("the fleet has keys already");
     expect((await bramble(`${line} --sign-with ${at("other.key")}`)).err).toContain("does not trust");
     expect((await bramble(`upgrade trust ${at("other.key")}`)).err).toContain("this is a secret key");
     expect(await bramble(`${line} --sign-with ${at("farm.key")}`)).toMatchObject({ code: 0 });
-    expect(followKeys(first, await trust())?.keys).toEqual([(await readPublicKey(at("other.pub"))).text]);
+    expect(applyKeyChanges(first, await trust())?.keys).toEqual([(await readPublicKey(at("other.pub"))).text]);
   });
 
   it("--local replaces a damaged file, which never counts as having no keys", async () => {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { rebootTrouble } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
+import { findRebootProblem } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
 import { SimulatedFleet } from "./simulated-fleet.ts";
 
 const order = ({ restarts }: SimulatedFleet) => restarts.map(({ board }) => board).join(" ");
@@ -37,7 +37,7 @@ it("stops at a board that does not come back, until it does", async () => {
   await fleet.until(() => order(fleet) === "p1");
   fleet.board("p1").hasLink = false;
   await fleet.run(1_000);
-  expect([order(fleet), ...fleet.reboots.map(rebootTrouble)]).toMatchObject([
+  expect([order(fleet), ...fleet.reboots.map(findRebootProblem)]).toMatchObject([
     "p1",
     { title: "Reboots have stopped at p1" },
   ]);

@@ -80,7 +80,7 @@ export class SimulatedBoard {
     if (cause !== undefined) return this.#return(cause);
     if (this.#flaw === "hangs") return;
     const orders = this.#orders ?? this.#startProcess();
-    if (nowMs < this.#dueMs && !orders.hasNews()) return;
+    if (nowMs < this.#dueMs && !orders.haveOrdersChanged()) return;
     const { againMs = Number.POSITIVE_INFINITY, faults = [] } = await orders.reconcile(new AbortController().signal);
     this.#dueMs = nowMs + againMs;
     this.faults = faults;

@@ -20,9 +20,9 @@ import {
   type ReleaseTrust,
   releaseTrustResource,
 } from "../../../src/capabilities/upgrades/contract/release-trust.ts";
-import { type Steering, steeringPatch } from "../../../src/capabilities/upgrades/contract/steering.ts";
+import { type Steering, upgradeControlPatch } from "../../../src/capabilities/upgrades/contract/steering.ts";
 import { type Upgrade, upgradeResource } from "../../../src/capabilities/upgrades/contract/upgrade.ts";
-import { fileToKeep, ordersFor } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
+import { buildBoardOrders, fileToKeep } from "../../../src/capabilities/upgrades/leader/board-orders.ts";
 import { planRestarts } from "../../../src/capabilities/upgrades/leader/plan-restarts.ts";
 import { Stopwatches } from "../../../src/capabilities/upgrades/leader/stopwatches.ts";
 import { makeNode } from "../../../src/client/testing/objects.ts";
@@ -134,7 +134,7 @@ export class SimulatedFleet {
   /** Does nothing where the command would refuse. */
   steer(how: Steering, skip?: readonly string[]): void {
     this.upgrades = this.upgrades.map((upgrade) => {
-      const patch = steeringPatch(upgrade, how, skip);
+      const patch = upgradeControlPatch(upgrade, how, skip);
       return typeof patch === "string" ? upgrade : { ...upgrade, spec: { ...upgrade.spec, ...patch.spec } };
     });
   }
@@ -226,7 +226,7 @@ export class SimulatedFleet {
   #tell(board: SimulatedBoard): void {
     const node = this.#nodes.get(board.name);
     if (node === undefined || !board.isConnected || this.#isLate()) return;
-    board.slice = ordersFor(node, { upgrades: this.upgrades, reboots: this.reboots, trusts: [this.trust] });
+    board.slice = buildBoardOrders(node, { upgrades: this.upgrades, reboots: this.reboots, trusts: [this.trust] });
     board.isInStep = true;
     const file = this.upgrades[0] && fileToKeep(this.upgrades[0], board.name);
     if (file !== undefined && this.random.below(5) === 0) board.blobs.add(file.layer.digest);

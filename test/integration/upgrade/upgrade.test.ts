@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
 import { releaseImages } from "../../../src/capabilities/upgrades/leader/release-images.ts";
-import { upgradeTrouble } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
+import { findUpgradeProblem } from "../../../src/capabilities/upgrades/leader/upgrades-telemetry.ts";
 import type { Flaw } from "./simulated-board.ts";
 import { keyChange, newKey, ownerKey, SimulatedFleet, signedRelease } from "./simulated-fleet.ts";
 
 const order = ({ restarts }: SimulatedFleet) => restarts.map(({ board }) => board).join(" ");
 const fetched = ({ boards }: SimulatedFleet) => boards.filter(({ blobs }) => blobs.size > 0).map(({ name }) => name);
-const troubleOf = ({ upgrades: [upgrade] }: SimulatedFleet) => upgrade && upgradeTrouble(upgrade);
+const troubleOf = ({ upgrades: [upgrade] }: SimulatedFleet) => upgrade && findUpgradeProblem(upgrade);
 
 describe("a good release", () => {
   it("reaches plain boards, then voters, then the leader after it has handed over; then its files are let go", async () => {

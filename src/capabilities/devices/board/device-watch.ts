@@ -6,13 +6,13 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import type { Outcome, Part } from "../../../lib/parts/part-loop.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { type DeviceSpec, deviceSpecSchema } from "../contract/device.ts";
-import { type unusableReason, unusableText } from "../contract/device-access.ts";
+import { notOfferedMessage, type unusableReason } from "../contract/device-access.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { type Match, matchPath, matchUsb } from "./match.ts";
 import { absenceMsMax, type Departure, resetMsMax } from "./plan.ts";
 import type { DeviceFiles } from "./ports.ts";
 
-/** The maximum number of pods on a board. */
+/** The amount offered for a shared Device: the maximum number of pods on a board. */
 const sharedAmount = "110";
 
 export interface WatchedDevice {
@@ -62,7 +62,7 @@ export class DeviceWatch implements Part {
     return this.#devices.get(name);
   }
 
-  departureOf({ left }: WatchedDevice): Departure | undefined {
+  lastDeparture({ left }: WatchedDevice): Departure | undefined {
     return left && { atMs: left.atMs, absentMs: (left.backMs ?? this.#options.clock.monotonicMs()) - left.sinceMs };
   }
 
@@ -73,7 +73,7 @@ export class DeviceWatch implements Part {
     if (all.length === 0) return {};
     const isAwaited = all.some(([name, { match }]) => match.files.size === 0 && isWanted(name));
     const unusable = all.flatMap(([name, { match }]) =>
-      match.unusable ? `${unusableText(name)}: ${match.unusable}` : [],
+      match.unusable ? `${notOfferedMessage(name)}: ${match.unusable}` : [],
     );
     return {
       faults: unusable.length === 0 ? [] : [unusableFault(unusable)],
@@ -89,7 +89,7 @@ export class DeviceWatch implements Part {
       const mark = this.#specs.size === 0 ? "" : this.#options.files.changeMark(paths);
       if (mark !== this.#mark) await this.#readHardware();
       this.#mark = mark;
-      this.#publish();
+      this.#publishOffers();
     });
   }
 
@@ -129,14 +129,14 @@ export class DeviceWatch implements Part {
     if (before === undefined) return isThere ? undefined : leaves;
     if (before.match.files.size === 0) return isThere ? before.left && { ...before.left, backMs: nowMs } : before.left;
     if (!isThere) return leaves;
-    return instancesOf(before.match) === instancesOf(match) ? before.left : { ...leaves, backMs: nowMs };
+    return fileInstancesKey(before.match) === fileInstancesKey(match) ? before.left : { ...leaves, backMs: nowMs };
   }
 
   /** Depends on time too: timeouts change which devices are offered, and which containers are stopped. */
-  #publish(): void {
+  #publishOffers(): void {
     const states = Array.from(this.#devices, ([name, device]) => {
       const isThere = device.match.files.size > 0;
-      const absentMs = isThere ? 0 : (this.departureOf(device)?.absentMs ?? 0);
+      const absentMs = isThere ? 0 : (this.lastDeparture(device)?.absentMs ?? 0);
       const isOffered = isThere || (device.left?.wasSeen === true && absentMs < resetMsMax);
       return { name, amount: device.spec.shared ? sharedAmount : "1", isOffered, isLost: absentMs >= absenceMsMax };
     });
@@ -149,7 +149,7 @@ export class DeviceWatch implements Part {
   }
 }
 
-function instancesOf({ files }: Match): string {
+function fileInstancesKey({ files }: Match): string {
   return Array.from(files.values(), ({ number, instance }) => `${number} ${instance}`).join();
 }
 

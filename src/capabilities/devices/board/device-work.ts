@@ -16,26 +16,26 @@ import { messageOf } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { PartLoop } from "../../../lib/parts/part-loop.ts";
-import { deviceRefusal } from "../contract/device-access.ts";
+import { whyDeviceRefused } from "../contract/device-access.ts";
 import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfContainer, devicesOfPod } from "../contract/pod-devices.ts";
 import { DeviceWatch } from "./device-watch.ts";
-import { type GivenFile, givenFiles } from "./match.ts";
-import { type DeviceUse, planRunning, planSuccessor } from "./plan.ts";
+import { filesForContainer, type GivenFile } from "./match.ts";
+import { type DeviceUse, planNextContainer, planRunningContainer } from "./plan.ts";
 import type { DeviceFiles } from "./ports.ts";
 import {
+  configProblem,
   deniedMessage,
+  deviceInUseProblem,
+  deviceMissingProblem,
   eventReasonOf,
-  inUse,
-  keepsResetting,
-  missing,
-  refused,
+  pathConflictProblem,
+  repeatedResetProblem,
   repluggedMessage,
-  samePath,
   unpluggedMessage,
 } from "./problems.ts";
 
-/** A program without its device has little to finish, and its replacement is waiting. */
+/** The grace period is short: the container has lost its device, and its replacement is waiting. */
 const graceSecondsMax = 2;
 
 /** On a container: the files that it got for its Devices, as JSON. */
@@ -104,14 +104,14 @@ export class DeviceWork {
   }
 
   async judge(pod: Pod, observed: ObservedPod): Promise<ContainerVerdicts> {
-    await this.#adopt();
+    await this.#restoreReservations();
     const verdicts = new Map<string, ContainerVerdict>();
     // A pod without a sandbox may be waiting for another pod to end, which needs the device until then.
     if (isOver(pod, observed) || observed.sandboxes.length === 0) {
       if (observed.containers.every(({ state }) => state !== "running")) this.forget(observed.uid);
       return verdicts;
     }
-    this.#stateOf(observed.uid);
+    this.#ensurePodState(observed.uid);
     await this.#watch.refresh();
     const roles = [["init", pod.spec.initContainers ?? []] as const, ["app", pod.spec.containers] as const];
     for (const [role, containers] of roles)
@@ -122,8 +122,8 @@ export class DeviceWork {
         if (isDone && last.sandboxId === observed.sandboxes[0]?.id) continue;
         const verdict =
           last?.state === "running"
-            ? await this.#judgeRunning(pod, container, last)
-            : this.#judgeStart(pod, container, last);
+            ? await this.#checkRunningContainer(pod, container, last)
+            : this.#checkContainerStart(pod, container, last);
         if (verdict !== undefined) verdicts.set(container.name, verdict);
       }
     return verdicts;
@@ -132,10 +132,10 @@ export class DeviceWork {
   /** Throws `StepError` if the container cannot have its devices now. */
   async grant(pod: Pod, container: Container): Promise<ContainerAdditions> {
     await this.#watch.refresh();
-    const problem = this.#startProblem(pod, container);
+    const problem = this.#findStartProblem(pod, container);
     if (problem !== undefined) throw new StepError(problem.reason, problem.message);
     const uid = pod.metadata.uid ?? "";
-    const given = devicesOfContainer(container).map((name) => [name, this.#current(pod, name)] as const);
+    const given = devicesOfContainer(container).map((name) => [name, this.#currentFiles(pod, name)] as const);
     const directory = join(this.#options.podsDirectory, uid, "devices");
     const devices = [] as RuntimeDevice[];
     const groups = new Set<string>();
@@ -146,39 +146,49 @@ export class DeviceWork {
       if (copy === undefined && file.group !== 0) groups.add(`${file.group}`);
       devices.push({ source: copy ?? file.path, target: file.target, readOnly: false });
     }
-    const resets = this.#stateOf(uid).resets.get(container.name) ?? 0;
+    const resets = this.#ensurePodState(uid).resets.get(container.name) ?? 0;
     return { devices, groups: [...groups], labels: { [devicesLabel]: JSON.stringify({ resets, given }) } };
   }
 
   /** After a restart of the agent, reads from the engine which container has which device. */
-  async #adopt(): Promise<void> {
+  async #restoreReservations(): Promise<void> {
     if (this.#isAdopted) return;
     const containers = await this.#options.runtime.list(devicesLabel);
     if (this.#isAdopted) return;
     this.#isAdopted = true;
     for (const container of containers.filter(({ state }) => state === "running"))
-      for (const [name] of recordOf(container).given) this.#stateOf(container.labels[label.uid] ?? "").held.add(name);
+      for (const [name] of readDevicesLabel(container).given)
+        this.#ensurePodState(container.labels[label.uid] ?? "").held.add(name);
   }
 
-  async #judgeRunning(pod: Pod, container: Container, running: PodContainer): Promise<ContainerVerdict | undefined> {
+  async #checkRunningContainer(
+    pod: Pod,
+    container: Container,
+    running: PodContainer,
+  ): Promise<ContainerVerdict | undefined> {
     const isRestarted = policyOf(pod, container, running.role) === "Always";
     // A program that exits cleanly on SIGTERM would otherwise count as having succeeded.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
     // A container of an earlier release has no recorded devices, and an upgrade must restart no pod.
-    for (const [name, given] of recordOf(running).given) {
-      if (this.#refusal(pod, name) !== undefined)
+    for (const [name, given] of readDevicesLabel(running).given) {
+      if (this.#findRefusalReason(pod, name) !== undefined)
         return { type: "stop", message: deniedMessage(container.name), graceSeconds: fullSeconds };
-      const use = this.#use(pod, name, running, given);
+      const use = this.#buildDeviceUse(pod, name, running, given);
       const rivals = this.#watch.get(name)?.match.rivals ?? [];
       const isIntact = given.every((file) =>
         rivals.some((one) => one.path === file.path && one.instance === file.instance),
       );
-      const decision = planRunning({ ...use, isIntact, isRestarted, isNumberTaken: await this.#isNumberTaken(use) });
+      const decision = planRunningContainer({
+        ...use,
+        isIntact,
+        isRestarted,
+        isNumberTaken: await this.#isNumberTaken(use),
+      });
       const graceSeconds = Math.min(fullSeconds, graceSecondsMax);
       if (decision === "replaced") return { type: "stop", message: unpluggedMessage(container.name), graceSeconds: 0 };
       if (decision === "unplugged") return { type: "stop", message: unpluggedMessage(container.name), graceSeconds };
       if (decision === "replugged") return { type: "stop", message: repluggedMessage(container.name), graceSeconds };
-      if (decision === "giveUp") this.#warn(pod, container, keepsResetting(name));
+      if (decision === "giveUp") this.#warnOnce(pod, container, repeatedResetProblem(name));
     }
     return undefined;
   }
@@ -190,89 +200,94 @@ export class DeviceWork {
     return contents.some((content, index) => content.type === "file" && content.file.number === lost[index]?.number);
   }
 
-  #judgeStart(pod: Pod, container: Container, ended: PodContainer | undefined): ContainerVerdict | undefined {
-    const problem = this.#startProblem(pod, container);
-    const { resets, warnings } = this.#stateOf(pod.metadata.uid ?? "");
+  #checkContainerStart(pod: Pod, container: Container, ended: PodContainer | undefined): ContainerVerdict | undefined {
+    const problem = this.#findStartProblem(pod, container);
+    const { resets, warnings } = this.#ensurePodState(pod.metadata.uid ?? "");
     if (problem !== undefined) {
       // The board checks its devices more often while a pod waits.
       if (!warnings.has(container.name)) this.#loop.wake();
-      this.#warn(pod, container, problem);
+      this.#warnOnce(pod, container, problem);
       return { type: "wait", problem };
     }
     warnings.delete(container.name);
     if (ended === undefined) return undefined;
-    const successor = planSuccessor(recordOf(ended).given.map(([name, given]) => this.#use(pod, name, ended, given)));
+    const successor = planNextContainer(
+      readDevicesLabel(ended).given.map(([name, given]) => this.#buildDeviceUse(pod, name, ended, given)),
+    );
     resets.set(container.name, successor.resets);
     return successor.isAtOnce ? { type: "startAtOnce" } : undefined;
   }
 
-  #startProblem(pod: Pod, container: Container): Problem | undefined {
+  #findStartProblem(pod: Pod, container: Container): Problem | undefined {
     const refusal = devicesOfPod(pod.spec)
-      .map((name) => this.#refusal(pod, name))
+      .map((name) => this.#findRefusalReason(pod, name))
       .find(Boolean);
-    if (refusal !== undefined) return refused(refusal);
-    const busy = this.#reserve(pod);
+    if (refusal !== undefined) return configProblem(refusal);
+    const busy = this.#reserveDevices(pod);
     if (busy !== undefined) return busy;
     const names = devicesOfContainer(container);
     for (const name of names) {
       const device = this.#watch.get(name);
-      if (device?.match.files.size === 0) return missing(name, device.spec, device.match, this.#options.node);
+      if (device?.match.files.size === 0)
+        return deviceMissingProblem(name, device.spec, device.match, this.#options.node);
     }
-    const targets = names.flatMap((name) => this.#current(pod, name).map(({ target }) => target));
+    const targets = names.flatMap((name) => this.#currentFiles(pod, name).map(({ target }) => target));
     const twice = targets.find((target, index) => targets.indexOf(target) !== index);
-    return twice === undefined ? undefined : samePath(twice);
+    return twice === undefined ? undefined : pathConflictProblem(twice);
   }
 
-  #refusal({ metadata: { namespace = "", annotations } }: Pod, name: string): string | undefined {
+  #findRefusalReason({ metadata: { namespace = "", annotations } }: Pod, name: string): string | undefined {
     const spec = this.#watch.get(name)?.spec;
     if (spec === undefined)
       return `the board ${this.#options.node} has no Device ${name}: see "bramble devices" for the Devices and their boards, and "bramble devices name" to add one`;
     const path = ownValue(annotations, devicePathAnnotation(name));
     const wrong = path === undefined ? undefined : devicePath(path);
-    return deviceRefusal(name, spec, namespace) ?? (wrong && `the annotation ${devicePathAnnotation(name)} ${wrong}`);
+    return (
+      whyDeviceRefused(name, spec, namespace) ?? (wrong && `the annotation ${devicePathAnnotation(name)} ${wrong}`)
+    );
   }
 
   /** Reserves all Devices of the pod or none, so that two pods never wait for each other. */
-  #reserve(pod: Pod): Problem | undefined {
-    const own = this.#stateOf(pod.metadata.uid ?? "");
+  #reserveDevices(pod: Pod): Problem | undefined {
+    const own = this.#ensurePodState(pod.metadata.uid ?? "");
     const names = devicesOfPod(pod.spec);
     const isBusy = (name: string) =>
       !own.held.has(name) &&
       !this.#watch.get(name)?.spec.shared &&
       this.#pods.values().some(({ held }) => held.has(name));
     const busy = names.find(isBusy);
-    if (busy !== undefined) return inUse(busy, this.#options.node);
+    if (busy !== undefined) return deviceInUseProblem(busy, this.#options.node);
     for (const name of names) own.held.add(name);
     return undefined;
   }
 
-  #current({ metadata }: Pod, name: string): readonly GivenFile[] {
+  #currentFiles({ metadata }: Pod, name: string): readonly GivenFile[] {
     const device = this.#watch.get(name);
     return device === undefined
       ? []
-      : givenFiles(device.match, ownValue(metadata.annotations, devicePathAnnotation(name)));
+      : filesForContainer(device.match, ownValue(metadata.annotations, devicePathAnnotation(name)));
   }
 
-  #use(pod: Pod, name: string, container: PodContainer, given: readonly GivenFile[]): DeviceUse {
+  #buildDeviceUse(pod: Pod, name: string, container: PodContainer, given: readonly GivenFile[]): DeviceUse {
     const device = this.#watch.get(name);
     return {
       given,
-      current: this.#current(pod, name),
-      departure: device && this.#watch.departureOf(device),
+      current: this.#currentFiles(pod, name),
+      departure: device && this.#watch.lastDeparture(device),
       startedAtMs: container.startedAtMs ?? container.createdAtMs,
-      resets: recordOf(container).resets,
+      resets: readDevicesLabel(container).resets,
     };
   }
 
-  #warn(pod: Pod, { name }: Container, problem: Problem): void {
+  #warnOnce(pod: Pod, { name }: Container, problem: Problem): void {
     const { message } = problem;
-    const { warnings } = this.#stateOf(pod.metadata.uid ?? "");
+    const { warnings } = this.#ensurePodState(pod.metadata.uid ?? "");
     if (warnings.get(name) === message) return;
     warnings.set(name, message);
     this.#options.reporter.events.record(pod, "Warning", eventReasonOf(problem), message, name);
   }
 
-  #stateOf(uid: string): PodState {
+  #ensurePodState(uid: string): PodState {
     const state = this.#pods.get(uid) ?? { held: new Set(), resets: new Map(), warnings: new Map() };
     this.#pods.set(uid, state);
     return state;
@@ -283,6 +298,6 @@ export class DeviceWork {
   }
 }
 
-function recordOf({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
+function readDevicesLabel({ labels }: RuntimeContainer): z.infer<typeof recordSchema> {
   return jsonAs(recordSchema, labels[devicesLabel]) ?? { resets: 0, given: [] };
 }

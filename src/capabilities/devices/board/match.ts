@@ -44,6 +44,6 @@ export interface GivenFile extends DeviceFile {
   readonly target: string;
 }
 
-export function givenFiles({ files, place }: Match, ownPlace = place): readonly GivenFile[] {
+export function filesForContainer({ files, place }: Match, ownPlace = place): readonly GivenFile[] {
   return Array.from(files, ([below, file]) => ({ ...file, target: below === "" ? ownPlace : `${ownPlace}/${below}` }));
 }

@@ -47,7 +47,7 @@ export interface RunningUse extends DeviceUse {
 /** `giveUp`: the container runs on without its device, because another one would only cause another reset. */
 export type RunningDecision = "keep" | "giveUp" | "replaced" | "unplugged" | "replugged";
 
-export function planRunning(use: RunningUse): RunningDecision {
+export function planRunningContainer(use: RunningUse): RunningDecision {
   const { given, current, departure } = use;
   if (use.isIntact) return "keep";
   if (use.isNumberTaken) return "replaced";
@@ -57,8 +57,8 @@ export function planRunning(use: RunningUse): RunningDecision {
     given.some((old) => old.target === target && old.number === number),
   );
   // A program that has not reset the device itself may never open it again.
-  if (canOpen) return use.isRestarted && departure !== undefined && !leftAtStart(use) ? "replugged" : "keep";
-  const resets = departure === undefined ? use.resets + 1 : resetsAfter(use);
+  if (canOpen) return use.isRestarted && departure !== undefined && !leftSoonAfterStart(use) ? "replugged" : "keep";
+  const resets = departure === undefined ? use.resets + 1 : nextResetCount(use);
   return resets > resetsMax ? "giveUp" : "replugged";
 }
 
@@ -68,10 +68,10 @@ export interface Successor {
   readonly resets: number;
 }
 
-/** For a container that has ended, and whose devices are all there. */
-export function planSuccessor(uses: readonly DeviceUse[]): Successor {
+/** Plans the restart of a container that has ended and whose devices are all present. */
+export function planNextContainer(uses: readonly DeviceUse[]): Successor {
   const replugged = uses.filter(isReplugged);
-  const resets = Math.max(0, ...replugged.map(resetsAfter));
+  const resets = Math.max(0, ...replugged.map(nextResetCount));
   return { isAtOnce: replugged.length > 0 && resets <= resetsMax, resets };
 }
 
@@ -81,10 +81,10 @@ function isReplugged({ given, current }: DeviceUse): boolean {
   return !current.every((file) => given.some((old) => isSame(old, file)));
 }
 
-function leftAtStart({ departure, startedAtMs }: DeviceUse): boolean {
+function leftSoonAfterStart({ departure, startedAtMs }: DeviceUse): boolean {
   return departure !== undefined && departure.atMs - startedAtMs < startingMs;
 }
 
-function resetsAfter(use: DeviceUse): number {
-  return leftAtStart(use) && (use.departure?.absentMs ?? 0) < resetMsMax ? use.resets + 1 : 0;
+function nextResetCount(use: DeviceUse): number {
+  return leftSoonAfterStart(use) && (use.departure?.absentMs ?? 0) < resetMsMax ? use.resets + 1 : 0;
 }

@@ -1,14 +1,14 @@
 /** Why a container does not get its device, with the remedy. Pure. */
 
 import type { Problem } from "../../../agent/pod/container-status.ts";
-import { type DeviceSpec, matchText } from "../contract/device.ts";
-import { unusableText } from "../contract/device-access.ts";
+import { type DeviceSpec, describeDeviceMatch } from "../contract/device.ts";
+import { notOfferedMessage } from "../contract/device-access.ts";
 import type { Match } from "./match.ts";
 import { resetsMax } from "./plan.ts";
 
 const configReason = "CreateContainerConfigError";
 
-export function refused(message: string): Problem {
+export function configProblem(message: string): Problem {
   return { reason: configReason, message };
 }
 
@@ -16,31 +16,31 @@ export function eventReasonOf({ reason }: Problem): string {
   return reason === configReason ? "Failed" : reason;
 }
 
-export function samePath(target: string): Problem {
-  return refused(
+export function pathConflictProblem(target: string): Problem {
+  return configProblem(
     `two Devices would appear as ${target}: give one of them another path with the pod's annotation devices.bramble.io/NAME`,
   );
 }
 
-export function inUse(name: string, node: string): Problem {
+export function deviceInUseProblem(name: string, node: string): Problem {
   return {
     reason: "DeviceInUse",
     message: `another pod on ${node} has the Device ${name}: end that pod, or set spec.shared of the Device if several programs can use it at once`,
   };
 }
 
-export function missing(name: string, spec: DeviceSpec, { unusable }: Match, node: string): Problem {
+export function deviceMissingProblem(name: string, spec: DeviceSpec, { unusable }: Match, node: string): Problem {
   const cause =
     unusable === undefined
-      ? `the Device ${name} (${matchText(spec)}) is not plugged into ${node}`
-      : `${unusableText(name)}: ${unusable}`;
+      ? `the Device ${name} (${describeDeviceMatch(spec)}) is not plugged into ${node}`
+      : `${notOfferedMessage(name)}: ${unusable}`;
   return {
     reason: "DeviceMissing",
     message: `${cause}. The container starts when the device is there; "bramble devices" shows what is plugged in`,
   };
 }
 
-export function keepsResetting(name: string): Problem {
+export function repeatedResetProblem(name: string): Problem {
   return {
     reason: "DeviceKeepsResetting",
     message: `the Device ${name} came back under another number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,

@@ -14,8 +14,14 @@ import { successBody } from "../../../client/reply.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { boardDevicesSchema, devicesPath, identityText, isWorthListing, namesOf } from "../contract/board-devices.ts";
-import { type Device, deviceResource, matchText, pluggedCondition } from "../contract/device.ts";
+import {
+  boardDevicesSchema,
+  devicesPath,
+  formatUsbIdentity,
+  isWorthListing,
+  matchingDeviceNames,
+} from "../contract/board-devices.ts";
+import { type Device, describeDeviceMatch, deviceResource, pluggedCondition } from "../contract/device.ts";
 import { devicePath, deviceResourceName } from "../contract/device-names.ts";
 import { type NamingFlags, planNaming, type Sighting } from "./plan.ts";
 
@@ -43,7 +49,7 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
   )
     .option("--board <name>", "only those of this board")
     .addOption(formatOption())
-    .action(async (flags: ListFlags) => list(await actions.connect(flags), flags, io));
+    .action(async (flags: ListFlags) => printDeviceList(await actions.connect(flags), flags, io));
   administratorOptions(devices.command("name").description("make a Device, which pods can ask for without privileges"))
     .argument("<name>", "as in zigbee", nameValue("the name"))
     .argument("<path>", "as `bramble devices` shows it, or another file or folder below /dev")
@@ -53,12 +59,12 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     .option("--anywhere", "accept it in any port of any board, also without a serial number")
     .option("--replace", "give an existing name to this device, as after buying a new stick")
     .action(async (name: string, path: string, flags: NameFlags) =>
-      giveName(await actions.connect(flags), name, path, flags, io),
+      createOrUpdateDevice(await actions.connect(flags), name, path, flags, io),
     );
 }
 
 /** Warns of each board that does not answer. Throws if that board is `needed`. */
-async function askBoards(
+async function fetchPluggedDevices(
   { api }: FleetConnection,
   boards: readonly string[],
   needed: string | undefined,
@@ -88,14 +94,18 @@ async function boardNames(client: ApiClient, named: string | undefined): Promise
   throw new UsageError(`the fleet has no board ${JSON.stringify(named)}: see \`bramble get nodes\``);
 }
 
-async function list(connection: FleetConnection, { board, output }: ListFlags, io: CliContext): Promise<void> {
+async function printDeviceList(
+  connection: FleetConnection,
+  { board, output }: ListFlags,
+  io: CliContext,
+): Promise<void> {
   const client = new ApiClient(connection.api);
   const boards = (await boardNames(client, board)).filter((name) => (board ?? name) === name);
   const [all, { items: named }] = await Promise.all([
-    askBoards(connection, boards, board, io),
+    fetchPluggedDevices(connection, boards, board, io),
     client.list(deviceResource),
   ]);
-  const sightings = all.map((one) => ({ ...one, names: namesOf(one, one.board, named) }));
+  const sightings = all.map((one) => ({ ...one, names: matchingDeviceNames(one, one.board, named) }));
   if (output === "json") return io.out(`${JSON.stringify(sightings, null, 2)}\n`);
   const onBoard = Map.groupBy(all, (one) => one.board);
   const rows = [
@@ -107,11 +117,11 @@ async function list(connection: FleetConnection, { board, output }: ListFlags, i
         one.type,
         one.names.join(",") || "-",
         one.description || "-",
-        identityText(one),
+        formatUsbIdentity(one),
       ]),
     ...named
       .filter(({ metadata }) => !sightings.some(({ names }) => names.includes(metadata.name)))
-      .flatMap(unlistedRows),
+      .flatMap(unlistedDeviceRows),
   ].filter(([own]) => board === undefined || own === board || own === "-");
   if (rows.length === 0) return io.out("No devices were found.\n");
   io.out(
@@ -122,14 +132,14 @@ async function list(connection: FleetConnection, { board, output }: ListFlags, i
   if (named.length === 0) io.out("\nTo let pods use one of them: bramble devices name NAME PATH\n");
 }
 
-/** For a Device that is missing, or is of a type that boards do not list. */
-function unlistedRows({ metadata: { name }, spec, status }: Device): string[][] {
+/** Builds table rows for a Device that is missing, or whose type boards do not list. */
+function unlistedDeviceRows({ metadata: { name }, spec, status }: Device): string[][] {
   if (status.nodes !== undefined) return status.nodes.map((board) => [board, spec.path ?? "-", "other", name, "-"]);
-  const cause = findCondition(status.conditions, pluggedCondition)?.message ?? matchText(spec);
+  const cause = findCondition(status.conditions, pluggedCondition)?.message ?? describeDeviceMatch(spec);
   return [[spec.nodeName ?? "-", "-", "missing", name, cause]];
 }
 
-async function giveName(
+async function createOrUpdateDevice(
   connection: FleetConnection,
   name: string,
   typed: string,
@@ -140,14 +150,14 @@ async function giveName(
   const wrong = devicePath(path);
   if (wrong !== undefined) throw new UsageError(`the path ${JSON.stringify(typed)} ${wrong}`);
   const client = new ApiClient(connection.api);
-  const all = await askBoards(connection, await boardNames(client, flags.board), flags.board, io);
+  const all = await fetchPluggedDevices(connection, await boardNames(client, flags.board), flags.board, io);
   const { spec: match, sighting, note } = planNaming(path, all, flags);
   const { items: named } = await client.list(deviceResource);
   const known = named.find(({ metadata }) => metadata.name === name);
-  const names = sighting === undefined ? [] : namesOf(sighting, sighting.board, named);
+  const names = sighting === undefined ? [] : matchingDeviceNames(sighting, sighting.board, named);
   if (known !== undefined && flags.replace !== true && !names.includes(name) && known.spec.path !== path)
     throw new UsageError(
-      `the Device ${name} exists, and is ${oneLine(matchText(known.spec))}: choose another name, or add --replace`,
+      `the Device ${name} exists, and is ${oneLine(describeDeviceMatch(known.spec))}: choose another name, or add --replace`,
     );
   const spec = {
     ...match,
@@ -169,15 +179,15 @@ async function giveName(
     );
   if (sighting === undefined)
     io.err(`Warning: no board lists ${oneLine(path)}; \`bramble get devices\` shows whether one has it\n`);
-  io.out(namedText(device, note));
+  io.out(describeNamedDevice(device, note));
 }
 
-function namedText({ metadata: { name }, spec }: Device, note: string): string {
+function describeNamedDevice({ metadata: { name }, spec }: Device, note: string): string {
   const isKernelPath = spec.usb?.type === "usb" || spec.usb?.type === "sound";
   const place = isKernelPath ? "under the same paths as the board" : `as ${spec.path ?? `/dev/${name}`}`;
   const who = spec.namespaces.includes("*") ? "any namespace" : `the namespace ${spec.namespaces.join(" or ")}`;
   return [
-    oneLine(`The Device ${name} is ${matchText(spec)}. ${note}`),
+    oneLine(`The Device ${name} is ${describeDeviceMatch(spec)}. ${note}`),
     `A container in ${who} sees it ${place} if it has:`,
     "",
     `    resources: {limits: {${deviceResourceName(name)}: 1}}`,

@@ -39,7 +39,11 @@ export interface NamedDevice {
 }
 
 /** The names of the Devices that match this plugged device. */
-export function namesOf(plugged: PluggedDevice, board: string, devices: readonly NamedDevice[]): readonly string[] {
+export function matchingDeviceNames(
+  plugged: PluggedDevice,
+  board: string,
+  devices: readonly NamedDevice[],
+): readonly string[] {
   return devices.flatMap(({ metadata, spec: { usb, path = "", nodeName = board } }) => {
     const isMatch =
       usb === undefined
@@ -49,14 +53,14 @@ export function namesOf(plugged: PluggedDevice, board: string, devices: readonly
   });
 }
 
-/** Programs rarely need libusb for a device that the kernel offers in a better form. */
+/** False for a raw USB device that also has a serial, video or similar file: programs rarely need libusb then. */
 export function isWorthListing({ type, usb }: PluggedDevice, onBoard: readonly PluggedDevice[]): boolean {
   const isBetter = (other: PluggedDevice) => other.usb?.port === usb?.port && !["usb", "hid"].includes(other.type);
   return type !== "usb" || !onBoard.some(isBetter);
 }
 
 /** `10c4:ea60, serial number 0001`, or with the port if it has no serial number; empty for a device that is built in. */
-export function identityText({ usb }: PluggedDevice): string {
+export function formatUsbIdentity({ usb }: PluggedDevice): string {
   if (usb === undefined) return "";
   return `${usb.vendor}:${usb.product}, ${usb.serial === undefined ? `port ${usb.port}` : `serial number ${usb.serial}`}`;
 }

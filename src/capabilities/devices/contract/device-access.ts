@@ -3,7 +3,7 @@ import type { DeviceSpec } from "./device.ts";
 import { everyNamespace } from "./device-names.ts";
 
 /** Why pods of the namespace cannot have the Device, with the remedy. `spec` is undefined if there is none of that name. */
-export function deviceRefusal(name: string, spec: DeviceSpec | undefined, namespace: string): string | undefined {
+export function whyDeviceRefused(name: string, spec: DeviceSpec | undefined, namespace: string): string | undefined {
   if (spec === undefined)
     return `there is no Device ${name}: find the device with "bramble devices", and name it with "bramble devices name ${name} PATH"`;
   if (spec.namespaces.includes(namespace) || spec.namespaces.includes(everyNamespace)) return undefined;
@@ -33,9 +33,9 @@ export function matchesUsb(
   );
 }
 
-/** The reason of a board's fault. Its message names each Device with `unusableText`. */
+/** The reason of a board's fault. Its message names each Device with `notOfferedMessage`. */
 export const unusableReason = "DeviceUnusable";
 
-export function unusableText(name: string): string {
+export function notOfferedMessage(name: string): string {
   return `the Device ${name} is not offered`;
 }

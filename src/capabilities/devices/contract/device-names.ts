@@ -3,7 +3,7 @@ import type { TextRule } from "../../../api/validation/names.ts";
 
 export const devicePrefix = "devices.bramble.io/";
 
-/** In `spec.namespaces` of a Device. */
+/** The wildcard in `spec.namespaces` of a Device. */
 export const everyNamespace = "*";
 
 /** The extended resource that a container asks for: `devices.bramble.io/zigbee: 1` among its limits. */

@@ -82,7 +82,7 @@ const deviceSchema = define(
 export type Device = z.infer<typeof deviceSchema>;
 
 /** `USB 10c4:ea60, serial number "0001"`, or the path. */
-export function matchText({ usb, path }: DeviceSpec): string {
+export function describeDeviceMatch({ usb, path }: DeviceSpec): string {
   if (usb === undefined) return path ?? "";
   return [
     usb.vendor === undefined ? "USB" : `USB ${usb.vendor}:${usb.product ?? "*"}`,
@@ -117,7 +117,7 @@ export const deviceResource: Resource<Device> = defineResource<Device>({
       cell: ({ spec }) => spec.namespaces.join(",") || "<none>",
     },
     ageColumn,
-    { name: "Match", description: "How boards recognize it.", cell: ({ spec }) => matchText(spec) },
+    { name: "Match", description: "How boards recognize it.", cell: ({ spec }) => describeDeviceMatch(spec) },
     {
       name: "Message",
       wide: true,

@@ -11,14 +11,14 @@ export function isDeviceResource(name: string): boolean {
 }
 
 /** The names of the Devices of which there is at least one in `amounts`. */
-function devicesIn(amounts: Amounts = {}): readonly string[] {
+function deviceNamesInResources(amounts: Amounts = {}): readonly string[] {
   return Object.keys(amounts).flatMap((name) =>
     isDeviceResource(name) && quantityValue(amounts[name] ?? "0") > 0 ? name.slice(devicePrefix.length) : [],
   );
 }
 
 export function devicesOfContainer({ resources: { limits, requests } }: Container): readonly string[] {
-  return devicesIn({ ...limits, ...requests });
+  return deviceNamesInResources({ ...limits, ...requests });
 }
 
 export function devicesOfPod({

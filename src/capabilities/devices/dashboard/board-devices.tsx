@@ -9,10 +9,10 @@ import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import {
   boardDevicesSchema,
   devicesPath,
-  identityText,
+  formatUsbIdentity,
   isWorthListing,
+  matchingDeviceNames,
   type NamedDevice,
-  namesOf,
 } from "../contract/board-devices.ts";
 
 export const devicesDashboard: DashboardExtension = { sections: { boardHardware: BoardDevices } };
@@ -45,7 +45,7 @@ function BoardDevices({ node }: { readonly node: string }) {
   return (
     <section class="card" aria-labelledby="plugged">
       <h2 id="plugged">Devices for pods</h2>
-      <Asked node={node} />
+      <PolledDeviceTable node={node} />
     </section>
   );
 }
@@ -55,23 +55,23 @@ type Row = Awaited<ReturnType<typeof readDevices>>[number];
 async function readDevices(api: KubeApi, node: string) {
   const [{ body }, named] = await Promise.all([
     api.ask({ method: "GET", path: devicesPath(node), timeoutMs: answerMsMax }),
-    readNamed(api),
+    readDeviceObjects(api),
   ]);
   const { devices } = boardDevicesSchema.parse(body);
   return devices
-    .map((device) => ({ ...device, names: named && namesOf(device, node, named) }))
+    .map((device) => ({ ...device, names: named && matchingDeviceNames(device, node, named) }))
     .filter((device) => device.names?.length || isWorthListing(device, devices));
 }
 
-/** Undefined if the Devices cannot be read, such as without the permission. */
-function readNamed(api: KubeApi): Promise<readonly NamedDevice[] | undefined> {
+/** Lists the Device objects. Returns undefined if that fails, for example without permission. */
+function readDeviceObjects(api: KubeApi): Promise<readonly NamedDevice[] | undefined> {
   return api.ask({ method: "GET", path: "/apis/bramble.io/v1/devices" }).then(
     ({ body }) => namedSchema.parse(body).items,
     () => undefined,
   );
 }
 
-function Asked({ node }: { readonly node: string }) {
+function PolledDeviceTable({ node }: { readonly node: string }) {
   const answer = useAnswer((api) => readDevices(api, node), node, everyMs);
   return <Answered answer={answer}>{(rows) => <DeviceTable node={node} rows={rows} />}</Answered>;
 }
@@ -80,7 +80,7 @@ const columns: readonly (readonly [words: string, cell: (row: Row) => string])[]
   ["Type", ({ type }) => type],
   ["Name", ({ names }) => names?.join(", ") ?? "unknown"],
   ["Description", ({ description }) => description],
-  ["USB", identityText],
+  ["USB", formatUsbIdentity],
 ];
 
 function DeviceTable({ node, rows }: { readonly node: string; readonly rows: readonly Row[] }) {

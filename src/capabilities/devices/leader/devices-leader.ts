@@ -3,14 +3,14 @@ import type { ControllerExtension } from "../../../controllers/controller-extens
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { deviceResource } from "../contract/device.ts";
 import { deviceController } from "./reconcile.ts";
-import { deviceAdvice, refusedDevice } from "./scheduling.ts";
+import { deviceAdvice, findDeviceRefusal } from "./scheduling.ts";
 export function devicesLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const devices = context.informers.for(deviceResource);
   return {
     controllers: [deviceController(context)],
     scheduling: {
       retriesOn: [deviceResource],
-      whyWaits: (pod) => refusedDevice(pod, devices.cache),
+      whyWaits: (pod) => findDeviceRefusal(pod, devices.cache),
       advice: (pod, fleet) => deviceAdvice(pod, devices.cache, fleet),
     },
   };

@@ -9,12 +9,12 @@ export const devicesTelemetry: TelemetryExtension = ({ follow }) => {
   const devices = follow(deviceResource);
   return {
     findInFleet(found) {
-      for (const device of devices.values()) found.note(`device.${device.metadata.name}`, missingDevice(device));
+      for (const device of devices.values()) found.note(`device.${device.metadata.name}`, missingDeviceWarning(device));
     },
   };
 };
 
-function missingDevice({ metadata: { name }, spec, status }: Device): Trouble | undefined {
+function missingDeviceWarning({ metadata: { name }, spec, status }: Device): Trouble | undefined {
   const condition = findCondition(status.conditions, pluggedCondition);
   if (condition?.reason !== missingReason) return undefined;
   const command = "bramble devices";

@@ -3,8 +3,8 @@ import { nodeSchema } from "../../../api/kinds/node.ts";
 import { podSchema } from "../../../api/kinds/pod.ts";
 import { healthAnnotation, healthText } from "../../../api/rules/board-health.ts";
 import { deviceResource } from "../contract/device.ts";
-import { unusableReason, unusableText } from "../contract/device-access.ts";
-import { planDeviceStatus, planMoves } from "./plan.ts";
+import { notOfferedMessage, unusableReason } from "../contract/device-access.ts";
+import { planDeviceStatus, planPodMoves } from "./plan.ts";
 
 const amounts = { "devices.bramble.io/zigbee": "1" };
 const now = "2026-01-01T00:00:00Z";
@@ -39,7 +39,7 @@ const pod = (name: string, spec: object = {}) =>
   });
 
 function moves(boards: readonly string[], pods = [pod("web")], named = device()): readonly string[] {
-  return planMoves(named, {
+  return planPodMoves(named, {
     nodes: boards.map((words) => board(words)),
     pods,
     podsOn: (node) => pods.filter(({ spec }) => spec.nodeName === node),
@@ -78,7 +78,7 @@ it("says where a device is, or why it is nowhere", () => {
   expect(said(board("a"), board("b has"))).toBe("plugged into b");
   expect(said(board("a"))).toBe('no board has USB 10c4:ea60, serial number "A"');
   expect(said(board("a away has"))).toBe("last seen on a, which is not ready");
-  const message = `${unusableText("other")}: no; ${unusableText("zigbee")}: 2 devices match it`;
+  const message = `${notOfferedMessage("other")}: no; ${notOfferedMessage("zigbee")}: 2 devices match it`;
   const health = healthText([
     { part: "devices", reason: unusableReason, message, remedy: "", condition: "Degraded", since: now },
   ]);

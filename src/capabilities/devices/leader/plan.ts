@@ -11,20 +11,21 @@ import { matchesNodeSelectorAndAffinity } from "../../../api/rules/scheduling/no
 import { otherAllocatable } from "../../../api/rules/scheduling/resource-demand.ts";
 import { hasSpace } from "../../../api/rules/scheduling/shortages.ts";
 import { toleratesTaints } from "../../../api/rules/scheduling/taints.ts";
-import { type Device, matchText, missingReason, pluggedCondition } from "../contract/device.ts";
-import { unusableReason, unusableText } from "../contract/device-access.ts";
+import { type Device, describeDeviceMatch, missingReason, pluggedCondition } from "../contract/device.ts";
+import { notOfferedMessage, unusableReason } from "../contract/device-access.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
 const isReady = (node: Node) => isConditionTrue(node.status.conditions, "Ready");
-const offers = (node: Node, { metadata }: Device) => otherAllocatable(node, deviceResourceName(metadata.name)) > 0;
-const namesOf = (nodes: readonly Node[]) => nodes.map(({ metadata }) => metadata.name).sort();
+const offersDevice = (node: Node, { metadata }: Device) =>
+  otherAllocatable(node, deviceResourceName(metadata.name)) > 0;
+const sortedNodeNames = (nodes: readonly Node[]) => nodes.map(({ metadata }) => metadata.name).sort();
 
 export function planDeviceStatus(device: Device, nodes: readonly Node[], now: string): Device["status"] {
-  const boards = namesOf(nodes.filter((node) => isReady(node) && offers(node, device)));
+  const boards = sortedNodeNames(nodes.filter((node) => isReady(node) && offersDevice(node, device)));
   const found =
     boards.length === 0
-      ? { status: "False" as const, ...absenceCause(device, nodes) }
+      ? { status: "False" as const, ...explainDeviceAbsence(device, nodes) }
       : {
           status: "True" as const,
           reason: "Found",
@@ -34,21 +35,24 @@ export function planDeviceStatus(device: Device, nodes: readonly Node[], now: st
   return { ...(boards.length > 0 && { nodes: boards }), conditions };
 }
 
-function absenceCause(device: Device, nodes: readonly Node[]): { readonly reason: string; readonly message: string } {
+function explainDeviceAbsence(
+  device: Device,
+  nodes: readonly Node[],
+): { readonly reason: string; readonly message: string } {
   const { metadata, spec } = device;
   for (const node of nodes) {
     const row = healthOf(node).find(({ reason }) => reason === unusableReason);
-    const cause = row?.message.split("; ").find((text) => text.startsWith(`${unusableText(metadata.name)}:`));
+    const cause = row?.message.split("; ").find((text) => text.startsWith(`${notOfferedMessage(metadata.name)}:`));
     if (cause !== undefined) return { reason: unusableReason, message: `on ${node.metadata.name}, ${cause}` };
   }
-  const [offline] = namesOf(nodes.filter((node) => !isReady(node) && offers(node, device)));
+  const [offline] = sortedNodeNames(nodes.filter((node) => !isReady(node) && offersDevice(node, device)));
   if (offline !== undefined) return { reason: "BoardNotReady", message: `last seen on ${offline}, which is not ready` };
   const { nodeName } = spec;
-  if (nodeName !== undefined && !namesOf(nodes).includes(nodeName))
+  if (nodeName !== undefined && !sortedNodeNames(nodes).includes(nodeName))
     return { reason: missingReason, message: `the fleet has no board ${nodeName}` };
   return {
     reason: missingReason,
-    message: `${nodeName === undefined ? "no board has" : `${nodeName} does not have`} ${matchText(spec)}`,
+    message: `${nodeName === undefined ? "no board has" : `${nodeName} does not have`} ${describeDeviceMatch(spec)}`,
   };
 }
 
@@ -67,32 +71,32 @@ export interface Move {
 }
 
 /** The pods whose board has lost the device, and whose successor can run on a board that has it. */
-export function planMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
-  const asks = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
-  const live = pods.filter((pod) => asks(pod) && !isTerminating(pod) && !isPodFinished(pod));
+export function planPodMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
+  const requestsDevice = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
+  const live = pods.filter((pod) => requestsDevice(pod) && !isTerminating(pod) && !isPodFinished(pod));
   // The scheduler is about to give the device to the pending pod.
   if (!device.spec.shared && live.some((pod) => pod.spec.nodeName === undefined && fitsSomewhere(pod))) return [];
   function fitsSomewhere(pod: Pod): boolean {
-    return nodes.some((node) => fits(pod, node, podsOn(node.metadata.name)));
+    return nodes.some((node) => podFitsNode(pod, node, podsOn(node.metadata.name)));
   }
   const moves: Move[] = [];
   for (const pod of live) {
     const own = nodes.find(({ metadata }) => metadata.name === pod.spec.nodeName);
     // An offline board cannot report the loss. But a device with a serial number can be on only one board.
     const isLost =
-      own !== undefined && (!offers(own, device) || (!isReady(own) && device.spec.usb?.serial !== undefined));
+      own !== undefined && (!offersDevice(own, device) || (!isReady(own) && device.spec.usb?.serial !== undefined));
     if (!isLost || claimsOfPod(pod).length > 0 || !isReplacedFreely(pod)) continue;
-    const othersOn = (node: string) => [
+    const podsAfterMoves = (node: string) => [
       ...podsOn(node),
       ...moves.flatMap((move) => (move.to === node ? move.pod : [])),
     ];
-    const target = nodes.find((node) => node !== own && fits(pod, node, othersOn(node.metadata.name)));
+    const target = nodes.find((node) => node !== own && podFitsNode(pod, node, podsAfterMoves(node.metadata.name)));
     if (target !== undefined) moves.push({ pod, to: target.metadata.name });
   }
   return moves;
 }
 
-function fits(pod: Pod, node: Node, pods: readonly Pod[]): boolean {
+function podFitsNode(pod: Pod, node: Node, pods: readonly Pod[]): boolean {
   const others = pods.filter((other) => !isPodFinished(other));
   return (
     isReady(node) &&

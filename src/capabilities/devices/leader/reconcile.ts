@@ -20,11 +20,11 @@ import { StatusWriter } from "../../../controllers/status-writer.ts";
 import { deviceResource } from "../contract/device.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
-import { type Move, planDeviceStatus, planMoves } from "./plan.ts";
+import { type Move, planDeviceStatus, planPodMoves } from "./plan.ts";
 
 /** Boards need this time to find a new Device. Until then the Device does not count as missing. */
 const searchMs = 3_000;
-/** The pod has lost its device, and a StatefulSet's next pod waits for its end. */
+/** The grace period is short: the pod has lost its device, and a StatefulSet's next pod waits for it to end. */
 const graceSecondsMax = 5;
 
 export function deviceController(context: ControllerContext): Controller {
@@ -53,13 +53,13 @@ export function deviceController(context: ControllerContext): Controller {
     firstSeenMs.set(name, firstSeenMs.get(name) ?? clock.monotonicMs());
     const delayMs = (firstSeenMs.get(name) ?? 0) + searchMs - clock.monotonicMs();
     if (status.nodes === undefined && delayMs > 0) return { kind: "after", delayMs };
-    const moves = planMoves(device, {
+    const moves = planPodMoves(device, {
       nodes: boards,
       pods: Array.from(pods.cache.values()).filter((pod) => podDemand(pod).others.has(deviceResourceName(name))),
       podsOn: (node) => podsByNode.get(node),
       isReplacedFreely,
     });
-    for (const move of moves) await follow(name, move, signal);
+    for (const move of moves) await evictPodForMove(name, move, signal);
     return writer.write(device, status, undefined, signal);
   }
 
@@ -70,7 +70,7 @@ export function deviceController(context: ControllerContext): Controller {
     });
   }
 
-  async function follow(name: string, { pod, to }: Move, signal: AbortSignal): Promise<void> {
+  async function evictPodForMove(name: string, { pod, to }: Move, signal: AbortSignal): Promise<void> {
     const message = `The Device ${name} has left ${pod.spec.nodeName}, and ${to} has it: replacing the pod`;
     const gracePeriodSeconds = Math.max(1, Math.min(pod.spec.terminationGracePeriodSeconds, graceSecondsMax));
     await endPod(context, pod, disruption("DeletionByDeviceController", message), { gracePeriodSeconds }, signal);

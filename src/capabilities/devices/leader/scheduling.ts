@@ -3,8 +3,8 @@
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { otherAllocatable, podDemand } from "../../../api/rules/scheduling/resource-demand.ts";
 import type { Candidate } from "../../../scheduler/candidate.ts";
-import { type Device, matchText } from "../contract/device.ts";
-import { deviceRefusal } from "../contract/device-access.ts";
+import { type Device, describeDeviceMatch } from "../contract/device.ts";
+import { whyDeviceRefused } from "../contract/device-access.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
@@ -13,11 +13,11 @@ interface Devices {
 }
 
 /** A pod without permission is not scheduled: it would keep the device from permitted pods, or even preempt them. */
-export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
+export function findDeviceRefusal(pod: Pod, devices: Devices): string | undefined {
   if (podDemand(pod).others.size === 0) return undefined;
   const { namespace = "" } = pod.metadata;
   return devicesOfPod(pod.spec)
-    .map((name) => deviceRefusal(name, devices.get(name)?.spec, namespace))
+    .map((name) => whyDeviceRefused(name, devices.get(name)?.spec, namespace))
     .find(Boolean);
 }
 
@@ -25,18 +25,22 @@ export function refusedDevice(pod: Pod, devices: Devices): string | undefined {
 export function deviceAdvice(pod: Pod, devices: Devices, fleet: readonly Candidate[]): readonly string[] {
   return devicesOfPod(pod.spec).flatMap((name) => {
     const device = devices.get(name);
-    return (device && adviceOn(device, pod, fleet)) ?? [];
+    return (device && adviceForDevice(device, pod, fleet)) ?? [];
   });
 }
 
-function adviceOn({ metadata: { name }, spec }: Device, pod: Pod, fleet: readonly Candidate[]): string | undefined {
+function adviceForDevice(
+  { metadata: { name }, spec }: Device,
+  pod: Pod,
+  fleet: readonly Candidate[],
+): string | undefined {
   const resource = deviceResourceName(name);
-  const amountOf = (one: Pod) => podDemand(one).others.get(resource) ?? 0;
+  const requestedAmount = (one: Pod) => podDemand(one).others.get(resource) ?? 0;
   const boards = fleet.filter(({ node }) => otherAllocatable(node, resource) > 0);
   if (boards.length === 0)
-    return `No board offers the Device ${name} (${matchText(spec)}): plug it in, or see "bramble devices".`;
+    return `No board offers the Device ${name} (${describeDeviceMatch(spec)}): plug it in, or see "bramble devices".`;
   if (spec.shared) return undefined;
-  if (amountOf(pod) > 1) return `The Device ${name} is not shared: ask for 1 of it, in one container.`;
-  if (!boards.every(({ pods }) => pods.some((other) => amountOf(other) > 0))) return undefined;
+  if (requestedAmount(pod) > 1) return `The Device ${name} is not shared: ask for 1 of it, in one container.`;
+  if (!boards.every(({ pods }) => pods.some((other) => requestedAmount(other) > 0))) return undefined;
   return `Another pod has the Device ${name}: end that pod. If it is an older one of the same Deployment, set strategy.type to Recreate.`;
 }

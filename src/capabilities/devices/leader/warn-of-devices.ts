@@ -6,7 +6,7 @@ import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
-import { deviceRefusal } from "../contract/device-access.ts";
+import { whyDeviceRefused } from "../contract/device-access.ts";
 import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
@@ -30,7 +30,7 @@ export const warnOfDevices: MutatingStep = ({ fleet }, { resource, subresource, 
   return readCollection(fleet, deviceResource, undefined).then((stored) => {
     for (const name of names) {
       const device = stored.find((found) => found.object.metadata.name === name)?.object as Device | undefined;
-      const refusal = deviceRefusal(name, device?.spec, namespace);
+      const refusal = whyDeviceRefused(name, device?.spec, namespace);
       if (refusal !== undefined) warn(`pods wait, because ${refusal}`);
       const path = ownValue(metadata?.annotations, devicePathAnnotation(name));
       const wrong = path === undefined ? undefined : devicePath(path);

@@ -18,15 +18,15 @@ export function boardDeviceFiles(root = "/"): DeviceFiles {
   return {
     isSettled,
     changeMark(paths) {
-      const events = attempt(() => readFileSync(join(root, "sys/kernel/uevent_seqnum"), "latin1"));
+      const events = tryOrUndefined(() => readFileSync(join(root, "sys/kernel/uevent_seqnum"), "latin1"));
       // The times of a device's file change with its use.
       const marks = paths.map((path) => {
-        const found = attempt(() => statSync(join(root, path), { throwIfNoEntry: false }));
+        const found = tryOrUndefined(() => statSync(join(root, path), { throwIfNoEntry: false }));
         return found?.isDirectory() ? found.mtimeMs : `${found?.ino} ${found?.birthtimeMs} ${found?.rdev}`;
       });
       return [events, isSettled(), ...marks].join();
     },
-    scan: () => scanDevices(root, (path) => deviceFile(root, path)),
+    scan: () => scanDevices(root, (path) => statDeviceFile(root, path)),
     read: (path) => readPath(root, path),
     async copy({ number }, directory) {
       const path = join(directory, number.replaceAll(" ", "-"));
@@ -38,7 +38,7 @@ export function boardDeviceFiles(root = "/"): DeviceFiles {
   };
 }
 
-function attempt<T>(read: () => T): T | undefined {
+function tryOrUndefined<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch {
@@ -46,8 +46,8 @@ function attempt<T>(read: () => T): T | undefined {
   }
 }
 
-/** Undefined unless the path leads to a device's file in a part of `/dev` that only root can change. */
-async function deviceFile(root: string, path: string): Promise<DeviceFile | undefined> {
+/** Describes the device file at `path`; undefined unless it is in a part of `/dev` that only root can change. */
+async function statDeviceFile(root: string, path: string): Promise<DeviceFile | undefined> {
   const real = await realPath(root, path);
   if (real === undefined || devicePath(real) !== undefined) return undefined;
   const found = await stat(join(root, real), { bigint: true }).catch(() => undefined);
@@ -73,7 +73,7 @@ async function readPath(root: string, path: string): Promise<PathContent> {
     return { type: "unusable", why: `${path} is a link to ${real}, where no device may be taken from` };
   const found = await stat(join(root, real)).catch(() => undefined);
   if (found?.isDirectory() === true) return readFolder(root, real);
-  const file = await deviceFile(root, real);
+  const file = await statDeviceFile(root, real);
   if (file !== undefined) return { type: "file", file };
   return found === undefined || !existsSync(join(root, real))
     ? { type: "missing" }
@@ -90,7 +90,7 @@ async function readFolder(root: string, folder: string): Promise<PathContent> {
       if (files.size > folderFilesMax) return;
       const name = join(below, entry.name);
       if (entry.isDirectory() && depth < folderDepthMax) await walk(name, depth + 1);
-      const file = entry.isDirectory() ? undefined : await deviceFile(root, join(folder, name));
+      const file = entry.isDirectory() ? undefined : await statDeviceFile(root, join(folder, name));
       if (file === undefined) continue;
       if (file.number.startsWith("b") || memoryNumbers.has(file.number)) hasDisks = true;
       else files.set(name, file);

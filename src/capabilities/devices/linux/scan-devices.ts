@@ -37,8 +37,8 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
   for (const [index, number] of numbers.entries()) {
     const directory = resolve(folder, targets[index] ?? ".");
     const type = types.find(([, path]) => path.test(directory))?.[0];
-    if (type === undefined || (await isUseless(type, directory))) continue;
-    const name = /^DEVNAME=(.+)$/m.exec((await attribute(directory, "uevent")) ?? "")?.[1];
+    if (type === undefined || (await shouldSkipDevice(type, directory))) continue;
+    const name = /^DEVNAME=(.+)$/m.exec((await readSysfsAttribute(directory, "uevent")) ?? "")?.[1];
     const file = name === undefined ? undefined : await fileAt(`/dev/${name}`);
     if (file?.number !== `c ${number.replace(":", " ")}`) continue;
     found.push({
@@ -46,15 +46,15 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
       path: file.path,
       links: links.get(file.path) ?? [],
       files: [file],
-      ...(await describe(directory)),
+      ...(await readDeviceIdentity(directory)),
     });
   }
   found.sort((one, other) => byNumbers(one.path, other.path));
-  return Array.from(Map.groupBy(found, groupOf).values(), mergeDevices);
+  return Array.from(Map.groupBy(found, deviceGroupKey).values(), mergeDevices);
 }
 
 /** Files that programs use together are one device. */
-function groupOf({ type, path, usb }: FoundDevice): string {
+function deviceGroupKey({ type, path, usb }: FoundDevice): string {
   if (type === "graphics") return type;
   return type === "sound" || (type === "video" && usb !== undefined) ? `${type} ${usb?.port}` : path;
 }
@@ -67,28 +67,30 @@ function mergeDevices(group: readonly FoundDevice[]): FoundDevice {
   return isFolder ? { ...builtIn, path: dirname(first.path), files } : { ...first, files };
 }
 
-async function isUseless(type: string, directory: string): Promise<boolean> {
+async function shouldSkipDevice(type: string, directory: string): Promise<boolean> {
   // The kernel makes files for serial ports that the board does not have.
-  if (type === "serial") return (await attribute(directory, "type")) === "0";
+  if (type === "serial") return (await readSysfsAttribute(directory, "type")) === "0";
   if (type !== "usb") return false;
   const interfaces = (await readdir(directory).catch(() => [])).filter((name) => usbInterfaceName.test(name));
-  const classes = await Promise.all(interfaces.map((name) => attribute(join(directory, name), "bInterfaceClass")));
+  const classes = await Promise.all(
+    interfaces.map((name) => readSysfsAttribute(join(directory, name), "bInterfaceClass")),
+  );
   return classes.length === 0 || classes.includes(storageClass) || classes.includes(hubClass);
 }
 
-async function describe(directory: string): Promise<{ readonly description: string; readonly usb?: Usb }> {
+async function readDeviceIdentity(directory: string): Promise<{ readonly description: string; readonly usb?: Usb }> {
   const parts = directory.split("/");
   const bus = parts.findIndex((part) => /^usb\d+$/.test(part));
   const device = parts.findLastIndex((part) => usbDeviceName.test(part));
   if (bus < 0 || device < bus) {
     const driver = await readlink(join(directory, "device/driver")).catch(() => "");
-    const name = (await attribute(directory, "name")) ?? (await attribute(dirname(directory), "id"));
+    const name = (await readSysfsAttribute(directory, "name")) ?? (await readSysfsAttribute(dirname(directory), "id"));
     // Newer kernels put a driver of this name between each serial port and its own.
     return { description: name ?? basename(driver).replace(/^port$/, "") };
   }
   const own = parts.slice(0, device + 1).join("/");
   const [vendor = "", product = "", serial, maker, model] = await Promise.all(
-    ["idVendor", "idProduct", "serial", "manufacturer", "product"].map((name) => attribute(own, name)),
+    ["idVendor", "idProduct", "serial", "manufacturer", "product"].map((name) => readSysfsAttribute(own, name)),
   );
   const number = parts[device + 1]?.match(usbInterfaceName)?.[0].replace(/.*\./, "");
   // Not the bus's number, which depends on the order in which drivers load.
@@ -115,7 +117,7 @@ async function linksByTarget(root: string, fileAt: FileAt): Promise<ReadonlyMap<
   return links;
 }
 
-/** Undefined if the sysfs attribute is absent or empty. */
-async function attribute(directory: string, name: string): Promise<string | undefined> {
+/** Returns the attribute's trimmed text, or undefined if it is absent or empty. */
+async function readSysfsAttribute(directory: string, name: string): Promise<string | undefined> {
   return (await readFile(join(directory, name), "utf8").catch(() => "")).trim() || undefined;
 }

@@ -10,11 +10,11 @@ import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
 import { takesAnyArchitecture } from "../contract/architectures.ts";
-import { buildInSlice, loadedImage, shouldAskVoter } from "./choose-build.ts";
+import { findBuildInSlice, loadedImage, shouldAskVoter } from "./choose-build.ts";
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
 
-/** Longer than a voter waits for a registry. */
+/** Timeout for the voter's answer; longer than the voter's own timeout for a registry. */
 const answerMsMax = 10_000;
 
 export interface ImagesExtensionOptions extends Pick<DownloadsOptions, "telemetry"> {
@@ -35,7 +35,7 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
   const downloads = new Downloads({ ...context, telemetry });
   return {
     dropCache,
-    buildOf: buildInSlice,
+    buildOf: findBuildInSlice,
     isDownloading: (pod) => downloads.isUnderWay(pod),
     fingerprint: (pod, slice) =>
       imageUsesOf(pod)
@@ -43,7 +43,7 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
         .flatMap(({ digest, holders }) => [digest, ...holders]),
     beginPull(pull) {
       const download = downloads.begin(pull.pod, pull.containerName, pull.use.image);
-      const requestFor = imageRequests(pull, download, context);
+      const requestFor = imageRequestFactory(pull, download, context);
       return {
         chooseBuild: (named) => chooseBuild(pull, named, questions, context),
         fetch: fetch && ((build) => fetch(requestFor(build), pull.signal)),
@@ -62,7 +62,7 @@ async function chooseBuild(
   questions: BuildQuestions,
   { slice, runtime, imageHistory }: AgentContext,
 ): Promise<ImageBuild | undefined> {
-  const known = buildInSlice(pod, use, slice());
+  const known = findBuildInSlice(pod, use, slice());
   const isPulled = named !== undefined && (named.isFromRegistry === true || imageHistory.isPulled(named.id));
   // The user loaded this image into the engine by hand, so it takes precedence.
   if (named !== undefined && !isPulled && use.policy !== "Always" && known?.origin !== "loaded") return undefined;
@@ -73,10 +73,10 @@ async function chooseBuild(
   const announced = ahead?.nextVersion !== undefined && { nextVersion: ahead.nextVersion };
   // If no voter answers, the board uses its slice or asks the registry itself.
   const answer = await questions.ask({ namespace, name, uid, ...use, ...announced }).catch(() => undefined);
-  return answer?.build ?? buildInSlice(pod, use, slice());
+  return answer?.build ?? findBuildInSlice(pod, use, slice());
 }
 
-function imageRequests(
+function imageRequestFactory(
   { pod, use, credentials, onBytes }: PodPull,
   download: Download,
   { slice, makeSpace }: AgentContext,

@@ -15,7 +15,7 @@ import { Site } from "./site/site.ts";
 import { BlobStore } from "./store/blob-store.ts";
 import { BlobUses } from "./store/blob-uses.ts";
 import { Catalogue } from "./store/catalogue.ts";
-import { type BoardFacts, remainingMs } from "./store/plan.ts";
+import { type BoardFacts, remainingRetentionMs } from "./store/plan.ts";
 import type { UploadLink } from "./upload/upload-link.ts";
 
 export interface Kept {
@@ -68,7 +68,7 @@ export class BoardImages {
   /** The path of a complete blob. The file exists only while the board stores its build. */
   async findBlob(digest: string): Promise<string | undefined> {
     const { store } = this.#board;
-    return (await store.held(digest)).isWhole ? store.pathOf(digest) : undefined;
+    return (await store.statBlob(digest)).isWhole ? store.pathOf(digest) : undefined;
   }
 
   /** Sets the builds that the board stores. Missing ones are fetched in the background; then `onChange` is called. */
@@ -85,7 +85,7 @@ export class BoardImages {
       for (const digest of digests) {
         blobs.add(digest);
         uses.uploaded.delete(digest);
-        if (isWhole) catalogue.note(digest, { keys: [], builds: [build.digest], isCopy: true }, false);
+        if (isWhole) catalogue.addEntry(digest, { keys: [], builds: [build.digest], isCopy: true }, false);
       }
       if (isWhole) {
         whole.push(build.digest);
@@ -100,14 +100,14 @@ export class BoardImages {
   async sweep(facts: BoardFacts): Promise<{ readonly nextMs: number; readonly isEmpty: boolean }> {
     const { store, catalogue, uses, engine, clock } = this.#board;
     const startMs = clock.monotonicMs();
-    await this.#puller.clean();
+    await this.#puller.removeLeftovers();
     const inEngine = new Set((await engine.names()).map((name) => readBuildTag(name)?.digest));
     const left = new Set<string>();
     let nextMs = Number.POSITIVE_INFINITY;
     for (const { digest, isWhole } of await store.list()) {
       const { builds = [], hasCrossed = false, isCopy = false } = catalogue.get(digest) ?? {};
       const isInEngine = builds.some((build) => inEngine.has(build));
-      const waitMs = remainingMs(
+      const waitMs = remainingRetentionMs(
         {
           isWhole,
           isCopy,
@@ -128,8 +128,8 @@ export class BoardImages {
       await store.remove(digest);
       uses.forget(digest);
     }
-    const hasComeMeanwhile = (digest: string) => uses.idleMs(digest) < clock.monotonicMs() - startMs;
-    catalogue.keepOnly((digest) => left.has(digest) || uses.isHeld(digest) || hasComeMeanwhile(digest));
+    const wasUsedDuringSweep = (digest: string) => uses.idleMs(digest) < clock.monotonicMs() - startMs;
+    catalogue.keepOnly((digest) => left.has(digest) || uses.isHeld(digest) || wasUsedDuringSweep(digest));
     await catalogue.save();
     return { nextMs, isEmpty: left.size === 0 && uses.isIdle };
   }

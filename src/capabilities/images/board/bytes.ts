@@ -5,14 +5,14 @@ import type { Blob, Chunks } from "./ports.ts";
 
 const chunkBytes = 256 * 1024;
 
-export const hexOf = (digest: string) => digest.slice("sha256:".length);
+export const digestHex = (digest: string) => digest.slice("sha256:".length);
 
 export const newHash = () => createHash("sha256");
 
-export const digestOf = (hash: Hash) => `sha256:${hash.digest("hex")}`;
+export const finishDigest = (hash: Hash) => `sha256:${hash.digest("hex")}`;
 
-export function blobOf(bytes: Uint8Array): Blob {
-  return { digest: digestOf(newHash().update(bytes)), size: bytes.length };
+export function describeBlob(bytes: Uint8Array): Blob {
+  return { digest: finishDigest(newHash().update(bytes)), size: bytes.length };
 }
 
 /** A part of a file. */
@@ -58,7 +58,7 @@ export async function writeHashed(path: string, chunks: Chunks): Promise<Blob> {
   } finally {
     await file.close();
   }
-  return { digest: digestOf(hash), size };
+  return { digest: finishDigest(hash), size };
 }
 
 /** Reads lines and fixed numbers of bytes from a stream. Each method throws if the stream ends midway. */

@@ -18,7 +18,7 @@ export function loadedImage(slice: SliceView, reference: string): SliceImage | u
 }
 
 /** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
-export function buildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
+export function findBuildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
   const loaded = loadedImage(slice, use.image)?.builds[0];
   if (loaded === undefined && use.policy === "Never") return undefined;
   const pinName = imagePinName(pod, use, loaded ? "loaded" : "pulled");

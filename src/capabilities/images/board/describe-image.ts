@@ -1,6 +1,6 @@
 /** Resolves a tag to a build and its architectures. Writes nothing to disk. */
-import { blobOf, collect } from "./bytes.ts";
-import { architecturesOf, documentBytesMax, parseConfig, parseManifest } from "./manifests.ts";
+import { collect, describeBlob } from "./bytes.ts";
+import { documentBytesMax, linuxArchitectures, parseConfig, parseManifest } from "./manifests.ts";
 import type { Blob, Chunks, Repository } from "./ports.ts";
 
 /** Architectures by digest. Cached because manifest reads are rate-limited, and a CronJob asks on every run. */
@@ -11,25 +11,25 @@ const knownMax = 200;
 export async function describeImage(repository: Repository, version: string, signal: AbortSignal) {
   const { digest, size } = await repository.resolve(version, signal);
   const architectures =
-    known.get(digest) ?? (await architecturesAt(repository, { digest, size }, signal).catch(() => []));
+    known.get(digest) ?? (await readArchitectures(repository, { digest, size }, signal).catch(() => []));
   if (architectures.length === 0) return { digest, size };
   if (known.size >= knownMax) known.clear();
   known.set(digest, architectures);
   return { digest, size, architectures };
 }
 
-async function architecturesAt(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
+async function readArchitectures(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
   const read = async (blob: Blob) => {
-    const bytes = await collect(requireMaxBytes(repository.read(blob, 0, signal), documentBytesMax));
-    if (blobOf(bytes).digest !== blob.digest) throw new Error("a wrong digest");
+    const bytes = await collect(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
+    if (describeBlob(bytes).digest !== blob.digest) throw new Error("a wrong digest");
     return bytes;
   };
   const document = parseManifest(await read({ ...root, isManifest: true }));
-  if ("manifests" in document) return architecturesOf(document.manifests);
-  return architecturesOf([{ ...root, platform: parseConfig(await read(document.config)) }]);
+  if ("manifests" in document) return linuxArchitectures(document.manifests);
+  return linuxArchitectures([{ ...root, platform: parseConfig(await read(document.config)) }]);
 }
 
-async function* requireMaxBytes(chunks: Chunks, bytesMax: number): Chunks {
+async function* limitBytes(chunks: Chunks, bytesMax: number): Chunks {
   let bytes = 0;
   for await (const chunk of chunks) {
     bytes += chunk.length;

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { digestSchema } from "../../../api/rules/images/image-build.ts";
-import { runnableOn } from "../contract/architectures.ts";
+import { runnableArchitectures } from "../contract/architectures.ts";
 import { imageBytesMax } from "../contract/image-upload.ts";
 import type { Blob } from "./ports.ts";
 
@@ -65,7 +65,7 @@ export function isForLinux(platform: Platform | undefined): platform is Platform
   return platform?.os === "linux";
 }
 
-export function architecturesOf(manifests: readonly Descriptor[]): string[] {
+export function linuxArchitectures(manifests: readonly Descriptor[]): string[] {
   const platforms = manifests.map(({ platform }) => platform).filter(isForLinux);
   return [...new Set(platforms.map(({ architecture }) => architecture))].sort();
 }
@@ -79,7 +79,7 @@ export function chooseForArchitecture<T extends { readonly platform?: Platform |
   choices: readonly T[],
 ): T | undefined {
   const rank = ({ platform }: T) => (variants.indexOf(platform?.variant ?? "") + 100) % 100;
-  return runnableOn(architecture)
+  return runnableArchitectures(architecture)
     .flatMap((wanted) =>
       choices
         .filter(({ platform }) => isForLinux(platform) && platform.architecture === wanted)
@@ -88,12 +88,12 @@ export function chooseForArchitecture<T extends { readonly platform?: Platform |
     .at(0);
 }
 
-export function noBuildFor(architecture: string, built: readonly string[]): FetchError {
+export function noBuildError(architecture: string, built: readonly string[]): FetchError {
   const others = built.length === 0 ? "" : `, only for ${built.join(" and ")}`;
   return new FetchError("final", `the image has no build for this board's architecture, ${architecture}${others}`);
 }
 
-export function manifestText(config: Blob, layers: readonly Blob[]): string {
+export function serializeManifest(config: Blob, layers: readonly Blob[]): string {
   const listed = ({ mediaType = mediaTypes.gzipLayer, digest, size }: Blob) => ({ mediaType, digest, size });
   return JSON.stringify({
     schemaVersion: 2,
@@ -103,6 +103,6 @@ export function manifestText(config: Blob, layers: readonly Blob[]): string {
   });
 }
 
-export function indexText(manifests: readonly Descriptor[]): string {
+export function serializeIndex(manifests: readonly Descriptor[]): string {
   return JSON.stringify({ schemaVersion: 2, mediaType: mediaTypes.index, manifests });
 }

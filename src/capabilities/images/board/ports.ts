@@ -58,14 +58,14 @@ export interface Neighbours {
   /** Streams the blob, even while the peer is still downloading it. May end early. Throws `FetchError`. */
   read(peer: Peer, question: BlobQuestion, from: number, signal: AbortSignal): Chunks;
   /** Reports wrong bytes to the peer, which then verifies its blob. Never rejects. */
-  doubt(peer: Peer, question: BlobQuestion): Promise<void>;
+  reportWrongBytes(peer: Peer, question: BlobQuestion): Promise<void>;
 }
 
 /** Serves other boards, identified by address. Methods return undefined if the caller can get nothing. */
 export interface BlobService {
   offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined>;
   read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined>;
-  doubt(address: string, question: BlobQuestion): Promise<void>;
+  reportWrongBytes(address: string, question: BlobQuestion): Promise<void>;
 }
 
 /** The image store of the board's engine. */

@@ -16,10 +16,10 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import {
+  boardsWithLatestBuild,
   copiedCondition,
   copiesMax,
   defaultCopies,
-  holdersOf,
   type LoadedImage,
   loadedImageResource,
   storedBytes,
@@ -31,7 +31,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
   const image = program.command("image").description("give your own images to the fleet, without a registry");
   const command = (name: string, description: string) =>
     administratorOptions(image.command(name).description(description));
-  const clientOf = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
+  const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
   command("load", "send images to the fleet; only what it lacks is sent")
     .argument(
       "<source...>",
@@ -41,7 +41,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     .option(
       "--copies <number>",
       `on how many boards it is kept; ${defaultCopies} at first, and later as before`,
-      copiesValue,
+      parseCopies,
     )
     .option(
       "--board <board>",
@@ -49,7 +49,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
       nameValue("--board"),
     )
     .action(async (sources: string[], flags: LoadFlags & { readonly name?: string }) => {
-      const client = await clientOf(flags);
+      const client = await connectClient(flags);
       // Fail early, before minutes are spent on reading archives.
       await client.list(loadedImageResource, { limit: 1 });
       await io.interruptible(async (signal) => {
@@ -61,15 +61,15 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     .alias("ls")
     .addOption(formatOption())
     .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) => {
-      const client = await clientOf(flags);
+      const client = await connectClient(flags);
       const rows = imageRows((await client.list(loadedImageResource)).items, (await client.list(nodeResource)).items);
-      io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : listText(rows));
+      io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : formatImageTables(rows));
     });
   command("remove", "forget loaded images; pods that run them go on")
     .alias("rm")
     .argument("<image...>")
     .action(async (names: string[], flags: AdministratorFiles) => {
-      const client = await clientOf(flags);
+      const client = await connectClient(flags);
       for (const name of names) {
         const found = await client.find(loadedImageResource, { name: loadedImageName(name) });
         if (found === undefined)
@@ -80,7 +80,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     });
 }
 
-function copiesValue(text: string): number {
+function parseCopies(text: string): number {
   if (/^[1-9]\d{0,3}$/.test(text) && Number(text) <= copiesMax) return Number(text);
   throw new UsageError(`--copies ${JSON.stringify(text)} is not a number from 1 to ${copiesMax}`);
 }
@@ -110,7 +110,11 @@ function imageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): read
       digest,
       sizeBytes: storedBytes(each),
       inEngines: nodes.filter((node) => imagesOfNode(node).has(build)).map(({ metadata }) => metadata.name),
-      loaded: { architectures: platforms.map(({ architecture }) => architecture), keptOn: holdersOf(each), copies },
+      loaded: {
+        architectures: platforms.map(({ architecture }) => architecture),
+        keptOn: boardsWithLatestBuild(each),
+        copies,
+      },
     });
   }
   for (const { metadata, status } of nodes) {
@@ -126,7 +130,7 @@ function imageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): read
   return [...rows.values()];
 }
 
-function listText(rows: readonly ImageRow[]): string {
+function formatImageTables(rows: readonly ImageRow[]): string {
   const boards = (names: readonly string[]) => (names.length > 6 ? `${names.length} boards` : names.join(",") || "-");
   const start = ({ image, digest = "-", sizeBytes }: ImageRow) => [
     oneLine(image),

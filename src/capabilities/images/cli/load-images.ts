@@ -10,10 +10,10 @@ import { poll } from "../../../cli/poll.ts";
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
-import { runnableOn } from "../contract/architectures.ts";
+import { runnableArchitectures } from "../contract/architectures.ts";
 import {
+  boardsWithLatestBuild,
   copiedCondition,
-  holdersOf,
   type LoadedImage,
   lacksLoadedImageSupport,
   loadedImageResource,
@@ -72,7 +72,8 @@ export async function loadImage(
   const about = `build ${shortDigest(build.digest)}, for ${architectures.join(" and ")}, ${byteText(storedBytes(written))}`;
   io.out(`${shortImageName(image)} is loaded: ${about}, of which ${byteText(sentBytes)} had to be sent\n`);
   const unfit = nodes.filter(
-    ({ status }) => !runnableOn(status.nodeInfo.architecture ?? "").some((each) => architectures.includes(each)),
+    ({ status }) =>
+      !runnableArchitectures(status.nodeInfo.architecture ?? "").some((each) => architectures.includes(each)),
   );
   if (unfit[0] !== undefined) {
     const needed = unfit[0].status.nodeInfo.architecture;
@@ -95,7 +96,7 @@ async function reportStoringBoards(client: ApiClient, written: LoadedImage, io: 
     const image = await client.get(loadedImageResource, written.metadata);
     const copied = findCondition(image.status.conditions, copiedCondition);
     const isCurrent = copied?.observedGeneration === image.metadata.generation;
-    if (isCurrent && copied?.status === "True") io.out(`It is kept on ${holdersOf(image).join(", ")}.\n`);
+    if (isCurrent && copied?.status === "True") io.out(`It is kept on ${boardsWithLatestBuild(image).join(", ")}.\n`);
     else if ((isCurrent && copied?.reason !== "Copying") || isLate())
       io.err(
         `Warning: too few copies so far (${copied?.message ?? "the leader has not chosen boards"}): see \`bramble image list\`\n`,

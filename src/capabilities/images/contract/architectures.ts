@@ -10,6 +10,6 @@ export function takesAnyArchitecture({ metadata }: Pick<ApiObject, "metadata">):
 }
 
 /** The architectures of the programs that a board runs, its own first. */
-export function runnableOn(architecture: string): readonly string[] {
+export function runnableArchitectures(architecture: string): readonly string[] {
   return [architecture, ...(ownValue({ arm64: ["arm"], amd64: ["386"] }, architecture) ?? [])];
 }

@@ -21,12 +21,12 @@ const pinNamesOf = memoize((pod: Pod): readonly string[] =>
 );
 
 /** Whether the pin was made for an announced version. Such a pin names no pod until one has started with it. */
-export function isAhead({ spec }: ImagePin): boolean {
+export function isPrefetchPin({ spec }: ImagePin): boolean {
   return spec.podUID === undefined;
 }
 
 /** One of `pods` that has started with the pin's build. */
-export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
+export function findPodStartedWithPin({ metadata }: ImagePin, pods: readonly Pod[]): Pod | undefined {
   return pods.find((pod) => isPodActive(pod) && hasStarted(pod) && pinNamesOf(pod).includes(metadata.name));
 }
 
@@ -37,7 +37,7 @@ export function startedWith({ metadata }: ImagePin, pods: readonly Pod[]): Pod |
  */
 export function isPinValid(pin: ImagePin, pods: readonly Pod[], nodes: Iterable<Node>): boolean {
   const { metadata, spec } = pin;
-  if (pods.filter(isPodActive).some((pod) => isAhead(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
+  if (pods.filter(isPodActive).some((pod) => isPrefetchPin(pin) || pod.metadata.uid === spec.podUID || hasStarted(pod)))
     return true;
   if (
     pods.flatMap((pod) => announcedPodPlaceholder(pod) ?? []).some((next) => pinNamesOf(next).includes(metadata.name))

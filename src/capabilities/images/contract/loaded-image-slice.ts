@@ -4,7 +4,7 @@ import type { LoadedImage } from "./loaded-image.ts";
 import type { SliceImage } from "./slice-images.ts";
 
 /** Converts a LoadedImage to its form in a slice. The boards in `keepers` fetch and store the image. */
-export function sliceObjectOf(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
+export function toSliceObject(loaded: LoadedImage, keepers: readonly string[]): SliceObject {
   const { apiVersion, kind, metadata, status } = loaded;
   const { image, digest, size, receivedBy } = loaded.spec;
   const known = (status.builds ?? []).map(({ holders = [], ...build }) => ({ ...build, holders }));

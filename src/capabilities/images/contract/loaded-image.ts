@@ -95,7 +95,7 @@ const loadedImageSchema = define(
 export type LoadedImage = z.infer<typeof loadedImageSchema>;
 
 /** The boards that store the latest build completely. */
-export function holdersOf({ spec, status }: LoadedImage): readonly string[] {
+export function boardsWithLatestBuild({ spec, status }: LoadedImage): readonly string[] {
   return status.builds?.find(({ digest }) => digest === spec.digest)?.holders ?? [];
 }
 
@@ -120,7 +120,7 @@ export const loadedImageResource: Resource<LoadedImage> = defineResource<LoadedI
     {
       name: "Kept on",
       description: "The boards with a copy.",
-      cell: (image) => holdersOf(image).join(",") || "<none>",
+      cell: (image) => boardsWithLatestBuild(image).join(",") || "<none>",
     },
     ageColumn,
     {

@@ -24,33 +24,39 @@ export function planUpload(
   );
   const shares = ({ metadata: { annotations } }: Node) =>
     sharesImages(annotations, annotations?.[meteredAnnotation] === "true");
-  const holds = ({ metadata }: Node, each: LoadedImage | undefined) =>
+  const storesImage = ({ metadata }: Node, each: LoadedImage | undefined) =>
     each !== undefined && (metadata.annotations?.[keptAnnotation] ?? "").includes(shortDigest(each.spec.digest));
   const former = loaded
-    .filter((each) => repositoryOf(each.spec.image) === repositoryOf(image) && ready.some((node) => holds(node, each)))
+    .filter(
+      (each) => repositoryOf(each.spec.image) === repositoryOf(image) && ready.some((node) => storesImage(node, each)),
+    )
     .toSorted(
       (one, other) =>
         Number(other.spec.image === image) - Number(one.spec.image === image) || byNewestFirst(one, other),
     )[0];
   const isVoter = ({ metadata }: Node) => metadata.labels?.["node-role.kubernetes.io/voter"] !== undefined;
-  const merit = (node: Node) =>
-    [shares(node), !isConditionTrue(node.status.conditions, "DiskPressure"), holds(node, former), isVoter(node)].reduce(
-      (sum, isSo) => 2 * sum + Number(isSo),
-      0,
-    );
+  const receiverScore = (node: Node) =>
+    [
+      shares(node),
+      !isConditionTrue(node.status.conditions, "DiskPressure"),
+      storesImage(node, former),
+      isVoter(node),
+    ].reduce((sum, isSo) => 2 * sum + Number(isSo), 0);
   const [board] = ready
     .filter(({ metadata }) => (wanted ?? metadata.name) === metadata.name)
-    .toSorted((a, b) => merit(b) - merit(a));
+    .toSorted((a, b) => receiverScore(b) - receiverScore(a));
   if (board === undefined)
     throw new UsageError(
       `${wanted === undefined ? "no board is ready" : `there is no ready board ${wanted}`}: see \`bramble get nodes\``,
     );
   const givers = ready.filter((node) => node === board || shares(node));
-  const known = loaded.filter((each) => givers.some((node) => holds(node, each)));
+  const known = loaded.filter((each) => givers.some((node) => storesImage(node, each)));
   return {
     board: board.metadata.name,
     known: known.flatMap(({ spec }) => spec.platforms),
-    holders: givers.filter((node) => known.some((each) => holds(node, each))).map(({ metadata }) => metadata.name),
+    holders: givers
+      .filter((node) => known.some((each) => storesImage(node, each)))
+      .map(({ metadata }) => metadata.name),
     former: former?.spec.platforms ?? [],
   };
 }

@@ -57,7 +57,7 @@ export class ImagePinner {
   find(pod: Pod, use: ImageUse): ImagePin | undefined {
     const { pins, pods, nodes } = this.#informers;
     if (pins.cache.size === 0) return undefined;
-    const key = this.#keyOf(pod, use);
+    const key = this.#pinKey(pod, use);
     const pin = pins.cache.get(key);
     if (pin === undefined) return undefined;
     const neighbours = Array.from(pods.cache.values()).filter(
@@ -71,13 +71,13 @@ export class ImagePinner {
    * only announced (`nextPodOf`).
    */
   pin(pod: Pod, use: ImageUse, signal: AbortSignal, isAhead = false): Promise<ImagePin> {
-    const key = this.#keyOf(pod, use);
+    const key = this.#pinKey(pod, use);
     return this.#turns.run(key, async () => {
       const known = this.find(pod, use);
       if (known !== undefined) return known;
       if (this.#failures.has(key)) throw this.#failures.get(key);
       try {
-        return await this.#write(key, pod, use, isAhead, signal);
+        return await this.#writePin(key, pod, use, isAhead, signal);
       } catch (thrown) {
         this.#failures.set(key, thrown);
         this.#options.clock.after(failureMs, () => this.#failures.delete(key));
@@ -86,20 +86,20 @@ export class ImagePinner {
     });
   }
 
-  #keyOf(pod: Pod, use: ImageUse): string {
+  #pinKey(pod: Pod, use: ImageUse): string {
     const origin = this.loaded(use.image) === undefined ? "pulled" : "loaded";
     return `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`;
   }
 
   /** If several voters decide at the same time, the first write wins. */
-  async #write(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
+  async #writePin(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
     const { client } = this.#options;
     const { pins } = this.#informers;
     const [namespace = "", name = ""] = key.split("/");
     const outdated = pins.cache.get(key);
     const spec = {
       image: fullImageName(use.image),
-      ...(await this.#choose(pod, use, signal)),
+      ...(await this.#chooseBuild(pod, use, signal)),
       ...(!isAhead && { podUID: pod.metadata.uid }),
     };
     const writing =
@@ -118,7 +118,7 @@ export class ImagePinner {
     return pin;
   }
 
-  async #choose(pod: Pod, { image }: ImageUse, signal: AbortSignal) {
+  async #chooseBuild(pod: Pod, { image }: ImageUse, signal: AbortSignal) {
     const loaded = this.loaded(image);
     if (loaded !== undefined) {
       const { digest, size, platforms } = loaded.spec;

@@ -15,11 +15,11 @@ import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
 import { imageSettingsMap } from "../contract/image-settings.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
-import { sliceObjectOf } from "../contract/loaded-image-slice.ts";
+import { toSliceObject } from "../contract/loaded-image-slice.ts";
 import { answerImageQuestion } from "./answer-image-question.ts";
 import { ImagePinner, type LookUpImage } from "./image-pinner.ts";
 
-const loadedNamesOf = memoize((pod: Pod) =>
+const loadedImageNamesOfPod = memoize((pod: Pod) =>
   withNextPod(pod)
     .flatMap(imageUsesOf)
     .map(({ image }) => loadedImageName(image)),
@@ -31,7 +31,7 @@ function storingBoardsOf({ spec, status }: LoadedImage): readonly string[] {
   return [...(status.keepers ?? []), ...(isChosen ? [] : [spec.receivedBy])];
 }
 
-const imageForBoards = memoize((loaded: LoadedImage) => sliceObjectOf(loaded, storingBoardsOf(loaded)));
+const imageForBoards = memoize((loaded: LoadedImage) => toSliceObject(loaded, storingBoardsOf(loaded)));
 
 const pinForBoards = memoize(
   ({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {
@@ -50,16 +50,16 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   const images = informers.for(loadedImageResource);
   const pins = informers.for(imagePinResource);
   const imagesByStoringBoard = images.cache.indexBy(storingBoardsOf);
-  const boardsOf = (isUser: (pod: Pod) => boolean) =>
+  const boardsOfMatchingPods = (isUser: (pod: Pod) => boolean) =>
     Array.from(allPods.cache.values()).flatMap((pod) => (isUser(pod) ? (pod.spec.nodeName ?? []) : []));
   images.onChange((change) =>
     touch([
       ...versionsOf(change).flatMap(storingBoardsOf),
-      ...boardsOf((pod) => loadedNamesOf(pod).includes(change.key)),
+      ...boardsOfMatchingPods((pod) => loadedImageNamesOfPod(pod).includes(change.key)),
     ]),
   );
   pins.onChange(({ key, object: { metadata } }) =>
-    touch(boardsOf((pod) => pod.metadata.namespace === metadata.namespace && pinKeysOf(pod).includes(key))),
+    touch(boardsOfMatchingPods((pod) => pod.metadata.namespace === metadata.namespace && pinKeysOf(pod).includes(key))),
   );
   configMaps.onChange(({ key }) => {
     if (key === settingsKey) touchAll();
@@ -67,7 +67,9 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   const objectsFor = (board: string, pods: readonly Pod[]) => {
     const settings = configMaps.cache.get(settingsKey);
     const named =
-      images.cache.size === 0 ? [] : pods.flatMap(loadedNamesOf).flatMap((name) => images.cache.get(name) ?? []);
+      images.cache.size === 0
+        ? []
+        : pods.flatMap(loadedImageNamesOfPod).flatMap((name) => images.cache.get(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
     const loaded = [...imagesByStoringBoard.get(board), ...named];
     return [...(settings ? [whole(settings)] : []), ...loaded.map(imageForBoards), ...pinned.map(pinForBoards)];

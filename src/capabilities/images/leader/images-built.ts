@@ -3,7 +3,7 @@
 import { imagesOfNode } from "../../../api/kinds/node-images.ts";
 import { fullImageName, type ImageOrigin } from "../../../api/rules/images/image-name.ts";
 import type { Candidate, Filter } from "../../../scheduler/candidate.ts";
-import { runnableOn } from "../contract/architectures.ts";
+import { runnableArchitectures } from "../contract/architectures.ts";
 
 export interface KnownImage {
   /** The image name as written in the pod. */
@@ -12,7 +12,7 @@ export interface KnownImage {
   readonly architectures: readonly string[];
 }
 
-export function imagesBuilt(images: readonly KnownImage[]): Filter {
+export function imageArchitectureFilter(images: readonly KnownImage[]): Filter {
   return {
     name: "images-built",
     check: (_, candidate) => imagesWithoutBuild(images, candidate).length === 0,
@@ -34,7 +34,7 @@ function imagesWithoutBuild(images: readonly KnownImage[], candidate: Candidate)
   if (own === "") return [];
   return images.filter(
     ({ image, origin, architectures }) =>
-      !runnableOn(own).some((architecture) => architectures.includes(architecture)) &&
+      !runnableArchitectures(own).some((architecture) => architectures.includes(architecture)) &&
       (origin === "loaded" || !imagesOfNode(candidate.node).has(fullImageName(image))),
   );
 }

@@ -9,35 +9,35 @@ import { memoize } from "../../../lib/memoize.ts";
 import type { Filter } from "../../../scheduler/candidate.ts";
 import { takesAnyArchitecture } from "../contract/architectures.ts";
 import type { ImagePinner } from "./image-pinner.ts";
-import { architectureOf, imagesBuilt, type KnownImage } from "./images-built.ts";
+import { architectureOf, imageArchitectureFilter, type KnownImage } from "./images-built.ts";
 
 type Pinner = Pick<ImagePinner, "loaded" | "find">;
 
 /** Keeps a pod off boards for which one of its images has no build. */
 export function imageFilter(pod: Pod, pinner: Pinner): Filter | undefined {
   if (takesAnyArchitecture(pod)) return undefined;
-  const images = imageUsesOf(pod).flatMap((use) => known(pod, use, pinner) ?? []);
-  return images.length === 0 ? undefined : imagesBuilt(images);
+  const images = imageUsesOf(pod).flatMap((use) => findKnownImage(pod, use, pinner) ?? []);
+  return images.length === 0 ? undefined : imageArchitectureFilter(images);
 }
 
 /** The images to look up before the pod is scheduled. This matters only if the boards' architectures differ. */
 export function imagesToLookUp(pod: Pod, nodes: readonly Node[], pinner: Pinner): readonly ImageUse[] {
-  if (!isMixed(nodes) || takesAnyArchitecture(pod)) return [];
-  const isEverywhere = ({ image }: ImageUse) => imagesOfAll(nodes).has(fullImageName(image));
+  if (!hasMixedArchitectures(nodes) || takesAnyArchitecture(pod)) return [];
+  const isEverywhere = ({ image }: ImageUse) => imagesOnAllNodes(nodes).has(fullImageName(image));
   return imageUsesOf(pod).filter(
-    (use) => use.policy !== "Never" && !isEverywhere(use) && known(pod, use, pinner) === undefined,
+    (use) => use.policy !== "Never" && !isEverywhere(use) && findKnownImage(pod, use, pinner) === undefined,
   );
 }
 
-const isMixed = memoize(
+const hasMixedArchitectures = memoize(
   (nodes: readonly Node[]) => new Set(nodes.map((node) => architectureOf({ node })).filter(Boolean)).size > 1,
 );
 
-const imagesOfAll = memoize((nodes: readonly Node[]) =>
+const imagesOnAllNodes = memoize((nodes: readonly Node[]) =>
   nodes.map(imagesOfNode).reduce((shared, images) => shared.intersection(images)),
 );
 
-function known(pod: Pod, use: ImageUse, pinner: Pinner): KnownImage | undefined {
+function findKnownImage(pod: Pod, use: ImageUse, pinner: Pinner): KnownImage | undefined {
   const { image, policy } = use;
   const loaded = pinner.loaded(image);
   if (loaded === undefined && policy === "Never") return undefined;

@@ -22,20 +22,20 @@ export async function openImageUpload(
     if (webSocket !== undefined) {
       const client = webSocketLink(webSocket, clock);
       // Forwarding fails only when one side has disconnected, and the other side notices that by itself.
-      passRequests(client, stream).catch(() => {});
-      await passAnswers(stream, client).catch(() => {});
+      forwardRequests(client, stream).catch(() => {});
+      await forwardAnswers(stream, client).catch(() => {});
       client.end();
     }
     stream.close();
   };
 }
 
-async function passRequests(client: ByteLink, stream: BoardStream): Promise<void> {
+async function forwardRequests(client: ByteLink, stream: BoardStream): Promise<void> {
   for await (const bytes of client.read()) await stream.write(0, bytes);
   stream.finish(0);
 }
 
-async function passAnswers(stream: BoardStream, client: ByteLink): Promise<void> {
+async function forwardAnswers(stream: BoardStream, client: ByteLink): Promise<void> {
   for await (const bytes of stream.read(1)) await client.write([bytes]);
   const end = await stream.ended;
   if (end.type === "failed") await client.write([Buffer.from(`${JSON.stringify({ failure: end.message })}\n`)]);

@@ -10,7 +10,7 @@ import { readBoardFacts } from "../../../platform/host/measurements/board-facts.
 import { openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { loadArchiveImage } from "../board/engine/load-archive-image.ts";
-import { chooseForArchitecture, noBuildFor } from "../board/manifests.ts";
+import { chooseForArchitecture, noBuildError } from "../board/manifests.ts";
 import type { ImageStore } from "../board/ports.ts";
 import { openImageStore } from "./engines/open-image-store.ts";
 import { unpackWith } from "./unpack-with.ts";
@@ -69,7 +69,7 @@ async function loadArchive(path: string, name: string, options: BootImagesOption
       const builds = images.filter(({ names }) => names.includes(tag));
       const image = chooseForArchitecture(architecture, builds);
       if (image === undefined)
-        throw noBuildFor(
+        throw noBuildError(
           architecture,
           builds.map(({ platform }) => platform.architecture),
         );

@@ -47,7 +47,7 @@ export async function readEngineNetwork(socketPath: string): Promise<EngineNetwo
   const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig;
   const named = Object.entries(IndexConfigs).flatMap(([host, { Secure }]) => (Secure ? [] : [host]));
   const [http = "", https = ""] = await Promise.all(
-    [info.HttpProxy, info.HttpsProxy].map((shown) => withPassword(shown, socketPath)),
+    [info.HttpProxy, info.HttpsProxy].map((shown) => unmaskProxyUrl(shown, socketPath)),
   );
   return {
     mirrors: Mirrors,
@@ -58,7 +58,7 @@ export async function readEngineNetwork(socketPath: string): Promise<EngineNetwo
 }
 
 /** The engine masks a proxy's credentials, so they are read from its environment, command line or configuration. */
-async function withPassword(shown: string, socketPath: string): Promise<string> {
+async function unmaskProxyUrl(shown: string, socketPath: string): Promise<string> {
   const [, place] = /xxxxx:xxxxx@(.*)$/.exec(shown) ?? [];
   if (place === undefined) return shown;
   const ofEngine = findListeners("dockerd", socketPath).flatMap((pid) => [
@@ -87,13 +87,13 @@ export async function isInsecure({ insecure }: EngineNetwork, host: string): Pro
 const pooling = { keepAlive: true, timeout: 5_000 };
 
 /** The certificates of `registry` apply, also after a redirect. Throws `FetchError`. */
-export async function agentFor(
+export async function createHttpAgent(
   network: EngineNetwork,
   url: URL,
   registry: string,
   isTrusted: boolean,
 ): Promise<PlainAgent> {
-  const proxy = proxyFor(network, url);
+  const proxy = chooseProxy(network, url);
   const options = { ...pooling, ...(proxy !== undefined && { proxyEnv: { HTTP_PROXY: proxy, HTTPS_PROXY: proxy } }) };
   if (url.protocol === "http:") return new PlainAgent(options);
   const directory = join(network.certificates, registry);
@@ -118,7 +118,7 @@ export async function agentFor(
 }
 
 /** Chooses the proxy by Go's rules, because the engine is written in Go. */
-export function proxyFor({ proxies }: Pick<EngineNetwork, "proxies">, url: URL): string | undefined {
+export function chooseProxy({ proxies }: Pick<EngineNetwork, "proxies">, url: URL): string | undefined {
   const { hostname, protocol } = url;
   const proxy = protocol === "https:" ? proxies.https : proxies.http;
   const port = url.port || (protocol === "https:" ? "443" : "80");

@@ -67,8 +67,8 @@ export class ImageWork {
   static async start(context: Context, directory: string): Promise<ImageWork> {
     const { node, desired, services, facts, clock } = context;
     const socketPath = engineSocketPath(process.env);
-    const factsOf = memoize((slice: BoardSlice) => readSlice(slice, context));
-    const view = () => factsOf(desired.slice.value);
+    const readSliceCached = memoize((slice: BoardSlice) => readSlice(slice, context));
+    const view = () => readSliceCached(desired.slice.value);
     const freeBuffers = bufferCollector();
     const images = await BoardImages.open({
       node,
@@ -101,10 +101,10 @@ export class ImageWork {
     return work;
   }
 
-  readonly fetch: FetchImage = (request, signal) => this.#using(() => this.#images.pull(request, signal));
+  readonly fetch: FetchImage = (request, signal) => this.#runWithBlobServer(() => this.#images.pull(request, signal));
 
   receive(link: UploadLink, signal: AbortSignal): Promise<void> {
-    return this.#using(() => this.#images.receive(link, signal));
+    return this.#runWithBlobServer(() => this.#images.receive(link, signal));
   }
 
   findBlob(digest: string): Promise<string | undefined> {
@@ -126,10 +126,10 @@ export class ImageWork {
   }
 
   /** Runs `work` with the blob server listening, so that other boards can see this board's reservations. */
-  async #using<T>(work: () => Promise<T>): Promise<T> {
+  async #runWithBlobServer<T>(work: () => Promise<T>): Promise<T> {
     this.#users += 1;
     try {
-      await this.#listen();
+      await this.#updateBlobServer();
       return await work();
     } finally {
       this.#users -= 1;
@@ -143,7 +143,7 @@ export class ImageWork {
     const { whole, failures } = await this.#images.keep(kept);
     if (kept.length > 0) this.#isEmpty = false;
     // Listen before reporting a stored image, because other boards then fetch it from here.
-    const unheard = await this.#listen();
+    const unheard = await this.#updateBlobServer();
     const text = [...new Set(whole.map(shortDigest))].sort().join(" ");
     if (text !== "" || reported !== undefined) reporter.node.annotate({ [keptAnnotation]: text });
     const facts = {
@@ -153,12 +153,12 @@ export class ImageWork {
     };
     const { nextMs, isEmpty } = await this.#images.sweep(facts);
     this.#isEmpty = isEmpty && kept.length === 0;
-    await this.#listen();
+    await this.#updateBlobServer();
     const notKept = kept.filter(({ digest }) => failures.has(digest)).slice(0, 1);
     return {
       faults: [
         ...faults,
-        ...notKept.map(({ image, digest }) => imageNotKept(image, failures.get(digest))),
+        ...notKept.map(({ image, digest }) => imageNotKeptFault(image, failures.get(digest))),
         ...(unheard ?? []),
       ],
       againMs: unheard ? listenRetryMs : isEmpty ? undefined : Math.min(nextMs, sweepMsMax),
@@ -166,7 +166,7 @@ export class ImageWork {
   }
 
   /** Runs the blob server only while there are blobs to serve. Returns a fault if listening fails. */
-  #listen(): Promise<[Fault] | undefined> {
+  #updateBlobServer(): Promise<[Fault] | undefined> {
     return this.#turns.run("", async () => {
       const { shares, peers, address: own } = this.#view();
       const address = shares && peers.length > 0 && (this.#users > 0 || !this.#isEmpty) ? own : undefined;
@@ -178,7 +178,7 @@ export class ImageWork {
           this.#server = { address, listener: await serveBlobs(this.#images.service, address) };
         return undefined;
       } catch (thrown) {
-        return [notShared(messageOf(thrown))];
+        return [imagesNotSharedFault(messageOf(thrown))];
       }
     });
   }
@@ -219,7 +219,7 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
     ...known,
     address: own?.spec.podCIDR === undefined ? undefined : gatewayOf(own.spec.podCIDR).address,
     reported: annotations?.[keptAnnotation],
-    faults: faults.slice(0, 1).map(({ key, why }) => settingIgnored(key, why)),
+    faults: faults.slice(0, 1).map(({ key, why }) => settingIgnoredFault(key, why)),
     kept: loadedImages(view)
       .filter(({ keepers }) => keepers.includes(node))
       .flatMap(({ image, builds }) => builds.map((build) => ({ ...build, image })))
@@ -228,7 +228,7 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
   };
 }
 
-function imageNotKept(image: string, why = ""): Fault {
+function imageNotKeptFault(image: string, why = ""): Fault {
   return {
     reason: "ImageNotKept",
     message: `the board cannot get its copy of ${shortImageName(image)}: ${why}`,
@@ -237,7 +237,7 @@ function imageNotKept(image: string, why = ""): Fault {
   };
 }
 
-function notShared(why: string): Fault {
+function imagesNotSharedFault(why: string): Fault {
   return {
     reason: "ImagesNotShared",
     message: `other boards cannot take images from this one: ${why}`,
@@ -246,7 +246,7 @@ function notShared(why: string): Fault {
   };
 }
 
-function settingIgnored(key: string, why: string): Fault {
+function settingIgnoredFault(key: string, why: string): Fault {
   return {
     reason: "ImageSettingIgnored",
     message: `the setting ${key} has no effect`,

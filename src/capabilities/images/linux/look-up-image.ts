@@ -15,7 +15,7 @@ import { imageSlices } from "../leader/image-slices.ts";
 import { imagesLeader } from "../leader/images-leader.ts";
 import { readBoardSecret } from "./read-board-secret.ts";
 
-/** Kept short, because a pod is waiting. */
+/** The lookup timeout is short, because a pod is waiting. */
 const lookUpMsMax = 8_000;
 
 const lookUpImage: LookUpImage = (pod, image, client, ended) => {

@@ -65,7 +65,7 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
         throw thrown instanceof FetchError ? new FetchError("unreachable", thrown.message, { cause: thrown }) : thrown;
       }
     },
-    async doubt(peer, question) {
+    async reportWrongBytes(peer, question) {
       const sending = { method: "POST", signal: AbortSignal.timeout(answerMs), stallMs: answerMs };
       (await send(peer, question, "/doubt", sending).catch(() => undefined))?.response.destroy();
     },
@@ -99,7 +99,7 @@ interface Sending {
 /** Rejects if it cannot listen. Disposing of it ends all transfers. */
 export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<Disposable> {
   const server = createServer({ headersTimeout: stallMs, requestTimeout: stallMs }, (request, response) => {
-    answer(service, request, response).catch(() => response.destroy());
+    handleBlobRequest(service, request, response).catch(() => response.destroy());
   });
   server.maxConnections = connectionsMax;
   server.timeout = unreadMsMax;
@@ -113,14 +113,18 @@ export async function serveBlobs(service: BlobService, address: string, port = b
   };
 }
 
-async function answer(service: BlobService, request: IncomingMessage, response: ServerResponse): Promise<void> {
+async function handleBlobRequest(
+  service: BlobService,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<void> {
   const [, digest, rest] = /^\/v1\/blobs\/(sha256:[0-9a-f]{64})(.*)$/.exec(request.url ?? "") ?? [];
   const address = request.socket.remoteAddress ?? "";
   const question = { digest: digest ?? "", proofs: String(request.headers[proofsHeader]).split(" ", proofsMax) };
   const [, from] = /^\?from=(\d{1,15})$/.exec(rest ?? "") ?? [];
   if (request.method === "POST" && rest === "/doubt") {
     response.writeHead(202).end();
-    return service.doubt(address, question);
+    return service.reportWrongBytes(address, question);
   }
   if (request.method === "GET" && (rest === "/offer" || rest === "/offer?claim")) {
     const offer = await service.offer(address, question, rest !== "/offer");

@@ -15,7 +15,7 @@ import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { sendImage } from "../board/upload/send-image.ts";
 import { UploadClient } from "../board/upload/upload-client.ts";
 import type { ImageUpload, OpenedImages, SentImage } from "../cli/image-actions.ts";
-import { outputOf, unpackWith } from "./unpack-with.ts";
+import { streamCommandOutput, unpackWith } from "./unpack-with.ts";
 import { openUploadLink } from "./upload-socket.ts";
 
 /** Throws `UsageError`. */
@@ -29,16 +29,17 @@ export async function openImages(
   try {
     const byName = new Map<string, ArchiveImage[]>();
     for (const [at, text] of sources.entries()) {
-      const source = await sourceOf(text);
+      const source = await openArchiveSource(text);
       const images = await readImages(
         await untilAborted(openArchive(source, join(scratch, `archive-${at}`), unpackWith), signal),
       );
       const given = name ?? (source.isOfEngine ? text : undefined);
-      for (const image of images) for (const each of namesOf(image, given, source.name)) add(byName, each, image);
+      for (const image of images)
+        for (const each of requireImageNames(image, given, source.name)) addImageBuild(byName, each, image);
     }
     return {
       names: [...byName.keys()],
-      send: (wanted, upload) => untilAborted(send(byName.get(wanted) ?? [], upload, scratch), signal),
+      send: (wanted, upload) => untilAborted(uploadImage(byName.get(wanted) ?? [], upload, scratch), signal),
       [Symbol.asyncDispose]: remove,
     };
   } catch (thrown) {
@@ -47,7 +48,7 @@ export async function openImages(
   }
 }
 
-async function sourceOf(text: string): Promise<ArchiveSource & { readonly isOfEngine?: true }> {
+async function openArchiveSource(text: string): Promise<ArchiveSource & { readonly isOfEngine?: true }> {
   if (text === "-") return { name: "standard input", chunks: freeingBuffers(process.stdin) };
   const found = await stat(text).catch((cause: unknown) => {
     if (!hasErrorCode(cause, "ENOENT")) throw new UsageError(`${text} cannot be read (${messageOf(cause)})`, { cause });
@@ -74,7 +75,7 @@ async function* saveFromEngine(engine: string, image: string): AsyncIterable<Uin
   // Without a tag, the engine saves all of them.
   const tagged = /[:@][^/]*$/.test(image) ? image : `${image}:latest`;
   try {
-    yield* freeingBuffers(outputOf([engine, "save", tagged]));
+    yield* freeingBuffers(streamCommandOutput([engine, "save", tagged]));
   } catch (cause) {
     throw new UsageError(`there is no file ${image}, and ${engine} cannot save such an image: ${messageOf(cause)}`, {
       cause,
@@ -82,7 +83,7 @@ async function* saveFromEngine(engine: string, image: string): AsyncIterable<Uin
   }
 }
 
-function namesOf({ names }: ArchiveImage, given: string | undefined, source: string): readonly string[] {
+function requireImageNames({ names }: ArchiveImage, given: string | undefined, source: string): readonly string[] {
   const all = given === undefined ? names : [given];
   const wrong = all.find((name) => !isImageName(name) || name.includes("@"));
   if (all.length > 0 && wrong === undefined) return all.map(fullImageName);
@@ -92,7 +93,7 @@ function namesOf({ names }: ArchiveImage, given: string | undefined, source: str
 }
 
 /** Builds of one name for different architectures become one image. */
-function add(byName: Map<string, ArchiveImage[]>, name: string, image: ArchiveImage): void {
+function addImageBuild(byName: Map<string, ArchiveImage[]>, name: string, image: ArchiveImage): void {
   const known = byName.get(name) ?? [];
   const { architecture, variant } = image.platform;
   const twin = known.find(({ platform }) => platform.architecture === architecture && platform.variant === variant);
@@ -101,7 +102,7 @@ function add(byName: Map<string, ArchiveImage[]>, name: string, image: ArchiveIm
     throw new UsageError(`there are two different builds of ${name} for ${architecture}: load one at a time`);
 }
 
-async function send(images: readonly ArchiveImage[], upload: ImageUpload, scratch: string): Promise<SentImage> {
+async function uploadImage(images: readonly ArchiveImage[], upload: ImageUpload, scratch: string): Promise<SentImage> {
   const { files, board, known, onProgress } = upload;
   const { server, user } = await administratorTransport(files);
   using client = new UploadClient(board, () => openUploadLink({ ...user, server: `https://${server}` }, board));

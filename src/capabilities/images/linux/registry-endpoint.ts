@@ -10,7 +10,7 @@ import {
   followRedirects,
   textOf,
 } from "../../../platform/http/http-exchange.ts";
-import { agentFor, type EngineNetwork, isInsecure } from "./engine-network.ts";
+import { createHttpAgent, type EngineNetwork, isInsecure } from "./engine-network.ts";
 
 export interface EndpointPlace {
   /** `registry-1.docker.io`, `registry.home:5000` */
@@ -46,7 +46,7 @@ export class RegistryEndpoint {
   readonly #network: EngineNetwork;
   readonly #agents = new Map<string, Promise<Agent>>();
   #isInsecure: Promise<boolean> | undefined;
-  /** Undefined until the host has answered. */
+  /** The URL scheme: a mirror's own, or else undefined until the host has answered. */
   #scheme: string | undefined;
   #authorization: string | undefined;
 
@@ -56,7 +56,7 @@ export class RegistryEndpoint {
     this.#scheme = place.scheme;
   }
 
-  optionsFor(signal: AbortSignal): Exchange {
+  exchangeOptions(signal: AbortSignal): Exchange {
     return {
       who: this.#place.mirrorOf === undefined ? this.#place.host : `the mirror ${this.#place.host}`,
       stallMs,
@@ -67,13 +67,13 @@ export class RegistryEndpoint {
   /** Returns a 200 or 206 response. Starts afresh each time, as tokens and redirects expire. Throws `FetchError`. */
   async request(request: RegistryRequest): Promise<IncomingMessage> {
     const { host, credentials } = this.#place;
-    const { who } = this.optionsFor(request.signal);
+    const { who } = this.exchangeOptions(request.signal);
     const limitKey = `${host} ${credentials[0]?.username ?? ""}`;
     const limit = limits.get(limitKey);
     const isCounted = request.method === "GET" && request.path.startsWith("manifests/");
     if (limit !== undefined && performance.now() < limit.untilMs && (limit.isOfAll || isCounted))
       throw rateLimitError(who);
-    const response = await this.#follow(await this.#signedIn(request), request);
+    const response = await this.#followRedirects(await this.#sendAuthenticated(request), request);
     const { statusCode: status = 0, headers } = response;
     if (status === 429 || /^0\b/.test(String(headers["ratelimit-remaining"]))) {
       const isOfAll = status === 429 && !isCounted;
@@ -83,20 +83,20 @@ export class RegistryEndpoint {
     if ((status === 200 || status === 206) && !isPage) return response;
     response.destroy();
     if (status === 429) throw rateLimitError(who);
-    if (status === 200 || status === 511) throw loginPage(who);
+    if (status === 200 || status === 511) throw loginPageError(who);
     const failure = status === 404 ? "missing" : status >= 500 || status === 408 ? "unreachable" : "unsupported";
     throw new FetchError(failure, `${who} answers with status ${status}`);
   }
 
   /** Tries the last token, then each credential, or none. */
-  async #signedIn(request: RegistryRequest): Promise<IncomingMessage> {
+  async #sendAuthenticated(request: RegistryRequest): Promise<IncomingMessage> {
     const { credentials } = this.#place;
     let response = await this.#send(request, this.#authorization);
     const challenge = response.statusCode === 401 ? (response.headers["www-authenticate"] ?? "") : undefined;
     for (const credential of credentials.length === 0 ? [undefined] : credentials) {
       if (challenge === undefined || ![401, 403].includes(response.statusCode ?? 0)) break;
       discard(response);
-      const authorization = await this.#answer(challenge, credential, request.signal);
+      const authorization = await this.#answerAuthChallenge(challenge, credential, request.signal);
       if (authorization === undefined) continue;
       this.#authorization = authorization;
       response = await this.#send(request, authorization);
@@ -125,20 +125,24 @@ export class RegistryEndpoint {
     try {
       return await send("https:");
     } catch (thrown) {
-      if (!(thrown instanceof FetchError) || !(await this.#insecure())) throw thrown;
+      if (!(thrown instanceof FetchError) || !(await this.#isInsecureRegistry())) throw thrown;
       return send("http:");
     }
   }
 
   /** The registry's token never goes to another host. */
-  async #follow(first: IncomingMessage, { method, path, headers, signal }: RegistryRequest): Promise<IncomingMessage> {
+  async #followRedirects(
+    first: IncomingMessage,
+    { method, path, headers, signal }: RegistryRequest,
+  ): Promise<IncomingMessage> {
     const { host } = this.#place;
-    const { who } = this.optionsFor(signal);
+    const { who } = this.exchangeOptions(signal);
     const start = new URL(`${this.#scheme ?? "https:"}//${host}/v2/${this.#place.path}/${path}`);
     let url = start;
     const response = await followRedirects(first, start, { who, redirectsMax }, (next) => {
       // Only content that is named by its digest may come without TLS.
-      if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:")) throw loginPage(who);
+      if (next.protocol === "http:" && start.protocol === "https:" && !path.includes("sha256:"))
+        throw loginPageError(who);
       url = next;
       const authorization = url.origin === start.origin ? this.#authorization : undefined;
       return this.#exchange(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
@@ -149,12 +153,12 @@ export class RegistryEndpoint {
   }
 
   /** Returns the Authorization header for a challenge; undefined if the credential is refused. */
-  async #answer(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
+  async #answerAuthChallenge(challenge: string, credential: RegistryCredential | undefined, signal: AbortSignal) {
     const basic = credential && basicAuthorization(credential.username, credential.password);
     if (!/^bearer /i.test(challenge)) return basic;
     const field = (name: string) => new RegExp(`\\b${name}="([^"]*)"`, "i").exec(challenge)?.[1];
     const url = URL.parse(field("realm") ?? "");
-    const options = this.optionsFor(signal);
+    const options = this.exchangeOptions(signal);
     if (url === null || ![this.#scheme, "https:"].includes(url.protocol))
       throw new FetchError("unsupported", `${options.who} signs in at an address without TLS`);
     const service = field("service");
@@ -181,13 +185,15 @@ export class RegistryEndpoint {
     const { host } = this.#place;
     const agent =
       this.#agents.get(url.origin) ??
-      this.#insecure().then((isTrusted) => agentFor(this.#network, url, host, isTrusted && url.host === host));
+      this.#isInsecureRegistry().then((isTrusted) =>
+        createHttpAgent(this.#network, url, host, isTrusted && url.host === host),
+      );
     this.#agents.set(url.origin, agent);
-    const options = { ...this.optionsFor(signal), method, agent: await agent };
+    const options = { ...this.exchangeOptions(signal), method, agent: await agent };
     return exchange(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
   }
 
-  #insecure(): Promise<boolean> {
+  #isInsecureRegistry(): Promise<boolean> {
     this.#isInsecure ??= isInsecure(this.#network, this.#place.host);
     return this.#isInsecure;
   }
@@ -205,7 +211,7 @@ function rateLimitError(who: string): FetchError {
   );
 }
 
-function loginPage(who: string): FetchError {
+function loginPageError(who: string): FetchError {
   return new FetchError(
     "final",
     `${who} answers with a web page: the network may want a login first, or this is no registry`,

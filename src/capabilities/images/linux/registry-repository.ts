@@ -3,7 +3,7 @@
 import { type Credentials, FetchError } from "../../../agent/ports/images.ts";
 import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
 import { bodyOf, textOf } from "../../../platform/http/http-exchange.ts";
-import { blobOf } from "../board/bytes.ts";
+import { describeBlob } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
 import { type Blob, type Chunks, isFailure, type Repository } from "../board/ports.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
@@ -73,13 +73,13 @@ async function resolve(endpoint: RegistryEndpoint, version: string, signal: Abor
   const size = Number(headers["content-length"]);
   if (digestPattern.test(digest) && size > 0) return { digest, size };
   const response = await endpoint.request({ ...request, method: "GET" });
-  const found = blobOf(await textOf(response, endpoint.optionsFor(signal), documentBytesMax));
+  const found = describeBlob(await textOf(response, endpoint.exchangeOptions(signal), documentBytesMax));
   return isDigest ? { ...found, digest } : found;
 }
 
 async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal: AbortSignal): Promise<Chunks> {
   const { digest, size, isManifest } = blob;
-  const options = endpoint.optionsFor(signal);
+  const options = endpoint.exchangeOptions(signal);
   const response = await endpoint.request({
     method: "GET",
     path: `${isManifest === true ? "manifests" : "blobs"}/${digest}`,

@@ -7,13 +7,13 @@ import { commandEnvironment, isInstalled } from "../../../platform/host/run-comm
 import type { UnpackWith } from "../board/ports.ts";
 
 export const unpackWith: UnpackWith = (program, packed) => {
-  if (isInstalled(program)) return outputOf([program, "--decompress", "--stdout"], packed);
+  if (isInstalled(program)) return streamCommandOutput([program, "--decompress", "--stdout"], packed);
   const name = program === "xz" ? "xz-utils" : program;
   throw new UsageError(`the archive is compressed with ${program}, which is missing here: install the package ${name}`);
 };
 
 /** Yields a program's output, and throws with its error text if it fails. The program ends when reading stops. */
-export async function* outputOf(
+export async function* streamCommandOutput(
   command: Command,
   input: AsyncIterable<Uint8Array> | Iterable<Uint8Array> = [],
 ): AsyncGenerator<Buffer, void, undefined> {

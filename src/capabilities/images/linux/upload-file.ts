@@ -13,7 +13,7 @@ import { openUploadLink } from "./upload-socket.ts";
 /** Resolves when the board has all of the file. Continues an upload that was interrupted. */
 export async function uploadFile(files: AdministratorFiles, upload: FileUpload): Promise<SentFile> {
   const { file, board, packedPath, onProgress } = upload;
-  const packed = packedPath === undefined ? file : await pack(upload, packedPath);
+  const packed = packedPath === undefined ? file : await compressFile(upload, packedPath);
   const { server, user } = await administratorTransport(files);
   using client = new UploadClient(board, () =>
     openUploadLink({ ...user, server: `https://${server}` }, board, "upgrade"),
@@ -23,7 +23,7 @@ export async function uploadFile(files: AdministratorFiles, upload: FileUpload):
   return { ...manifest, layer, sentBytes: client.bytes };
 }
 
-async function pack({ file, onProgress }: FileUpload, path: string): Promise<FileUpload["file"]> {
+async function compressFile({ file, onProgress }: FileUpload, path: string): Promise<FileUpload["file"]> {
   const chunks = counted(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
     onProgress("compressing", bytes, file.size),
   );

@@ -1,7 +1,7 @@
 /** Decides whether a board accepts an order's release. It trusts only the signed parts of the order. */
 
 import { compareVersions } from "../../../api/release-version.ts";
-import { type BoardModel, fileFor, type UpgradeOrder } from "../contract/orders.ts";
+import { type BoardModel, findReleaseFile, type UpgradeOrder } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
 import { parsePublicKey } from "./minisign.ts";
 import { verifyRelease } from "./verify-release.ts";
@@ -24,7 +24,7 @@ export function acceptRelease(order: UpgradeOrder, board: Acceptor): Acceptance 
     return refused(`the signed list is of ${verified.list.version}, not of ${version}`);
   if (compareVersions(version, board.running) < 0)
     return refused(`it runs ${board.running}, and installs no older release: use bramble upgrade back, or a newer one`);
-  const file = fileFor(verified.list, target, board);
+  const file = findReleaseFile(verified.list, target, board);
   if (file !== undefined) return { file };
   const model = target === "program" ? board.architecture : board.compatible;
   return { state: "unfit", message: `the release has no ${target} for ${model}: build one, or skip the board` };

@@ -10,15 +10,15 @@ export interface DataPath {
 }
 
 /** Omits volumes with a relative path, because they lie in the board's data directory. */
-export function dataPathsOf(pods: Iterable<Pod>, volumes: readonly PersistentVolume[]): readonly DataPath[] {
+export function listDataPaths(pods: Iterable<Pod>, volumes: readonly PersistentVolume[]): readonly DataPath[] {
   const ofVolumes = volumes.flatMap(({ metadata, spec }) => {
     const path = (spec.local ?? spec.hostPath)?.path;
     return path?.startsWith("/") ? [{ path, user: `the volume ${metadata.name}`, isReadOnly: false }] : [];
   });
-  return [...ofVolumes, ...Array.from(pods).flatMap(hostPathsOf)];
+  return [...ofVolumes, ...Array.from(pods).flatMap(mountedHostPaths)];
 }
 
-function hostPathsOf({ metadata, spec }: Pod): readonly DataPath[] {
+function mountedHostPaths({ metadata, spec }: Pod): readonly DataPath[] {
   const mounts = [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ volumeMounts = [] }) => volumeMounts);
   const user = `the pod ${metadata.namespace}/${metadata.name}`;
   return (spec.volumes ?? []).flatMap(({ name, hostPath }) =>

@@ -5,7 +5,7 @@ import type { TrustOrder } from "../contract/orders.ts";
 import { isSignedBy, parsePublicKey, parseSignature } from "./minisign.ts";
 
 /** Returns `kept` itself if nothing changes. */
-export function followKeys(kept: KeyList | undefined, { changes }: TrustOrder): KeyList | undefined {
+export function applyKeyChanges(kept: KeyList | undefined, { changes }: TrustOrder): KeyList | undefined {
   if (kept === undefined) return readKeyList(changes.at(-1)?.list ?? "");
   return changes.reduce((current, { list, signature: text = "" }) => {
     const next = readKeyList(list);

@@ -8,7 +8,7 @@ import type { SliceObject } from "../../../protocol/board-link.ts";
 import type { UpgradeReport } from "../contract/board-report.ts";
 import { areSameKeys, type KeyList, readKeyList } from "../contract/key-list.ts";
 import { rebootOrderSchema, trustOrderSchema, upgradeOrderSchema } from "../contract/orders.ts";
-import { followKeys } from "./follow-keys.ts";
+import { applyKeyChanges } from "./follow-keys.ts";
 import { type PlannedStep, Upgrader, type UpgraderOptions } from "./upgrader.ts";
 
 export interface FollowedOrdersOptions extends UpgraderOptions {
@@ -47,35 +47,36 @@ export class FollowedOrders {
   }
 
   /** Whether the orders have changed since the last `reconcile`. Most changes of a slice are about pods. */
-  hasNews(): boolean {
-    return this.#versions() !== this.#seen;
+  haveOrdersChanged(): boolean {
+    return this.#orderVersionsKey() !== this.#seen;
   }
 
   async reconcile(signal: AbortSignal): Promise<Outcome> {
     const { report, slots } = this.#options;
-    this.#seen = this.#versions();
-    const orders = this.#specs("Upgrade", upgradeOrderSchema);
-    const isTrying = await this.#upgrader.judge(orders);
-    const { keys, faults } = await this.#followKeys();
+    this.#seen = this.#orderVersionsKey();
+    const orders = this.#readOrders("Upgrade", upgradeOrderSchema);
+    const isTrying = await this.#upgrader.settleTrials(orders);
+    const { keys, faults } = await this.#updateTrustedKeys();
     const moves: PlannedStep[] = [];
-    for (const order of orders) moves.push(await this.#upgrader.moveFor(order, keys, isTrying));
-    const { reboot, againMs } = await this.#followReboot(isTrying);
+    for (const order of orders) moves.push(await this.#upgrader.planNextStep(order, keys, isTrying));
+    const { reboot, againMs } = await this.#handleRebootOrder(isTrying);
     const answers = moves.map(({ answer }) => answer);
     const compatible = "slots" in slots.system ? slots.system.compatible : undefined;
     report({ keys: [...keys], compatible, ...(answers.length > 0 && { answers }), reboot });
     const act = moves.find((move) => move.act)?.act;
-    if (act !== undefined && !this.hasNews()) await act(signal);
-    const has = (state: string) => answers.some((answer) => answer.state === state);
+    if (act !== undefined && !this.haveOrdersChanged()) await act(signal);
+    const hasAnswerInState = (state: string) => answers.some((answer) => answer.state === state);
     if (act !== undefined) return { faults, againMs: 0 };
-    if (isTrying || has("fetching") || orders.some(({ step }) => step === "start")) return { faults, againMs: soonMs };
-    return { faults, againMs: againMs ?? (faults.length > 0 || has("refused") ? laterMs : undefined) };
+    if (isTrying || hasAnswerInState("fetching") || orders.some(({ step }) => step === "start"))
+      return { faults, againMs: soonMs };
+    return { faults, againMs: againMs ?? (faults.length > 0 || hasAnswerInState("refused") ? laterMs : undefined) };
   }
 
-  async #followKeys(): Promise<{ readonly keys: readonly string[]; readonly faults: readonly Fault[] }> {
+  async #updateTrustedKeys(): Promise<{ readonly keys: readonly string[]; readonly faults: readonly Fault[] }> {
     const { readKeys, writeKeys, log } = this.#options;
-    const [trust] = this.#specs("ReleaseTrust", trustOrderSchema);
+    const [trust] = this.#readOrders("ReleaseTrust", trustOrderSchema);
     const kept = await readKeys();
-    const next = trust === undefined ? kept : followKeys(kept, trust);
+    const next = trust === undefined ? kept : applyKeyChanges(kept, trust);
     if (next !== undefined && next !== kept) {
       await writeKeys(next);
       log.info("the keys for releases have changed", { keys: next.keys });
@@ -85,9 +86,9 @@ export class FollowedOrders {
     return { keys, faults: listed === undefined || areSameKeys(keys, listed) ? [] : [keysDiffer] };
   }
 
-  async #followReboot(isTrying: boolean): Promise<Pick<UpgradeReport, "reboot"> & Pick<Outcome, "againMs">> {
+  async #handleRebootOrder(isTrying: boolean): Promise<Pick<UpgradeReport, "reboot"> & Pick<Outcome, "againMs">> {
     const { bootId: bootID, condition, isRebootRequired, reboot, log } = this.#options;
-    const [order] = this.#specs("Reboot", rebootOrderSchema);
+    const [order] = this.#readOrders("Reboot", rebootOrderSchema);
     const isOrdered = order?.bootID === bootID;
     if (!isOrdered) this.#reboot = undefined;
     else if (this.#reboot === undefined && !isTrying && condition().reachesFleet) {
@@ -104,11 +105,11 @@ export class FollowedOrders {
     };
   }
 
-  #specs<T>(wanted: string, schema: z.ZodType<T>): readonly T[] {
+  #readOrders<T>(wanted: string, schema: z.ZodType<T>): readonly T[] {
     return this.#options.slice().flatMap(({ kind, spec }) => (kind === wanted && schema.safeParse(spec).data) || []);
   }
 
-  #versions(): string {
+  #orderVersionsKey(): string {
     const orders = this.#options.slice().filter(({ kind }) => ["Upgrade", "ReleaseTrust", "Reboot"].includes(kind));
     return orders.map(({ metadata }) => metadata.resourceVersion).join();
   }

@@ -39,24 +39,24 @@ const secretDer = Buffer.from("302e020100300506032b657004220420", "hex");
 
 /** Parses a public key file, or its second line alone. Throws `UsageError` that names what the text is instead. */
 export function parsePublicKey(text: string): PublicKey {
-  const bytes = keyBytesOf(text);
+  const bytes = decodeKeyBytes(text);
   if (bytes?.length === secretKeyBytes)
     throw new UsageError("this is a secret key: keep it to yourself, and give the public key, whose file ends in .pub");
   if (bytes?.length !== publicKeyBytes)
     throw new UsageError("this is not a public key of minisign, which is a line of 56 characters that begins with RW");
-  return publicKeyOf(bytes.subarray(2, 10), bytes.subarray(10));
+  return buildPublicKey(bytes.subarray(2, 10), bytes.subarray(10));
 }
 
 /** Throws `UsageError` if the text is no secret key, or if the key has a password. */
 export function parseSecretKey(text: string): SecretKey {
-  const bytes = keyBytesOf(text);
+  const bytes = decodeKeyBytes(text);
   if (bytes?.length === publicKeyBytes)
     throw new UsageError("this is a public key: give the secret key, whose file ends in .key");
   if (bytes?.length !== secretKeyBytes) throw new UsageError("this is not a secret key of minisign");
   if (bytes.readUInt16LE(2) !== 0)
     throw new UsageError("this key has a password: leave it out here, and sign with 'minisign -S -m release.json'");
-  const secret = secretKeyOf(bytes.subarray(54, 62), bytes.subarray(62, 94));
-  if (!rawKeyOf(secret.key).equals(bytes.subarray(94, 126))) throw new UsageError("this secret key is damaged");
+  const secret = buildSecretKey(bytes.subarray(54, 62), bytes.subarray(62, 94));
+  if (!rawPublicKey(secret.key).equals(bytes.subarray(94, 126))) throw new UsageError("this secret key is damaged");
   return secret;
 }
 
@@ -68,9 +68,16 @@ export function generateKey(): {
 } {
   const id = randomBytes(8);
   const seed = randomBytes(32);
-  const { publicKey, key } = secretKeyOf(id, seed);
+  const { publicKey, key } = buildSecretKey(id, seed);
   // Without a password, the salt, its two limits and the checksum are zero.
-  const secret = Buffer.concat([Buffer.from("Ed\0\0B2"), Buffer.alloc(48), id, seed, rawKeyOf(key), Buffer.alloc(32)]);
+  const secret = Buffer.concat([
+    Buffer.from("Ed\0\0B2"),
+    Buffer.alloc(48),
+    id,
+    seed,
+    rawPublicKey(key),
+    Buffer.alloc(32),
+  ]);
   return {
     publicKey,
     publicFile: `${untrusted}minisign public key ${publicKey.id}\n${publicKey.text}\n`,
@@ -91,16 +98,16 @@ export function signContent(content: Uint8Array, { publicKey, key }: SecretKey, 
   ].join("\n");
 }
 
-/** Undefined if the text is not a complete signature. */
+/** Parses a signature file. Returns undefined if it is incomplete. */
 export function parseSignature(text: string): Signature | undefined {
-  const [first = "", comment = "", second = ""] = linesOf(text);
+  const [first = "", comment = "", second = ""] = contentLines(text);
   const bytes = Buffer.from(first, "base64");
   const ofComment = Buffer.from(second, "base64");
   const algorithm = bytes.toString("latin1", 0, 2);
   const isComplete = bytes.length === signatureBytes && ofComment.length === 64 && comment.startsWith(trusted);
   if (!isComplete || (algorithm !== "Ed" && algorithm !== "ED")) return undefined;
   return {
-    keyId: idText(bytes.subarray(2, 10)),
+    keyId: formatKeyId(bytes.subarray(2, 10)),
     isPrehashed: algorithm === "ED",
     ofContent: bytes.subarray(10),
     trustedComment: comment.slice(trusted.length),
@@ -117,38 +124,38 @@ export function isSignedBy(content: Uint8Array, signature: Signature, { key }: P
 }
 
 /** The non-blank lines. Trailing spaces stay, because those of a trusted comment are signed. */
-function linesOf(text: string): readonly string[] {
+function contentLines(text: string): readonly string[] {
   return text
     .split(/\r\n?|\n/)
     .map((line) => line.trimStart())
     .filter((line) => line !== "" && !line.startsWith(untrusted.trimEnd()));
 }
 
-function keyBytesOf(text: string): Buffer | undefined {
-  const [line = "", ...more] = linesOf(text);
+function decodeKeyBytes(text: string): Buffer | undefined {
+  const [line = "", ...more] = contentLines(text);
   const bytes = Buffer.from(line, "base64");
   return more.length === 0 && bytes.toString("latin1", 0, 2) === "Ed" ? bytes : undefined;
 }
 
-function publicKeyOf(id: Buffer, raw: Buffer): PublicKey {
+function buildPublicKey(id: Buffer, raw: Buffer): PublicKey {
   return {
-    id: idText(id),
+    id: formatKeyId(id),
     text: Buffer.concat([Buffer.from("Ed"), id, raw]).toString("base64"),
     key: createPublicKey({ key: Buffer.concat([publicDer, raw]), format: "der", type: "spki" }),
   };
 }
 
-function secretKeyOf(id: Buffer, seed: Buffer): SecretKey {
+function buildSecretKey(id: Buffer, seed: Buffer): SecretKey {
   const key = createPrivateKey({ key: Buffer.concat([secretDer, seed]), format: "der", type: "pkcs8" });
-  return { publicKey: publicKeyOf(id, rawKeyOf(key)), key };
+  return { publicKey: buildPublicKey(id, rawPublicKey(key)), key };
 }
 
 /** The public half of a secret key. */
-function rawKeyOf(secret: KeyObject): Buffer {
+function rawPublicKey(secret: KeyObject): Buffer {
   return createPublicKey(secret).export({ format: "der", type: "spki" }).subarray(publicDer.length);
 }
 
-function idText(id: Buffer): string {
+function formatKeyId(id: Buffer): string {
   return Buffer.from(id).reverse().toString("hex").toUpperCase();
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { judgeTrial } from "./trial.ts";
+import { evaluateTrial } from "./trial.ts";
 
 it.each([
   ["RulesRefused", "giveUp"],
@@ -9,5 +9,5 @@ it.each([
 ])("a trial in which the fault %s begins ends with %s", (reason, type) => {
   const fault = { part: "a part", reason, message: "", remedy: "", condition: "Degraded", since: "" } as const;
   const board = { reachesFleet: true, hasEngine: true, faults: [fault], pods: [], uptimeMs: 76_000 };
-  expect(judgeTrial("program", { note: "" }, board).type).toBe(type);
+  expect(evaluateTrial("program", { note: "" }, board).type).toBe(type);
 });

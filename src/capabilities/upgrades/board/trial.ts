@@ -25,7 +25,7 @@ export type TrialNote = z.infer<typeof noteSchema>;
 
 export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly type: "giveUp"; readonly cause: string };
 
-/** Long enough to catch a program that crashes after a minute. */
+/** Uptime after which a new system is confirmed; long enough to catch a crash after one minute. */
 const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
@@ -34,30 +34,30 @@ const faultsOfSite = ["ResolverSilent", "UnderVoltage", "Hot"];
 
 const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;
 
-export function writeNote(round: string, { faults, pods }: BoardCondition): string {
+export function serializeTrialNote(round: string, { faults, pods }: BoardCondition): string {
   const readyPods = pods.filter(({ isReady }) => isReady).map(({ uid }) => uid);
   return JSON.stringify({ round, faults: faults.map(faultKey), readyPods } satisfies TrialNote);
 }
 
-export function readNote(text: string): TrialNote {
+export function parseTrialNote(text: string): TrialNote {
   return jsonAs(noteSchema, text) ?? noteSchema.parse({});
 }
 
 /** Gives up shortly before the slots' own timeout, because only this process can record the cause. */
-export function judgeTrial(
+export function evaluateTrial(
   target: UpgradeTarget,
   trial: NonNullable<Installed["trial"]>,
   board: BoardCondition,
 ): TrialVerdict {
   const { elapsedMs, limitMs } = trial.time ?? { elapsedMs: board.uptimeMs, limitMs: defaultLimitMs };
-  const cause = trialProblem(target, readNote(trial.note), board);
+  const cause = findTrialProblem(target, parseTrialNote(trial.note), board);
   if (cause !== undefined) return elapsedMs >= (limitMs * 15) / 16 ? { type: "giveUp", cause } : { type: "wait" };
   const hasLasted = elapsedMs >= (limitMs * 7) / 8 || (target === "system" && board.uptimeMs >= steadyMs);
   return { type: hasLasted ? "confirm" : "wait" };
 }
 
 /** A board starts a trial only on a voter's order, so the previous version is known to have reached a voter. */
-function trialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
+function findTrialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
   const fault = board.faults.find(
     (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),
   );

@@ -11,7 +11,7 @@ import type { ReleaseFile } from "../contract/release-list.ts";
 import { acceptRelease } from "./accept-release.ts";
 import type { DataPath } from "./data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "./ports.ts";
-import { type BoardCondition, judgeTrial, readNote, writeNote } from "./trial.ts";
+import { type BoardCondition, evaluateTrial, parseTrialNote, serializeTrialNote } from "./trial.ts";
 
 export interface UpgraderOptions {
   readonly architecture: string;
@@ -50,7 +50,7 @@ export class Upgrader {
   }
 
   /** Confirms or ends the trials that are due, even without an order. Returns whether a trial or restart is pending. */
-  async judge(orders: readonly UpgradeOrder[]): Promise<boolean> {
+  async settleTrials(orders: readonly UpgradeOrder[]): Promise<boolean> {
     const { log, condition } = this.#options;
     for (const target of upgradeTargets) {
       const found = this.#options.slots[target];
@@ -60,7 +60,7 @@ export class Upgrader {
       const isRecalled = orders.some((order) => order.isBack && order.target === target && order.version === version);
       const verdict = isRecalled
         ? ({ type: "giveUp", cause: "the upgrade was taken back" } as const)
-        : judgeTrial(target, trial, condition());
+        : evaluateTrial(target, trial, condition());
       if (verdict.type === "wait") return true;
       if (verdict.type === "giveUp") {
         log.warn("returning to the previous version", { target, version, cause: verdict.cause });
@@ -73,14 +73,14 @@ export class Upgrader {
     return this.#isRestarting;
   }
 
-  /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `judge`. */
-  async moveFor(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<PlannedStep> {
-    const { act, message, ...verdict } = await this.#verdictOn(order, keys, isTrying);
+  /** Plans the next step for an order, and changes nothing. `isTrying` is the result of `settleTrials`. */
+  async planNextStep(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<PlannedStep> {
+    const { act, message, ...verdict } = await this.#evaluateOrder(order, keys, isTrying);
     const answer = { order: order.id, ...verdict, ...(message !== undefined && { message: oneLine(message, 500) }) };
-    return { answer, ...(act && { act: (signal) => this.#attempt(order, act, signal) }) };
+    return { answer, ...(act && { act: (signal) => this.#runAndRecordFailure(order, act, signal) }) };
   }
 
-  async #verdictOn(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<Verdict> {
+  async #evaluateOrder(order: UpgradeOrder, keys: readonly string[], isTrying: boolean): Promise<Verdict> {
     const { target, version, round, isBack } = order;
     const found = this.#options.slots[target];
     if (isTrying) return { state: "trying" };
@@ -88,36 +88,45 @@ export class Upgrader {
     const installed = await found.slots.read();
     const { running, returned } = installed;
     if ((running === version) !== isBack) return { state: "done", running };
-    if (returned !== undefined && readNote(returned.note).round === round)
+    if (returned !== undefined && parseTrialNote(returned.note).round === round)
       return {
         state: "returned",
         running,
         message: `${returned.from} was undone, and ${running} runs again: ${returned.cause}`,
       };
     if (this.#failure?.round === round) return { state: "failed", running, message: this.#failure.message };
-    if (isBack) return { running, ...this.#goBack(order, found.slots, installed) };
+    if (isBack) return { running, ...this.#planRollback(order, found.slots, installed) };
     const accepted = acceptRelease(order, { ...found, architecture: this.#options.architecture, running, keys });
     if ("state" in accepted) return { running, ...accepted };
-    return { running, file: accepted.file.name, ...(await this.#goOn(order, found.slots, installed, accepted.file)) };
+    return {
+      running,
+      file: accepted.file.name,
+      ...(await this.#planInstallation(order, found.slots, installed, accepted.file)),
+    };
   }
 
   /** Rolls back only to the version in the other slot, so an order cannot choose an arbitrary older release. */
-  #goBack(order: UpgradeOrder, slots: Slots, { running, previous }: Installed): Verdict {
+  #planRollback(order: UpgradeOrder, slots: Slots, { running, previous }: Installed): Verdict {
     if (previous === undefined || compareVersions(previous, running) > 0)
       return { state: "unfit", message: `it has no version before ${running} to go back to` };
-    return this.#startOf(previous, order, slots);
+    return this.#planRestart(previous, order, slots);
   }
 
-  async #goOn(order: UpgradeOrder, slots: Slots, { staged }: Installed, file: ReleaseFile): Promise<Verdict> {
+  async #planInstallation(
+    order: UpgradeOrder,
+    slots: Slots,
+    { staged }: Installed,
+    file: ReleaseFile,
+  ): Promise<Verdict> {
     const { step, version, blobs } = order;
     // Checked at every step, because a pod may have been added to the board since the last check.
     const obstacle = await slots.obstacle?.(this.#options.dataPaths());
     if (obstacle !== undefined) return { state: "refused", message: obstacle };
     const digest = blobs.find(({ name }) => name === file.name)?.digest;
     const isStaged = staged === version && this.#staged === file.sha256;
-    if (isStaged && (step === "stage" || step === "start")) return this.#startOf(version, order, slots);
+    if (isStaged && (step === "stage" || step === "start")) return this.#planRestart(version, order, slots);
     const path = digest && (await this.#options.findBlob(digest));
-    const shortage = isStaged ? undefined : await this.#shortage(order, slots, file, path !== undefined);
+    const shortage = isStaged ? undefined : await this.#findSpaceShortage(order, slots, file, path !== undefined);
     if (shortage !== undefined) return { state: "refused", message: shortage };
     if (step === "check") return { state: "checked" };
     if (digest === undefined)
@@ -136,18 +145,18 @@ export class Upgrader {
   }
 
   /** A voter must confirm the order first: an order read from the board's own disk may have been withdrawn. */
-  #startOf(version: string, { step, round, target }: UpgradeOrder, slots: Slots): Verdict {
+  #planRestart(version: string, { step, round, target }: UpgradeOrder, slots: Slots): Verdict {
     const condition = this.#options.condition();
     if (step !== "start" || !condition.reachesFleet) return { state: "staged" };
     const act = () => {
       this.#options.log.info("restarting with another version", { target, version });
-      return this.#restart(() => slots.start(version, writeNote(round, condition)));
+      return this.#restart(() => slots.start(version, serializeTrialNote(round, condition)));
     };
     return { state: "trying", act };
   }
 
   /** A program needs space for its packed file, its unpacked file and its slot, which is usually on the same disk. */
-  async #shortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
+  async #findSpaceShortage({ target, step }: UpgradeOrder, slots: Slots, file: ReleaseFile, isFetched: boolean) {
     const before = await slots.space(file);
     const blobBytes = isFetched || step !== "check" ? 0 : file.size / (target === "program" ? 2 : 1);
     const needed = reserveBytes + blobBytes + (target === "program" ? file.size + before.needed : 0);
@@ -161,7 +170,7 @@ export class Upgrader {
     this.#isRestarting = true;
   }
 
-  async #attempt(
+  async #runAndRecordFailure(
     { round, version }: UpgradeOrder,
     act: NonNullable<PlannedStep["act"]>,
     signal: AbortSignal,

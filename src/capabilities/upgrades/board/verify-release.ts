@@ -48,7 +48,7 @@ export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[])
     : { list, keyId };
 }
 
-/** Undefined if the text is not a list with a valid version. It checks no signature. */
+/** Parses a release list without checking its signature. Returns undefined if it or its version is invalid. */
 export function parseReleaseList(text: string): ReleaseList | undefined {
   const list = jsonAs(releaseList, text.replace(/^\uFEFF/, ""));
   return list !== undefined && isVersion(list.version) ? list : undefined;

@@ -10,7 +10,7 @@ import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { rolloutPolicyResource } from "../../rollouts/contract/rollout-policy.ts";
 
 const askEveryMs = 500;
-/** A fleet's only voter may have to reboot twice. */
+/** How long to wait for a voter. A fleet's only voter may have to reboot twice. */
 const silenceMsMax = 1_200_000;
 
 export class FleetSession {
@@ -64,14 +64,14 @@ export class FleetSession {
     isOver: (object: T) => boolean,
   ): Promise<T> {
     return poll(this.io, { everyMs: askEveryMs }, async () => {
-      const object = await this.#persistently((client) => client.find(resource, { name: metadata.name }));
+      const object = await this.#retryWithReconnect((client) => client.find(resource, { name: metadata.name }));
       if (object === undefined || object.metadata.uid !== metadata.uid)
         throw new UsageError(`somebody else has cancelled or replaced this ${resource.singular}`);
       return isOver(object) && object;
     });
   }
 
-  async #persistently<T>(ask: (client: ApiClient) => Promise<T>): Promise<T> {
+  async #retryWithReconnect<T>(ask: (client: ApiClient) => Promise<T>): Promise<T> {
     let failures = 0;
     const isTemporary = (thrown: unknown) => {
       if (thrown instanceof ApiError && thrown.code < 429) return false;

@@ -7,7 +7,7 @@ import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cl
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { choosesBoard } from "../contract/chooses-board.ts";
+import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { changePrinter, FleetSession } from "./fleet-session.ts";
 import { requireBoards } from "./start-upgrade.ts";
@@ -32,18 +32,18 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
     .option("--no-wait", "return at once; the fleet goes on by itself")
     .action(async (names: string[], flags: RebootFlags) => {
       const name = flags.whenRequired ? "when-required" : "requested";
-      const next = flags.cancel ? undefined : rebootOf(name, names, flags);
+      const next = flags.cancel ? undefined : buildReboot(name, names, flags);
       const session = await FleetSession.open(actions, flags, io);
       const before = await session.find(rebootResource, name);
       const busy = before?.status.boards?.find(({ state }) => state === "Rebooting");
-      if (next === undefined) return cancel(session, before);
+      if (next === undefined) return cancelReboot(session, before);
       if (busy !== undefined || (!flags.whenRequired && before !== undefined && before.status.phase !== "Complete"))
         throw new UsageError(
           "earlier reboots have not ended: see `bramble get reboots`, or end them with `bramble reboot --cancel`",
         );
       const { items: nodes } = await session.client.list(nodeResource);
       requireBoards(names, nodes);
-      if (!nodes.some((node) => choosesBoard(next, node)))
+      if (!nodes.some((node) => rebootSelectsBoard(next, node)))
         throw new UsageError("no board has these labels: see `bramble get nodes --show-labels`");
       await session.requirePolicy(flags.policy);
       const begun = await session.replace(rebootResource, before, next);
@@ -54,18 +54,18 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
     });
 }
 
-function rebootOf(name: string, nodeNames: readonly string[], flags: RebootFlags): Reboot {
+function buildReboot(name: string, nodeNames: readonly string[], flags: RebootFlags): Reboot {
   const { selector, all, whenRequired, policy } = flags;
   const isEveryBoard = all || (whenRequired && nodeNames.length === 0 && selector === undefined);
   if (!isEveryBoard && nodeNames.length === 0 && selector === undefined)
     throw new UsageError("no board is named: give names, --selector or --all");
-  const nodeSelector = isEveryBoard ? {} : selector === undefined ? undefined : selectorOf(selector);
+  const nodeSelector = isEveryBoard ? {} : selector === undefined ? undefined : parseNodeSelector(selector);
   const spec = { ...(nodeNames.length > 0 && { nodeNames }), nodeSelector, whenRequired, policy };
   return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
 }
 
 /** An empty selector, as from an unset variable, must not reboot the whole fleet. */
-function selectorOf(text: string) {
+function parseNodeSelector(text: string) {
   const parsed = parseLabelSelector(text);
   if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };
   throw new UsageError(
@@ -73,7 +73,7 @@ function selectorOf(text: string) {
   );
 }
 
-async function cancel({ client, io }: FleetSession, reboot: Reboot | undefined): Promise<void> {
+async function cancelReboot({ client, io }: FleetSession, reboot: Reboot | undefined): Promise<void> {
   if (reboot === undefined) throw new UsageError("there are no such reboots: see `bramble get reboots`");
   await client.remove(rebootResource, reboot);
   io.out("No further board reboots.\n");

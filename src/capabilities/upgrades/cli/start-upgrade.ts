@@ -9,14 +9,14 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { chooseReceiver } from "../../images/contract/plan-upload.ts";
 import { upgradeReportOf } from "../contract/board-report.ts";
-import { checkName, fileFor, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
+import { checkName, findReleaseFile, type UpgradeTarget, upgradeName } from "../contract/orders.ts";
 import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";
 import { releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
 import { type Upgrade, type UpgradeFile, upgradeResource } from "../contract/upgrade.ts";
 import { isUnderWay, type UpgradeBoard } from "../contract/upgrade-status.ts";
 import type { FleetSession } from "./fleet-session.ts";
 import type { OpenedRelease } from "./upgrade-actions.ts";
-import { boardTable, hasSettled } from "./upgrade-status.ts";
+import { formatBoardTable, hasSettled } from "./upgrade-status.ts";
 
 export interface StartFlags extends AdministratorFiles {
   readonly to: string;
@@ -31,23 +31,23 @@ const earliestMs = Date.UTC(2026, 0, 1);
 /** Timeout for the checks. The leader gives the boards half of this time. */
 const checkMsMax = 60_000;
 
-/** Undefined if there is nothing to follow. */
+/** Returns the started Upgrade; undefined after a dry run, or if no board needs the release. */
 export async function startUpgrade(session: FleetSession, release: OpenedRelease, flags: StartFlags) {
   const { client, io } = session;
   const { policy, skip, dryRun } = flags;
-  await endedUpgrade(session);
+  await requireNoActiveUpgrade(session);
   const { items: nodes } = await client.list(nodeResource);
   requireBoards(skip, nodes);
   await session.requirePolicy(policy);
-  const list = release.verify(await fleetKeys(session, nodes));
-  requireValid(list, io.nowMs());
+  const list = release.verify(await readTrustedKeys(session, nodes));
+  requireNotExpired(list, io.nowMs());
   const { version } = list;
-  const target = targetOf(list, flags);
+  const target = chooseUpgradeTarget(list, flags);
   const spec = { version, target, list: release.list, signature: release.signature, policy, skip };
-  const { phase, message = "", boards = [] } = (await askBoards(session, spec)).status;
-  io.out(`Release ${version}, for the boards' ${target}:\n\n${boardTable(boards, "PLAN", planOf)}\n`);
+  const { phase, message = "", boards = [] } = (await runBoardChecks(session, spec)).status;
+  io.out(`Release ${version}, for the boards' ${target}:\n\n${formatBoardTable(boards, "PLAN", describeBoardPlan)}\n`);
   if (phase === "Refused") throw new UsageError(`the upgrade is refused, and nothing has changed: ${oneLine(message)}`);
-  warnOfThirdVersion(boards, version, session);
+  warnOfMixedVersions(boards, version, session);
   const files = neededFiles(list, target, boards, nodes);
   if (files.length === 0) {
     if (!boards.some(({ state }) => state === "Done"))
@@ -73,8 +73,8 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
     io.out(`${file.name} is on ${board}: ${byteText(sentBytes)} had to be sent\n`);
     sent.push(carried);
   }
-  const upgrade = upgradeOf(upgradeName, { ...spec, files: sent, receivedBy: board });
-  const started = await session.replace(upgradeResource, await endedUpgrade(session), upgrade);
+  const upgrade = buildUpgrade(upgradeName, { ...spec, files: sent, receivedBy: board });
+  const started = await session.replace(upgradeResource, await requireNoActiveUpgrade(session), upgrade);
   io.out("The upgrade has begun, and goes on without this command: see `bramble upgrade status`.\n");
   return started;
 }
@@ -85,7 +85,7 @@ export function requireBoards(names: readonly string[] | undefined, nodes: reado
 }
 
 /** The fleet's last upgrade. Throws if it is still in progress. */
-async function endedUpgrade(session: FleetSession): Promise<Upgrade | undefined> {
+async function requireNoActiveUpgrade(session: FleetSession): Promise<Upgrade | undefined> {
   const last = await session.find(upgradeResource, upgradeName);
   if (last === undefined || !isUnderWay(last.status)) return last;
   throw new UsageError(
@@ -94,7 +94,7 @@ async function endedUpgrade(session: FleetSession): Promise<Upgrade | undefined>
 }
 
 /** The fleet's trusted keys, used only to fail early: each board verifies with its own keys. */
-async function fleetKeys(session: FleetSession, nodes: readonly Node[]): Promise<readonly string[]> {
+async function readTrustedKeys(session: FleetSession, nodes: readonly Node[]): Promise<readonly string[]> {
   const trust = await session.find(releaseTrustResource, upgradeName);
   const keys = trust ? trustedKeysOf(trust) : [...new Set(nodes.flatMap((node) => upgradeReportOf(node).keys ?? []))];
   if (keys.length > 0) return keys;
@@ -103,7 +103,7 @@ async function fleetKeys(session: FleetSession, nodes: readonly Node[]): Promise
   );
 }
 
-function requireValid({ version, expires }: ReleaseList, nowMs: number): void {
+function requireNotExpired({ version, expires }: ReleaseList, nowMs: number): void {
   if (expires === undefined) return;
   if (nowMs < earliestMs)
     throw new UsageError(
@@ -115,21 +115,21 @@ function requireValid({ version, expires }: ReleaseList, nowMs: number): void {
   );
 }
 
-function targetOf({ version, files }: ReleaseList, { system }: StartFlags): UpgradeTarget {
+function chooseUpgradeTarget({ version, files }: ReleaseList, { system }: StartFlags): UpgradeTarget {
   const has = (wanted: UpgradeTarget) => files.some(({ kind }) => kind === wanted);
   const target = system || (has("system") && !has("program")) ? "system" : "program";
   if (has(target)) return target;
   throw new UsageError(`release ${version} lists no ${target}: add one to its directory, and sign it again`);
 }
 
-function upgradeOf(name: string, spec: object): Upgrade {
+function buildUpgrade(name: string, spec: object): Upgrade {
   return parseOrRefuse(upgradeResource, { apiVersion: "bramble.io/v1", kind: "Upgrade", metadata: { name }, spec });
 }
 
-async function askBoards(session: FleetSession, spec: object): Promise<Upgrade> {
+async function runBoardChecks(session: FleetSession, spec: object): Promise<Upgrade> {
   const { io } = session;
   const left = await session.find(upgradeResource, checkName);
-  const check = await session.replace(upgradeResource, left, upgradeOf(checkName, spec));
+  const check = await session.replace(upgradeResource, left, buildUpgrade(checkName, spec));
   const deadlineMs = io.nowMs() + checkMsMax;
   const checked = await session.follow(upgradeResource, check, (now) => hasSettled(now) || io.nowMs() > deadlineMs);
   await session.client.remove(upgradeResource, check);
@@ -139,7 +139,7 @@ async function askBoards(session: FleetSession, spec: object): Promise<Upgrade> 
   );
 }
 
-function warnOfThirdVersion(boards: readonly UpgradeBoard[], version: string, { io }: FleetSession): void {
+function warnOfMixedVersions(boards: readonly UpgradeBoard[], version: string, { io }: FleetSession): void {
   const others = new Set(boards.flatMap(({ from = version }) => (from === version ? [] : [from])));
   if (others.size < 2) return;
   io.err(
@@ -147,7 +147,7 @@ function warnOfThirdVersion(boards: readonly UpgradeBoard[], version: string, { 
   );
 }
 
-function planOf({ state }: UpgradeBoard): string {
+function describeBoardPlan({ state }: UpgradeBoard): string {
   const plans: Partial<Record<typeof state, string>> = {
     Waiting: "upgrade",
     Away: "upgrade when it returns",
@@ -170,7 +170,7 @@ function neededFiles(
     .filter(({ metadata }) => owed.has(metadata.name))
     .flatMap((node): ReleaseFile | [] => {
       const model = { architecture: node.status.nodeInfo.architecture, compatible: upgradeReportOf(node).compatible };
-      return fileFor(list, target, model) ?? [];
+      return findReleaseFile(list, target, model) ?? [];
     });
   return [...new Set(files)];
 }

@@ -42,13 +42,13 @@ export async function trustKeys(
     // Based on the time, so that serials still increase after a fleet is restored or recreated.
     const serial = Math.max(Math.floor(io.nowMs() / 1_000), (last?.serial ?? 0) + 1);
     const list = JSON.stringify({ serial, keys } satisfies KeyList);
-    await writeChange(session, before, { list, signature: await signatureOf(list, last, flags, actions) });
+    await appendKeyChange(session, before, { list, signature: await signKeyChange(list, last, flags, actions) });
   }
   io.out(`The fleet trusts ${ids}.\n`);
-  await reportBoards(session, keys);
+  await waitForBoardsToStoreKeys(session, keys);
 }
 
-async function signatureOf(
+async function signKeyChange(
   list: string,
   last: KeyList | undefined,
   { signWith }: TrustFlags,
@@ -62,7 +62,11 @@ async function signatureOf(
   );
 }
 
-async function writeChange({ client }: FleetSession, before: ReleaseTrust | undefined, change: object): Promise<void> {
+async function appendKeyChange(
+  { client }: FleetSession,
+  before: ReleaseTrust | undefined,
+  change: object,
+): Promise<void> {
   const trust = parseOrRefuse(releaseTrustResource, {
     ...(before ?? { apiVersion: "bramble.io/v1", kind: "ReleaseTrust", metadata: { name: upgradeName } }),
     spec: { changes: [...(before?.spec.changes ?? []), change] },
@@ -72,7 +76,7 @@ async function writeChange({ client }: FleetSession, before: ReleaseTrust | unde
     : client.update(releaseTrustResource, trust));
 }
 
-async function reportBoards({ client, io }: FleetSession, keys: readonly string[]): Promise<void> {
+async function waitForBoardsToStoreKeys({ client, io }: FleetSession, keys: readonly string[]): Promise<void> {
   const names = (nodes: readonly Node[]) => nodes.map(({ metadata }) => metadata.name).join(", ");
   await poll(io, { everyMs: askEveryMs, timeoutMs: waitMsMax }, async (isLate) => {
     const { items } = await client.list(nodeResource);

@@ -9,13 +9,13 @@ import { administratorOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
 import { upgradeName } from "../contract/orders.ts";
-import { type Steering, steeringPatch } from "../contract/steering.ts";
+import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { FleetSession } from "./fleet-session.ts";
 import { requireBoards, type StartFlags, startUpgrade } from "./start-upgrade.ts";
 import { type TrustFlags, trustKeys } from "./trust-keys.ts";
 import type { UpgradeActions } from "./upgrade-actions.ts";
-import { followUpgrade, hasSettled, requireSuccess, statusJson, statusText } from "./upgrade-status.ts";
+import { followUpgrade, formatStatusJson, formatStatusText, hasSettled, requireSuccess } from "./upgrade-status.ts";
 
 interface SteerFlags extends AdministratorFiles {
   readonly wait?: boolean;
@@ -29,16 +29,16 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
   const upgrade = program.command("upgrade").description("upgrade all boards to a signed release: --to RELEASE");
   const command = (name: string, description: string, isDefault = false) =>
     administratorOptions(upgrade.command(name, { isDefault }).description(description));
-  const current = async (flags: AdministratorFiles) => {
+  const requireCurrentUpgrade = async (flags: AdministratorFiles) => {
     const session = await FleetSession.open(actions, flags, io);
     const found = await session.find(upgradeResource, upgradeName);
     if (found === undefined) throw new UsageError(noUpgrade);
     return { session, found };
   };
-  const steer = (how: Steering, said: (upgrade: Upgrade) => string) => async (flags: SteerFlags) => {
-    const { session, found } = await current(flags);
+  const controlAction = (how: Steering, said: (upgrade: Upgrade) => string) => async (flags: SteerFlags) => {
+    const { session, found } = await requireCurrentUpgrade(flags);
     if (flags.skip !== undefined) requireBoards(flags.skip, (await session.client.list(nodeResource)).items);
-    const patch = steeringPatch(found, how, flags.skip);
+    const patch = upgradeControlPatch(found, how, flags.skip);
     if (typeof patch === "string") throw new UsageError(`${patch}: see \`bramble upgrade status\``);
     const changed = await session.client.mergePatch(upgradeResource, found.metadata, patch);
     io.out(`${said(found)}\n`);
@@ -64,27 +64,27 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
     .addOption(formatOption())
     .option("--wait", "wait until it has ended; fails if it is refused or stopped")
     .action(async (flags: SteerFlags & { readonly output: OutputFormat }) => {
-      const { session, found } = await current(flags);
+      const { session, found } = await requireCurrentUpgrade(flags);
       const shown = flags.wait ? await session.follow(upgradeResource, found, hasSettled) : found;
-      io.out(flags.output === "json" ? statusJson(shown) : statusText(shown));
+      io.out(flags.output === "json" ? formatStatusJson(shown) : formatStatusText(shown));
       if (flags.wait) requireSuccess(shown);
     });
   command("pause", "let no further board begin").action(
-    steer("pause", () => "The upgrade is paused. Boards that have restarted finish their trial."),
+    controlAction("pause", () => "The upgrade is paused. Boards that have restarted finish their trial."),
   );
   command("resume", "go on after a pause, or try again after a failure")
     .addOption(skipOption())
     .option(...noWait)
-    .action(steer("resume", () => "The upgrade goes on."));
+    .action(controlAction("resume", () => "The upgrade goes on."));
   command("approve", "let the stage begin that waits for a person").action(
-    steer("approve", ({ status }) => `The stage ${status.approval} begins.`),
+    controlAction("approve", ({ status }) => `The stage ${status.approval} begins.`),
   );
   command("back", "return the boards to the version that they had before; needs no download")
     .option(...noWait)
-    .action(steer("back", ({ spec }) => `Boards that run ${spec.version} go back, in turn.`));
+    .action(controlAction("back", ({ spec }) => `Boards that run ${spec.version} go back, in turn.`));
   command("cancel", "forget the upgrade; each board keeps the version that it has").action(
     async (flags: SteerFlags) => {
-      const { session, found } = await current(flags);
+      const { session, found } = await requireCurrentUpgrade(flags);
       const switching = found.status.boards?.find(({ state }) => state === "Switching");
       if (switching !== undefined)
         throw new UsageError(

@@ -4,23 +4,23 @@ import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
-import { boardsDoneText, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
+import { formatDoneCount, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
 import { changePrinter, type FleetSession } from "./fleet-session.ts";
 
-export function statusJson({ spec: { version, target, policy }, status }: Upgrade): string {
+export function formatStatusJson({ spec: { version, target, policy }, status }: Upgrade): string {
   const { phase = "Checking", message, approval } = status;
   const boards = (status.boards ?? []).map(({ step: _step, order: _order, ...board }) => board);
   return `${JSON.stringify({ version, target, policy, phase, message, approval, boards }, undefined, 2)}\n`;
 }
 
-export function statusText({ spec, status }: Upgrade): string {
+export function formatStatusText({ spec, status }: Upgrade): string {
   const { phase = "Checking", message = "", boards = [] } = status;
-  const head = `Upgrade of the ${spec.target} to ${oneLine(spec.version)}: ${phase}, ${boardsDoneText(status)} boards done`;
+  const head = `Upgrade of the ${spec.target} to ${oneLine(spec.version)}: ${phase}, ${formatDoneCount(status)} boards done`;
   const lines = [head, oneLine(message), upgradeRemedy(status) ?? ""].filter(Boolean);
-  return `${lines.join("\n")}\n\n${boardTable(boards, "STATE", ({ state }) => state)}`;
+  return `${lines.join("\n")}\n\n${formatBoardTable(boards, "STATE", ({ state }) => state)}`;
 }
 
-export function boardTable(
+export function formatBoardTable(
   boards: readonly UpgradeBoard[],
   head: string,
   cell: (board: UpgradeBoard) => string,

@@ -50,11 +50,11 @@ export type UpgradeReport = z.infer<typeof reportSchema>;
 
 export const upgradeReport = defineBoardReport(upgradeAnnotation, reportSchema);
 
-/** Empty if the report is absent or unreadable. */
+/** Returns the Node's upgrade report; an empty one if it is absent or unreadable. */
 export const upgradeReportOf = memoize((node: Node): UpgradeReport => upgradeReport.read(node).value ?? {});
 
 /** Whether the board may have restarted with a new version. It can do so before its answer `trying` is stored. */
-export function mayBeTrying(node: Node): boolean {
+export function mayBeOnTrial(node: Node): boolean {
   return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
 }
 

@@ -56,7 +56,11 @@ export interface BoardModel {
   readonly compatible?: string | undefined;
 }
 
-export function fileFor({ files }: ReleaseList, target: UpgradeTarget, board: BoardModel): ReleaseFile | undefined {
+export function findReleaseFile(
+  { files }: ReleaseList,
+  target: UpgradeTarget,
+  board: BoardModel,
+): ReleaseFile | undefined {
   return files.find(({ kind, architecture, compatible }) => {
     if (kind !== target) return false;
     if (target === "program") return architecture === board.architecture;
@@ -67,7 +71,7 @@ export function fileFor({ files }: ReleaseList, target: UpgradeTarget, board: Bo
 const imageRepository = "bramble.invalid/release";
 
 /** The name of the LoadedImage that carries a release file. No registry image can have this name. */
-export function releaseImageOf({ digest }: { readonly digest: string }): string {
+export function releaseImageName({ digest }: { readonly digest: string }): string {
   return `${imageRepository}:${digest.slice(-16)}`;
 }
 

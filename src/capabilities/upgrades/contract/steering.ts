@@ -15,12 +15,12 @@ interface Steered {
 export type Steering = "pause" | "resume" | "approve" | "back";
 
 /** A merge patch for exactly this object, or why there is nothing to do. `skip` adds boards to leave unchanged. */
-export function steeringPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
-  const change = changeOf(upgrade, how, skip);
+export function upgradeControlPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
+  const change = computeSpecChange(upgrade, how, skip);
   return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };
 }
 
-function changeOf(
+function computeSpecChange(
   { spec, status }: Steered,
   how: Steering,
   skip: readonly string[],

@@ -80,14 +80,14 @@ export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): 
   return !hasEnded || boards.some(({ state }) => state === "Switching");
 }
 
-export function boardsDone({ boards = [] }: UpgradeStatus): { readonly done: number; readonly total: number } {
+export function countDoneBoards({ boards = [] }: UpgradeStatus): { readonly done: number; readonly total: number } {
   const taking = boards.filter(({ state }) => state !== "Skipped");
   return { done: taking.filter(({ state }) => state === "Done").length, total: taking.length };
 }
 
-/** `3 of 5` */
-export function boardsDoneText(status: UpgradeStatus): string {
-  const { done, total } = boardsDone(status);
+/** Returns a text such as `3 of 5`. */
+export function formatDoneCount(status: UpgradeStatus): string {
+  const { done, total } = countDoneBoards(status);
   return `${done} of ${total}`;
 }
 

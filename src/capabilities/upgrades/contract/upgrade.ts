@@ -20,7 +20,7 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { imageLayerSchema } from "../../images/contract/loaded-image.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
 import { checkName, signedTextBytesMax, upgradeName, upgradeTargets } from "./orders.ts";
-import { boardsDoneText, upgradeStatusSchema } from "./upgrade-status.ts";
+import { formatDoneCount, upgradeStatusSchema } from "./upgrade-status.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -95,7 +95,7 @@ export const upgradeResource: Resource<Upgrade> = defineResource<Upgrade>({
     { name: "Version", description: "Of the release.", cell: ({ spec }) => spec.version },
     { name: "Target", description: "The program or the system.", cell: ({ spec }) => spec.target },
     { name: "Phase", description: "How far it is.", cell: ({ status }) => status.phase ?? "Checking" },
-    { name: "Done", description: "Boards that have finished.", cell: ({ status }) => boardsDoneText(status) },
+    { name: "Done", description: "Boards that have finished.", cell: ({ status }) => formatDoneCount(status) },
     ageColumn,
     { name: "Message", description: "What it waits for.", cell: ({ status }) => status.message ?? "" },
   ],

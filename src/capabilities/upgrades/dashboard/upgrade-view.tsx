@@ -9,8 +9,8 @@ import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
 import { session, summary } from "../../../dashboard/store.ts";
-import { type Steering, steeringPatch } from "../contract/steering.ts";
-import { readUpgrade, type ShownUpgrade, steerAction, steerUpgrade } from "./upgrade.ts";
+import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
+import { controlUpgrade, readUpgrade, type ShownUpgrade, steerAction } from "./upgrade.ts";
 
 export const upgradesDashboard: DashboardExtension = {
   pages: [{ name: "upgrade", words: "Upgrade", View: UpgradeView, kind: "Upgrade" }],
@@ -19,8 +19,8 @@ export const upgradesDashboard: DashboardExtension = {
 
 const askEveryMs = 2_000;
 
-/** Of phases, and of the states of nodes. */
-function toneOf(word: string): Tone {
+/** Returns the color tone for an upgrade phase or a node state. */
+function toneForState(word: string): Tone {
   if (["Complete", "Undone", "Done"].includes(word)) return "good";
   if (["Stopped", "Refused", "Failed", "Returned", "Missing"].includes(word)) return "bad";
   if (["Paused", "Away"].includes(word)) return "warning";
@@ -42,13 +42,15 @@ function UpgradeView() {
   return (
     <Page title="Upgrade" back={{ to: { view: "fleet" }, label: "Fleet" }}>
       <Answered answer={answer}>
-        {(upgrade) => (upgrade ? <Course upgrade={upgrade} onChange={() => (changes.value += 1)} /> : <HowToBegin />)}
+        {(upgrade) =>
+          upgrade ? <UpgradeProgress upgrade={upgrade} onChange={() => (changes.value += 1)} /> : <StartInstructions />
+        }
       </Answered>
     </Page>
   );
 }
 
-function HowToBegin() {
+function StartInstructions() {
   return (
     <section class="card">
       <p>The fleet has no upgrade. Start one where you have the signed release:</p>
@@ -57,17 +59,17 @@ function HowToBegin() {
   );
 }
 
-interface CourseProps {
+interface UpgradeProgressProps {
   readonly upgrade: ShownUpgrade;
   readonly onChange: () => void;
 }
 
-function Course({ upgrade, onChange }: CourseProps) {
+function UpgradeProgress({ upgrade, onChange }: UpgradeProgressProps) {
   const { version, target, policy, back } = upgrade.spec;
   const { phase = "Checking", message, boards } = upgrade.status;
   const taking = boards.filter(({ state }) => state !== "Skipped").length;
   const done = boards.filter(({ state }) => state === "Done").length;
-  const progress = { share: done / Math.max(1, taking), words: `${done} of ${taking}`, tone: toneOf(phase) };
+  const progress = { share: done / Math.max(1, taking), words: `${done} of ${taking}`, tone: toneForState(phase) };
   return (
     <>
       <section class="card">
@@ -82,8 +84,8 @@ function Course({ upgrade, onChange }: CourseProps) {
         />
       </section>
       {message !== undefined && (
-        <p class={`notice tone-${toneOf(phase) === "bad" ? "bad" : "quiet"}`} role="status">
-          {toneOf(phase) === "bad" ? `${phase}: ${message}` : message}
+        <p class={`notice tone-${toneForState(phase) === "bad" ? "bad" : "quiet"}`} role="status">
+          {toneForState(phase) === "bad" ? `${phase}: ${message}` : message}
         </p>
       )}
       <Buttons upgrade={upgrade} onChange={onChange} />
@@ -97,16 +99,18 @@ function Course({ upgrade, onChange }: CourseProps) {
   );
 }
 
-function Buttons({ upgrade, onChange }: CourseProps) {
+function Buttons({ upgrade, onChange }: UpgradeProgressProps) {
   const { version, target, paused } = upgrade.spec;
-  const hasFailed = toneOf(upgrade.status.phase ?? "") === "bad";
+  const hasFailed = toneForState(upgrade.status.phase ?? "") === "bad";
   const button = (how: Steering, props: Omit<ActionButtonProps, "action" | "run">) => {
     const run = async () => {
-      if (session.value !== undefined) await steerUpgrade(session.value.api, upgrade, how);
+      if (session.value !== undefined) await controlUpgrade(session.value.api, upgrade, how);
       onChange();
     };
     return (
-      typeof steeringPatch(upgrade, how) !== "string" && <ActionButton {...props} action={steerAction} run={run} />
+      typeof upgradeControlPatch(upgrade, how) !== "string" && (
+        <ActionButton {...props} action={steerAction} run={run} />
+      )
     );
   };
   const pods = target === "system" ? "Each of them reboots." : "Pods keep running.";
@@ -131,7 +135,7 @@ function Stage({ name, boards }: { readonly name: string; readonly boards: Shown
       <h2 class="section-head">{head}</h2>
       <ul class="steps" aria-label={head}>
         {boards.map(({ name: node, state, from, message }) => (
-          <li key={node} class={`step tone-${toneOf(state)}`}>
+          <li key={node} class={`step tone-${toneForState(state)}`}>
             <a href={hrefOf({ view: "board", node })}>{node}</a>
             <span class="step-state">{state.toLowerCase()}</span>
             <span class="step-why" title={message}>

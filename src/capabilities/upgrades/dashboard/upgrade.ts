@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type Steering, steeringPatch } from "../contract/steering.ts";
+import { type Steering, upgradeControlPatch } from "../contract/steering.ts";
 
 const collection = "/apis/bramble.io/v1/upgrades";
 const name = "fleet";
@@ -28,15 +28,15 @@ const upgradeSchema = z.object({
 });
 export type ShownUpgrade = z.infer<typeof upgradeSchema>;
 
-/** Null if the fleet has none. */
+/** Returns the fleet's Upgrade, or null if there is none. */
 export async function readUpgrade(api: KubeApi): Promise<ShownUpgrade | null> {
   const { body } = await api.ask({ method: "GET", path: collection });
   const { items } = z.object({ items: z.array(upgradeSchema) }).parse(body);
   return items.find(({ metadata }) => metadata.name === name) ?? null;
 }
 
-export async function steerUpgrade(api: KubeApi, upgrade: ShownUpgrade, how: Steering): Promise<void> {
-  const patch = steeringPatch(upgrade, how);
+export async function controlUpgrade(api: KubeApi, upgrade: ShownUpgrade, how: Steering): Promise<void> {
+  const patch = upgradeControlPatch(upgrade, how);
   if (typeof patch === "string") throw new UsageError(patch);
   await api.merge(`${collection}/${name}`, patch);
 }

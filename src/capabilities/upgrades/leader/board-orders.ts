@@ -4,7 +4,7 @@ import type { Node } from "../../../api/kinds/node.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
-import { choosesBoard } from "../contract/chooses-board.ts";
+import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { orderId, type RebootOrder, type TrustOrder, type UpgradeOrder } from "../contract/orders.ts";
 import type { Reboot } from "../contract/reboot.ts";
 import type { ReleaseTrust } from "../contract/release-trust.ts";
@@ -16,9 +16,9 @@ export interface OrderSources {
   readonly reboots: readonly Reboot[];
 }
 
-const boardsOf = memoize(({ status }: Upgrade) => new Map(status.boards?.map((board) => [board.name, board])));
+const boardStatusByName = memoize(({ status }: Upgrade) => new Map(status.boards?.map((board) => [board.name, board])));
 
-export function ordersFor(node: Node, { upgrades, trusts, reboots }: OrderSources): readonly SliceObject[] {
+export function buildBoardOrders(node: Node, { upgrades, trusts, reboots }: OrderSources): readonly SliceObject[] {
   return [
     ...trusts.map(({ metadata, spec }) => sliceObject("ReleaseTrust", metadata.name, spec satisfies TrustOrder)),
     ...upgrades.flatMap((upgrade) => upgradeOrder(upgrade, node.metadata.name) ?? []),
@@ -28,14 +28,14 @@ export function ordersFor(node: Node, { upgrades, trusts, reboots }: OrderSource
 
 /** The release file that the board must fetch or keep. */
 export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undefined {
-  const { step = "check", file } = boardsOf(upgrade).get(board) ?? {};
+  const { step = "check", file } = boardStatusByName(upgrade).get(board) ?? {};
   return step === "check" || upgrade.spec.back ? undefined : upgrade.spec.files?.find(({ name }) => name === file);
 }
 
 /** Built from the status, so that a board never acts on a spec change before the leader has processed it. */
 function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
   const { metadata, spec, status } = upgrade;
-  const { step, order = 0 } = boardsOf(upgrade).get(board) ?? {};
+  const { step, order = 0 } = boardStatusByName(upgrade).get(board) ?? {};
   if (step === undefined) return undefined;
   const { target, version, list, signature, files = [] } = spec;
   const id = orderId(metadata.uid, order);
@@ -48,7 +48,7 @@ function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined 
 
 function rebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {
   const board = node.metadata.name;
-  const isWatched = reboots.some((reboot) => reboot.spec.whenRequired && choosesBoard(reboot, node));
+  const isWatched = reboots.some((reboot) => reboot.spec.whenRequired && rebootSelectsBoard(reboot, node));
   const own = reboots
     .flatMap(({ status }) => status.boards ?? [])
     .find(({ name, ordered }) => name === board && ordered);

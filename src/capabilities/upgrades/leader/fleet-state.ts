@@ -17,7 +17,7 @@ export interface FleetState {
   /** By name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly voters: readonly Voter[];
-  /** How long this leader has seen the board's `presenceOf` and boot ID unchanged. */
+  /** How long this leader has seen the board's `nodeReadiness` and boot ID unchanged. */
   presenceMs(board: string): number;
   policy(name: string): RolloutPolicy | undefined;
   /** Undefined while the clock may be wrong. */
@@ -25,18 +25,18 @@ export interface FleetState {
   readonly zones: TimeZones;
 }
 
-export function presenceOf(node: Node | undefined): "ready" | "notReady" | "away" {
+export function nodeReadiness(node: Node | undefined): "ready" | "notReady" | "away" {
   const status = findCondition(node?.status.conditions, "Ready")?.status;
   return status === "True" ? "ready" : status === "False" ? "notReady" : "away";
 }
 
-export function voterOn({ voters }: FleetState, board: string): Voter | undefined {
+export function findVoter({ voters }: FleetState, board: string): Voter | undefined {
   return voters.find(({ node }) => node === board);
 }
 
 export function unhealthyVoters({ voters, nodes }: FleetState): readonly string[] {
   return voters
-    .filter(({ node, isCaughtUp }) => !isCaughtUp || (nodes.has(node) && presenceOf(nodes.get(node)) !== "ready"))
+    .filter(({ node, isCaughtUp }) => !isCaughtUp || (nodes.has(node) && nodeReadiness(nodes.get(node)) !== "ready"))
     .map(({ node }) => node);
 }
 
@@ -47,24 +47,24 @@ export type Turn =
   | { readonly type: "handOver"; readonly to: string };
 
 /** `isDone` marks the voters that will not need to hand over the leadership again. */
-export function turnOf(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
-  const own = voterOn(fleet, board);
+export function decideRestartTurn(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
+  const own = findVoter(fleet, board);
   if (own === undefined) return { type: "go" };
   const unwell = unhealthyVoters(fleet).filter((voter) => voter !== board);
   if (unwell.length > 0)
-    return { type: "wait", why: `the other voters must be Ready and caught up first: ${namesText(unwell)}` };
+    return { type: "wait", why: `the other voters must be Ready and caught up first: ${formatNames(unwell)}` };
   const others = fleet.voters.map(({ node }) => node).filter((node) => node !== board && fleet.nodes.has(node));
   const to = own.isLeader ? (others.find(isDone) ?? others[0]) : undefined;
   return to === undefined ? { type: "go" } : { type: "handOver", to };
 }
 
 /** The restart order: plain boards, then voters, then the leader. */
-export function rankOf(board: string, fleet: FleetState): number {
-  const voter = voterOn(fleet, board);
+export function restartRank(board: string, fleet: FleetState): number {
+  const voter = findVoter(fleet, board);
   return voter === undefined ? 0 : voter.isLeader ? 2 : 1;
 }
 
-export function namesText(names: readonly string[]): string {
+export function formatNames(names: readonly string[]): string {
   return names.length > 4 ? `${names.slice(0, 3).join(", ")} and ${names.length - 3} more` : names.join(", ");
 }
 

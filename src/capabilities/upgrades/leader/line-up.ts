@@ -3,7 +3,7 @@ import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import type { Member } from "../../rollouts/contract/stages/member.ts";
 import { chooseStageMembers } from "../../rollouts/contract/stages/stages.ts";
 import { type UpgradeBoard, type UpgradeStage, votersStage } from "../contract/upgrade-status.ts";
-import { type FleetState, presenceOf, rankOf } from "./fleet-state.ts";
+import { type FleetState, nodeReadiness, restartRank } from "./fleet-state.ts";
 
 export interface StageAssignment {
   readonly stages: readonly UpgradeStage[];
@@ -13,11 +13,13 @@ export interface StageAssignment {
 const withoutPods = { pod: undefined, old: undefined, isMissing: false, isLeft: false };
 
 export function assignStages(policyStages: readonly RolloutStage[], fleet: FleetState): StageAssignment {
-  const names = [...fleet.nodes.keys()].sort().sort((one, other) => rankOf(one, fleet) - rankOf(other, fleet));
-  const plain = names.filter((name) => rankOf(name, fleet) === 0);
+  const names = [...fleet.nodes.keys()]
+    .sort()
+    .sort((one, other) => restartRank(one, fleet) - restartRank(other, fleet));
+  const plain = names.filter((name) => restartRank(name, fleet) === 0);
   let free = plain.map((name): Member => {
     const node = fleet.nodes.get(name);
-    return { name, node, isAway: presenceOf(node) !== "ready", ...withoutPods };
+    return { name, node, isAway: nodeReadiness(node) !== "ready", ...withoutPods };
   });
   const stages: UpgradeStage[] = [];
   const boards: UpgradeBoard[] = [];

@@ -6,7 +6,7 @@ import { type UpgradeAnswer, upgradeReportOf, whyOrdersUnsupported } from "../co
 import { orderId, type UpgradeTarget } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard } from "../contract/upgrade-status.ts";
-import { presenceOf } from "./fleet-state.ts";
+import { nodeReadiness } from "./fleet-state.ts";
 
 export interface ObservedBoard extends UpgradeBoard {
   readonly node: Node;
@@ -48,9 +48,9 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
     ...kept,
     ...(before.from === undefined && answer?.running !== undefined && { from: answer.running }),
     ...(answer?.file !== undefined && { file: answer.file }),
-    ...verdictOn(upgrade, before, node, answer),
+    ...nextBoardState(upgrade, before, node, answer),
   };
-  const isOnTrial = answer?.state === "trying" && presenceOf(node) !== "away";
+  const isOnTrial = answer?.state === "trying" && nodeReadiness(node) !== "away";
   const limitMs = isOnTrial ? trialMsMax : switchMsMax[upgrade.spec.target];
   const isOverdue = before.state === "Missing" || (before.state === "Switching" && stateMs >= limitMs);
   const message = isOnTrial
@@ -60,9 +60,14 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
   return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state };
 }
 
-function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: UpgradeAnswer | undefined): Verdict {
+function nextBoardState(
+  upgrade: Upgrade,
+  before: UpgradeBoard,
+  node: Node,
+  answer: UpgradeAnswer | undefined,
+): Verdict {
   const { name, state, message, step } = before;
-  const isAway = presenceOf(node) === "away";
+  const isAway = nodeReadiness(node) === "away";
   const same = { state, ...(message !== undefined && { message }) };
   if (state === "Skipped" || (state === "Done" && !isChangingDirection(upgrade))) return same;
   const isSkipped = upgrade.spec.skip?.includes(name) === true;
@@ -74,10 +79,10 @@ function verdictOn(upgrade: Upgrade, before: UpgradeBoard, node: Node, answer: U
   if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
   const obstacle = whyOrdersUnsupported(node);
   if (obstacle !== undefined) return { state: "Refused", message: obstacle };
-  const verdict = answer && verdictOf(answer, upgrade);
+  const verdict = answer && boardStateFromAnswer(answer, upgrade);
   if (verdict !== undefined && (hasFailed(verdict) || verdict.state === "Skipped")) return verdict;
   if (isAway) return { state: "Away" };
-  if (presenceOf(node) === "notReady")
+  if (nodeReadiness(node) === "notReady")
     return { state: "Refused", message: `it is not Ready: ${findCondition(node.status.conditions, "Ready")?.message}` };
   return verdict ?? (state === "Away" || isNewRound(upgrade) || step === undefined ? { state: "Checking" } : same);
 }
@@ -90,7 +95,7 @@ function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
   );
 }
 
-function verdictOf({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {
+function boardStateFromAnswer({ state, message }: UpgradeAnswer, { spec }: Upgrade): Verdict {
   const why = message === undefined ? {} : { message };
   switch (state) {
     case "unfit":

@@ -2,7 +2,7 @@
 import type { RolloutStage } from "../../rollouts/contract/rollout-policy.ts";
 import { stageWaitSeconds } from "../../rollouts/contract/stages/stages.ts";
 import type { UpgradeStage } from "../contract/upgrade-status.ts";
-import { type FleetState, namesText, presenceOf, voterOn } from "./fleet-state.ts";
+import { type FleetState, findVoter, formatNames, nodeReadiness } from "./fleet-state.ts";
 import { hasFailed, type ObservedBoard } from "./observe-board.ts";
 
 export interface StageFacts {
@@ -34,44 +34,44 @@ export function isPending({ state }: ObservedBoard): boolean {
  * Upgraded boards that are not Ready, perhaps because of the release. They count until all stages have passed and the
  * voters are upgraded. After that only boards that were offline remain, and one lost board need not block them.
  */
-export function lostBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
-  const isVoterPending = boards.some((board) => isPending(board) && voterOn(fleet, board.name) !== undefined);
+export function unreadyUpgradedBoards({ stages, boards, skip }: StageFacts, fleet: FleetState): readonly string[] {
+  const isVoterPending = boards.some((board) => isPending(board) && findVoter(fleet, board.name) !== undefined);
   if (!isVoterPending && stages.every(({ passed }) => passed)) return [];
   return boards
-    .filter(({ name, state, node }) => state === "Done" && presenceOf(node) !== "ready" && !skip.includes(name))
+    .filter(({ name, state, node }) => state === "Done" && nodeReadiness(node) !== "ready" && !skip.includes(name))
     .map(({ name }) => name);
 }
 
 /** A stage with a wait passes only if a member stays Ready with the release for that time, or all are skipped. */
-export function openStages(facts: StageFacts, fleet: FleetState): OpenStages {
+export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
-  const closedFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));
+  const stageNamesFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));
   for (const [index, { name, passed }] of stages.entries()) {
     if (passed) continue;
     const rule = facts.rules.find((each) => each.name === name);
     if (rule?.approval && !facts.approved.includes(name)) {
       const wait = `the stage ${name} waits for: bramble upgrade approve`;
-      return { stages, closed: closedFrom(index), wait, approval: name };
+      return { stages, closed: stageNamesFrom(index), wait, approval: name };
     }
-    const closed = closedFrom(index + 1);
-    const members = facts.boards.filter((board) => board.stage === name && !voterOn(fleet, board.name));
+    const closed = stageNamesFrom(index + 1);
+    const members = facts.boards.filter((board) => board.stage === name && !findVoter(fleet, board.name));
     if (members.some((board) => isPending(board) || hasFailed(board))) return { stages, closed };
     const waitMs = rule === undefined ? 0 : stageWaitSeconds(rule) * 1_000;
-    const wait = stageWait(members, waitMs, facts, fleet);
+    const wait = whyStageWaits(members, waitMs, facts, fleet);
     if (wait !== undefined) return { stages, closed, wait: `the stage ${name} ${wait}` };
     stages[index] = { name, passed: true };
   }
   return { stages, closed: new Set() };
 }
 
-function stageWait(
+function whyStageWaits(
   members: readonly ObservedBoard[],
   waitMs: number,
   facts: StageFacts,
   fleet: FleetState,
 ): string | undefined {
-  const names = (boards: readonly ObservedBoard[]) => namesText(boards.map(({ name }) => name));
-  const running = members.filter(({ state, node }) => state === "Done" && presenceOf(node) === "ready");
+  const names = (boards: readonly ObservedBoard[]) => formatNames(boards.map(({ name }) => name));
+  const running = members.filter(({ state, node }) => state === "Done" && nodeReadiness(node) === "ready");
   const watched = running.filter(({ name }) => Math.min(fleet.presenceMs(name), facts.stateMs(name)) < waitMs);
   if (watched.length > 0) return `is being watched: ${names(watched)}`;
   const awaited = members.filter(({ name, state }) => state !== "Skipped" && !facts.skip.includes(name));

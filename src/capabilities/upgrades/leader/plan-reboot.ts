@@ -3,9 +3,16 @@
 import type { Node } from "../../../api/kinds/node.ts";
 import { switchHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
-import { choosesBoard } from "../contract/chooses-board.ts";
+import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import type { Reboot, RebootBoard } from "../contract/reboot.ts";
-import { type FleetState, missingPolicyText, namesText, presenceOf, rankOf, turnOf } from "./fleet-state.ts";
+import {
+  decideRestartTurn,
+  type FleetState,
+  formatNames,
+  missingPolicyText,
+  nodeReadiness,
+  restartRank,
+} from "./fleet-state.ts";
 
 export interface RebootFacts {
   /** For how long this leader has seen the board's state unchanged. */
@@ -26,35 +33,35 @@ const settleMs = 30_000;
 export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts): RebootPlan {
   const boards = boardsToReboot(reboot, fleet).flatMap((board) => {
     const node = fleet.nodes.get(board.name);
-    return node === undefined ? [] : [observe(board, node, fleet, facts)];
+    return node === undefined ? [] : [nextRebootState(board, node, fleet, facts)];
   });
-  const planned = (phase: NonNullable<Reboot["status"]["phase"]>, message: string, handOverTo?: string) => ({
+  const buildPlan = (phase: NonNullable<Reboot["status"]["phase"]>, message: string, handOverTo?: string) => ({
     status: { phase, message, boards },
     handOverTo,
   });
   const missing = boards.find(({ state }) => state === "Missing");
-  if (missing !== undefined) return planned("Stopped", `${missing.name}: ${missing.message}`);
+  if (missing !== undefined) return buildPlan("Stopped", `${missing.name}: ${missing.message}`);
   const begun = boards.find(({ state }) => state === "Rebooting");
   const waiting = boards
     .filter(({ state }) => state === "Waiting")
-    .sort((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
-  const closedFor = hoursOf(reboot, fleet);
+    .sort((one, other) => restartRank(one.name, fleet) - restartRank(other.name, fleet));
+  const closedFor = rebootHoursCheck(reboot, fleet);
   const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
   if (next === undefined)
     return reboot.spec.whenRequired
-      ? planned("Watching", "no board waits for a reboot")
-      : planned("Complete", endText(boards));
-  const turn = turnOf(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
+      ? buildPlan("Watching", "no board waits for a reboot")
+      : buildPlan("Complete", summarizeReboots(boards));
+  const turn = decideRestartTurn(next.name, fleet, (voter) => !waiting.some(({ name }) => name === voter));
   const busy = facts.busy && `it waits for the restart of ${facts.busy}`;
   const wait = closedFor(next.name) ?? (turn.type === "wait" ? turn.why : busy);
   if (wait === undefined && turn.type === "go")
     boards[boards.indexOf(next)] = { ...next, state: "Rebooting", ordered: true };
   const message = wait === undefined || begun ? `it is the turn of ${next.name}` : `${next.name}: ${wait}`;
-  const isUp = bootOf(fleet.nodes.get(next.name)) === next.bootID;
-  return planned("Running", message, wait === undefined && turn.type === "handOver" && isUp ? turn.to : undefined);
+  const isUp = nodeBootId(fleet.nodes.get(next.name)) === next.bootID;
+  return buildPlan("Running", message, wait === undefined && turn.type === "handOver" && isUp ? turn.to : undefined);
 }
 
-const bootOf = (node: Node | undefined) => node?.status.nodeInfo.bootID;
+const nodeBootId = (node: Node | undefined) => node?.status.nodeInfo.bootID;
 
 /** A one-time Reboot covers the boards that existed at its start. A standing one covers those that need it now. */
 function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
@@ -65,42 +72,45 @@ function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard
     .sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))
     .flatMap((node): RebootBoard[] => {
       const { name } = node.metadata;
-      const bootID = bootOf(node);
+      const bootID = nodeBootId(node);
       const before = known.get(name);
       if (before?.state === "Rebooting" || before?.state === "Missing") return [before];
-      if (!choosesBoard(reboot, node)) return [];
+      if (!rebootSelectsBoard(reboot, node)) return [];
       const own = upgradeReportOf(node).reboot;
-      const isRequired = own?.bootID === bootID && own?.isRequired === true && presenceOf(node) !== "away";
+      const isRequired = own?.bootID === bootID && own?.isRequired === true && nodeReadiness(node) !== "away";
       if (spec.whenRequired && !isRequired) return [];
       return [before?.state === "Failed" && before.bootID === bootID ? before : { name, bootID, state: "Waiting" }];
     });
 }
 
-function observe(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }: RebootFacts): RebootBoard {
+function nextRebootState(before: RebootBoard, node: Node, fleet: FleetState, { stateMs }: RebootFacts): RebootBoard {
   const { name, bootID, state } = before;
   if (state === "Done" || state === "Skipped" || state === "Failed") return before;
-  const now = (next: RebootBoard["state"], message?: string) => ({
+  const withState = (next: RebootBoard["state"], message?: string) => ({
     name,
     bootID,
     state: next,
     ...(message && { message }),
   });
-  const presence = presenceOf(node);
-  const hasRebooted = bootOf(node) !== bootID;
+  const presence = nodeReadiness(node);
+  const hasRebooted = nodeBootId(node) !== bootID;
   const own = upgradeReportOf(node).reboot;
   const obstacle = whyOrdersUnsupported(node) ?? (own?.bootID === bootID ? own?.obstacle : undefined);
-  if (!hasRebooted && obstacle !== undefined) return now("Failed", obstacle);
+  if (!hasRebooted && obstacle !== undefined) return withState("Failed", obstacle);
   if (state === "Waiting")
-    return hasRebooted ? now("Done") : presence === "away" ? now("Skipped", "it is away") : before;
-  if (hasRebooted && presence === "ready") return now(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
-  if (state === "Rebooting" && stateMs(name) < rebootMsMax) return now("Rebooting");
+    return hasRebooted ? withState("Done") : presence === "away" ? withState("Skipped", "it is away") : before;
+  if (hasRebooted && presence === "ready") return withState(fleet.presenceMs(name) >= settleMs ? "Done" : "Rebooting");
+  if (state === "Rebooting" && stateMs(name) < rebootMsMax) return withState("Rebooting");
   const minutes = rebootMsMax / 60_000;
   if (!hasRebooted && presence !== "away")
-    return now("Failed", `it has not rebooted within ${minutes} minutes: see journalctl on the board`);
-  return now("Missing", `it is not Ready ${minutes} minutes after its reboot: see to it, or remove it from the fleet`);
+    return withState("Failed", `it has not rebooted within ${minutes} minutes: see journalctl on the board`);
+  return withState(
+    "Missing",
+    `it is not Ready ${minutes} minutes after its reboot: see to it, or remove it from the fleet`,
+  );
 }
 
-function hoursOf({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {
+function rebootHoursCheck({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {
   const { policy: name } = spec;
   const policy = name === undefined ? undefined : fleet.policy(name);
   if (name !== undefined && policy === undefined) return () => missingPolicyText(name);
@@ -108,8 +118,8 @@ function hoursOf({ spec }: Reboot, fleet: FleetState): (board: string) => string
   return (board) => closedFor(fleet.nodes.get(board));
 }
 
-function endText(boards: readonly RebootBoard[]): string {
+function summarizeReboots(boards: readonly RebootBoard[]): string {
   const left = boards.filter(({ state }) => state !== "Done").map(({ name }) => name);
   const done = `${boards.length - left.length} of ${boards.length} boards have rebooted`;
-  return left.length === 0 ? done : `${done}, but not ${namesText(left)}`;
+  return left.length === 0 ? done : `${done}, but not ${formatNames(left)}`;
 }

@@ -1,7 +1,7 @@
 /** Plans all Upgrades and Reboots together, so that they never restart boards at the same time. Pure. */
 import type { Reboot } from "../contract/reboot.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
-import { type FleetState, presenceOf } from "./fleet-state.ts";
+import { type FleetState, nodeReadiness } from "./fleet-state.ts";
 import { planUpgrade } from "./plan.ts";
 import { planReboot } from "./plan-reboot.ts";
 import type { Stopwatches } from "./stopwatches.ts";
@@ -27,39 +27,39 @@ export function planRestarts(
 ): RestartsPlan {
   const ageOf = stopwatches.read(timedValues(before, state), monotonicMs);
   const fleet = { ...state, presenceMs: (board: string) => ageOf(`presence/${board}`) };
-  const timesOf = ({ metadata: { uid } }: Upgrade | Reboot) => ({
+  const stateTimers = ({ metadata: { uid } }: Upgrade | Reboot) => ({
     stateMs: (board: string) => ageOf(`${uid}/${board}`),
   });
   let handOverTo: string | undefined;
   const upgrades = before.upgrades.map((upgrade) => {
-    const facts = { ...timesOf(upgrade), attemptMs: ageOf(`${upgrade.metadata.uid}`) };
-    const plan = planUpgrade(upgrade, fleet, { ...facts, rebooting: rebooting(before.reboots) });
+    const facts = { ...stateTimers(upgrade), attemptMs: ageOf(`${upgrade.metadata.uid}`) };
+    const plan = planUpgrade(upgrade, fleet, { ...facts, rebooting: findRebootingBoard(before.reboots) });
     handOverTo ??= plan.handOverTo;
     return { ...upgrade, status: plan.status };
   });
   const reboots: Reboot[] = [];
   for (const reboot of before.reboots) {
     const others = [...before.reboots.filter((other) => other !== reboot), ...reboots];
-    const busy = upgrading([...before.upgrades, ...upgrades]) ?? rebooting(others);
-    const plan = planReboot(reboot, fleet, { ...timesOf(reboot), busy });
+    const busy = findUpgradingBoard([...before.upgrades, ...upgrades]) ?? findRebootingBoard(others);
+    const plan = planReboot(reboot, fleet, { ...stateTimers(reboot), busy });
     handOverTo ??= plan.handOverTo;
     reboots.push({ ...reboot, status: plan.status });
   }
   return { upgrades, reboots, handOverTo };
 }
 
-function rebooting(reboots: readonly Reboot[]): string | undefined {
+function findRebootingBoard(reboots: readonly Reboot[]): string | undefined {
   return reboots.flatMap(({ status }) => status.boards ?? []).find(({ state }) => state === "Rebooting")?.name;
 }
 
-function upgrading(upgrades: readonly Upgrade[]): string | undefined {
+function findUpgradingBoard(upgrades: readonly Upgrade[]): string | undefined {
   const boards = upgrades.flatMap(({ status }) => status.boards ?? []);
   return boards.find(({ state, step }) => state === "Switching" || step === "stage")?.name;
 }
 
 function* timedValues({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {
   for (const [name, node] of nodes)
-    yield [`presence/${name}`, `${presenceOf(node)} ${node.status.nodeInfo.bootID}`] as const;
+    yield [`presence/${name}`, `${nodeReadiness(node)} ${node.status.nodeInfo.bootID}`] as const;
   for (const { metadata, spec } of upgrades) yield [`${metadata.uid}`, `${spec.attempt}`] as const;
   for (const { metadata, status } of [...upgrades, ...reboots])
     for (const { name, state } of status.boards ?? []) yield [`${metadata.uid}/${name}`, state] as const;

@@ -6,10 +6,10 @@ import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 import type { UpgradeBoard, UpgradeStatus } from "../contract/upgrade-status.ts";
-import { type FleetState, missingPolicyText, namesText, presenceOf, unhealthyVoters } from "./fleet-state.ts";
+import { type FleetState, formatNames, missingPolicyText, nodeReadiness, unhealthyVoters } from "./fleet-state.ts";
 import { assignStages } from "./line-up.ts";
 import { hasFailed, isNewRound, isSwitching, type ObservedBoard, observeBoard } from "./observe-board.ts";
-import { isPending, lostBoards, openStages, skipCommand } from "./open-stages.ts";
+import { findOpenStages, isPending, skipCommand, unreadyUpgradedBoards } from "./open-stages.ts";
 import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
 
 export interface UpgradeFacts {
@@ -27,7 +27,7 @@ export interface UpgradePlan {
   readonly handOverTo: string | undefined;
 }
 
-type Course = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
+type Progress = Pick<UpgradeStatus, "phase" | "message" | "approval" | "stages"> & Partial<Omit<Turns, "message">>;
 
 const checkMsMax = 30_000;
 /** A board that is lost after its switch blocks the others at once, and stops the upgrade after this time. */
@@ -51,7 +51,7 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
   });
   const begun = { ...upgrade, status: { ...status, stages: [...stages] } };
   const { steps, handOverTo, ...course } =
-    checksOf(begun, boards, fleet, facts) ?? courseOf(begun, boards, fleet, facts);
+    planCheckPhase(begun, boards, fleet, facts) ?? planRolloutPhase(begun, boards, fleet, facts);
   return {
     status: {
       observedGeneration,
@@ -59,32 +59,32 @@ export function planUpgrade(upgrade: Upgrade, fleet: FleetState, facts: UpgradeF
       ...(spec.back && { back: true }),
       stages: [...stages],
       ...course,
-      boards: boards.map((board) => withStep(board, steps?.get(board.name), upgrade)),
+      boards: boards.map((board) => assignStep(board, steps?.get(board.name), upgrade)),
     },
     handOverTo,
   };
 }
 
-/** Undefined once the checks have passed. A refusal is final, so that no upgrade starts unexpectedly later. */
-function checksOf(
+/** Returns the check phase's status; undefined if the rollout may run. A refusal is final, to avoid a late start. */
+function planCheckPhase(
   upgrade: Upgrade,
   boards: readonly ObservedBoard[],
   fleet: FleetState,
   facts: UpgradeFacts,
-): Course | undefined {
+): Progress | undefined {
   const { phase = "Checking", message } = upgrade.status;
   const onlyChecks = upgrade.metadata.name === checkName;
   if (!onlyChecks && (upgrade.spec.back || (phase !== "Checking" && phase !== "Refused"))) return undefined;
   if (phase !== "Checking" && !isNewRound(upgrade)) return { phase, message };
-  const obstacle = obstacleOf(boards, fleet, !isNewRound(upgrade) && facts.attemptMs >= checkMsMax);
+  const obstacle = findStartObstacle(boards, fleet, !isNewRound(upgrade) && facts.attemptMs >= checkMsMax);
   if (obstacle !== undefined || !onlyChecks) return obstacle;
   return { phase: "Complete", message: ["the checks have passed", ...manualUpgradeText(fleet)].join("; ") };
 }
 
 /** Until `isLate`, the checks wait for problems that may resolve themselves. */
-function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Course | undefined {
-  const refused = (message: string): Course => ({ phase: "Refused", message });
-  const silent = namesText(
+function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Progress | undefined {
+  const refused = (message: string): Progress => ({ phase: "Refused", message });
+  const silent = formatNames(
     boards.filter((board) => board.state === "Checking" || isSwitching(board)).map(({ name }) => name),
   );
   if (silent !== "" && !isLate) return { phase: "Checking", message: `asking ${silent}` };
@@ -94,25 +94,25 @@ function obstacleOf(boards: readonly ObservedBoard[], fleet: FleetState, isLate:
     if (why !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${why}`);
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
-  if (refusing.length > 0) return refused(causeText(refusing));
-  const onTrial = namesText(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));
+  if (refusing.length > 0) return refused(describeCauses(refusing));
+  const onTrial = formatNames(boards.filter(({ answer }) => answer === "trying").map(({ name }) => name));
   if (onTrial !== "") return refused(`an earlier upgrade is still on trial on ${onTrial}: try again in a few minutes`);
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unhealthyVoters(fleet);
   if (unwell.length === 0) return undefined;
-  const message = `all voters must be Ready and caught up, unlike ${namesText(unwell)}: see bramble voters list`;
-  const mayCatchUp = !isLate && unwell.every((voter) => presenceOf(fleet.nodes.get(voter)) === "ready");
+  const message = `all voters must be Ready and caught up, unlike ${formatNames(unwell)}: see bramble voters list`;
+  const mayCatchUp = !isLate && unwell.every((voter) => nodeReadiness(fleet.nodes.get(voter)) === "ready");
   return mayCatchUp ? { phase: "Checking", message } : refused(message);
 }
 
-function courseOf(
+function planRolloutPhase(
   { spec, status }: Upgrade,
   boards: readonly ObservedBoard[],
   fleet: FleetState,
   facts: UpgradeFacts,
-): Course {
+): Progress {
   const failed = boards.filter(hasFailed);
-  if (failed.length > 0) return { phase: "Stopped", message: causeText(failed) };
+  if (failed.length > 0) return { phase: "Stopped", message: describeCauses(failed) };
   const policy = spec.policy === undefined ? undefined : fleet.policy(spec.policy)?.spec;
   const rules = policy?.stages ?? [];
   const stageFacts = {
@@ -123,15 +123,15 @@ function courseOf(
     approved: spec.approved ?? [],
     skip: spec.skip ?? [],
   };
-  const lost = spec.back ? [] : lostBoards(stageFacts, fleet);
-  if (lost.length > 0) return courseWithLost(lost, { spec, status }, fleet);
-  const open = openStages(stageFacts, fleet);
+  const lost = spec.back ? [] : unreadyUpgradedBoards(stageFacts, fleet);
+  if (lost.length > 0) return planHaltForLostBoards(lost, { spec, status }, fleet);
+  const open = findOpenStages(stageFacts, fleet);
   const stages = spec.back ? (status.stages ?? []) : [...open.stages];
   if (!boards.some(isPending) && (spec.back || open.wait === undefined))
     return {
       phase: spec.back ? "Undone" : "Complete",
       stages,
-      message: [...endText(boards, spec), ...manualUpgradeText(fleet)].join("; "),
+      message: [...summarizeUpgrade(boards, spec), ...manualUpgradeText(fleet)].join("; "),
     };
   if (spec.paused) return { phase: "Paused", stages, message: "no further board begins until: bramble upgrade resume" };
   const phase = spec.back ? "GoingBack" : "Running";
@@ -159,18 +159,18 @@ function courseOf(
 }
 
 /** No further board starts. The stop persists under a new leader, whose timers start from zero. */
-function courseWithLost(
+function planHaltForLostBoards(
   lost: readonly string[],
   { spec, status }: Pick<Upgrade, "spec" | "status">,
   fleet: FleetState,
-): Course {
-  const cause = `${namesText(lost)}: not Ready any more after the switch to ${spec.version}`;
+): Progress {
+  const cause = `${formatNames(lost)}: not Ready any more after the switch to ${spec.version}`;
   const isOverdue = status.phase === "Stopped" || lost.some((name) => fleet.presenceMs(name) >= lostMsMax);
   if (!isOverdue) return { phase: spec.paused ? "Paused" : "Running", message: `${cause}; the other boards wait` };
   return { phase: "Stopped", message: `${cause}. If the release is not the cause, run ${skipCommand(lost)}` };
 }
 
-function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
+function assignStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgrade: Upgrade): UpgradeBoard {
   const { node: _node, answer: _answer, step: before, ...board } = observed;
   if (board.state === "Done" || board.state === "Skipped") return board;
   const step = given ?? (upgrade.spec.back ? "check" : stepWhileWaiting(observed));
@@ -178,29 +178,29 @@ function withStep(observed: ObservedBoard, given: UpgradeStep | undefined, upgra
   return { ...board, step, order, ...(step === "start" && { state: "Switching" }) };
 }
 
-function causeText(boards: readonly UpgradeBoard[]): string {
+function describeCauses(boards: readonly UpgradeBoard[]): string {
   const [first] = boards;
   const alike = boards.filter(({ message }) => message === first?.message);
   const others = boards.length - alike.length;
   const more = others === 0 ? "" : `; bramble upgrade status has the causes of ${others} more`;
-  return `${namesText(alike.map(({ name }) => name))}: ${first?.message}${more}`;
+  return `${formatNames(alike.map(({ name }) => name))}: ${first?.message}${more}`;
 }
 
-function endText(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): readonly string[] {
-  const named = (state: UpgradeBoard["state"], what: string) => {
+function summarizeUpgrade(boards: readonly UpgradeBoard[], { version, back }: Upgrade["spec"]): readonly string[] {
+  const listBoardsInState = (state: UpgradeBoard["state"], what: string) => {
     const names = boards.filter((board) => board.state === state).map(({ name }) => name);
-    return names.length === 0 ? [] : [`${what}: ${namesText(names)}`];
+    return names.length === 0 ? [] : [`${what}: ${formatNames(names)}`];
   };
   const done = boards.filter(({ state }) => state === "Done").length;
   return [
     `${done} of ${boards.length} boards ${back ? "are without" : "run"} ${version}`,
-    ...named("Away", "to follow when they return"),
-    ...named("Refused", "to follow when they can"),
-    ...named("Skipped", "skipped"),
+    ...listBoardsInState("Away", "to follow when they return"),
+    ...listBoardsInState("Refused", "to follow when they can"),
+    ...listBoardsInState("Skipped", "skipped"),
   ];
 }
 
 function manualUpgradeText({ voters, nodes }: FleetState): readonly string[] {
   const names = voters.map(({ node }) => node).filter((node) => !nodes.has(node));
-  return names.length === 0 ? [] : [`voters without pods get a release by hand: ${namesText(names)}`];
+  return names.length === 0 ? [] : [`voters without pods get a release by hand: ${formatNames(names)}`];
 }

@@ -38,7 +38,7 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
   const rebootWriter = new StatusWriter(context, rebootResource);
   const stopwatches = new Stopwatches();
 
-  async function keepImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {
+  async function syncReleaseImages(upgrade: Upgrade | undefined, signal: AbortSignal): Promise<void> {
     const wanted = releaseImages(upgrade);
     for (const image of [...images.cache.values()]) {
       const isWanted = wanted.some(
@@ -64,7 +64,7 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
       await upgradeWriter.write(upgrade, plan.upgrades[at]?.status ?? upgrade.status, undefined, signal);
     for (const [at, reboot] of before.reboots.entries())
       await rebootWriter.write(reboot, plan.reboots[at]?.status ?? reboot.status, undefined, signal);
-    await keepImages(upgrades.cache.get(upgradeName), signal);
+    await syncReleaseImages(upgrades.cache.get(upgradeName), signal);
     if (plan.handOverTo !== undefined) {
       log.info("handing leadership over before this board restarts", { to: plan.handOverTo });
       await ports.handOver(plan.handOverTo, signal);
@@ -76,14 +76,14 @@ export function upgradeController(context: LeaderContext, ports: UpgradePorts): 
     return isActive ? { kind: "after", delayMs: recheckMs } : done;
   }
 
-  const whileInUse = () => (upgrades.cache.size + reboots.cache.size > 0 ? [key] : []);
+  const keysIfInUse = () => (upgrades.cache.size + reboots.cache.size > 0 ? [key] : []);
   return defineController(context, {
     name: "upgrade",
     watches: [
       watch(upgrades, () => [key]),
       watch(reboots, () => [key]),
-      watch(nodes, whileInUse, gatherMs),
-      watch(policies, whileInUse),
+      watch(nodes, keysIfInUse, gatherMs),
+      watch(policies, keysIfInUse),
       watch(images, ({ object }) => (isReleaseImage(object.spec.image) ? [key] : [])),
     ],
     reconcile,

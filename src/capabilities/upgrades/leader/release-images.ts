@@ -2,7 +2,7 @@
 
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import { defaultCopies, type LoadedImage } from "../../images/contract/loaded-image.ts";
-import { releaseImageOf } from "../contract/orders.ts";
+import { releaseImageName } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
 
 export function releaseImages(upgrade: Upgrade | undefined): readonly LoadedImage[] {
@@ -11,7 +11,7 @@ export function releaseImages(upgrade: Upgrade | undefined): readonly LoadedImag
   const isOver = upgrade.status.boards?.every(({ state }) => state === "Done" || state === "Skipped");
   if (receivedBy === undefined || back || isOver) return [];
   return files.map(({ architecture, digest, size, layer }) => {
-    const image = releaseImageOf({ digest });
+    const image = releaseImageName({ digest });
     const platforms = [{ architecture, layers: [layer] }];
     return {
       apiVersion: "bramble.io/v1",

@@ -3,7 +3,14 @@
 import type { ClosedFor } from "../../rollouts/contract/stages/switch-hours.ts";
 import type { UpgradeStep } from "../contract/orders.ts";
 import type { Upgrade } from "../contract/upgrade.ts";
-import { type FleetState, namesText, presenceOf, rankOf, turnOf, voterOn } from "./fleet-state.ts";
+import {
+  decideRestartTurn,
+  type FleetState,
+  findVoter,
+  formatNames,
+  nodeReadiness,
+  restartRank,
+} from "./fleet-state.ts";
 import { isSwitching, type ObservedBoard } from "./observe-board.ts";
 import { isPending, type OpenStages } from "./open-stages.ts";
 
@@ -39,7 +46,7 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
   const due = dueBoards(facts, fleet);
   const steps = new Map<string, UpgradeStep>();
   const waits: string[] = [];
-  for (const board of fetchers(facts, due)) {
+  for (const board of boardsToStartFetching(facts, due)) {
     const closed = facts.closedForFetching?.(board.node);
     if (closed === undefined) steps.set(board.name, "fetch");
     else if (due.includes(board) && board.step === "check") waits.push(`${board.name}: ${closed}`);
@@ -50,7 +57,7 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
   for (const board of due.filter((each) => isPrepared(each, spec))) {
     const { name, node, answer, step } = board;
     if (!taken.includes(board) && !mayRestartTogether(board, taken, facts, fleet)) continue;
-    const turn = turnOf(name, fleet, isDone);
+    const turn = decideRestartTurn(name, fleet, isDone);
     const reboot = facts.rebooting && `it waits for the reboot of ${facts.rebooting}`;
     const wait = closedForSwitching(node) ?? (turn.type === "wait" ? turn.why : reboot);
     if (wait !== undefined) {
@@ -63,17 +70,17 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
     // If a board's start was cancelled, wait for its answer before ordering another start.
     if (!isSwitching(board) || step === "start") steps.set(name, isStaged && turn.type === "go" ? "start" : "stage");
   }
-  return { steps, handOverTo, message: describe(taken, due, waits[0] ?? facts.open.wait) };
+  return { steps, handOverTo, message: describeTurn(taken, due, waits[0] ?? facts.open.wait) };
 }
 
 /** Pending boards whose turn has come, in their order. Those that have begun come first. */
 function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readonly ObservedBoard[] {
   const pending = boards.filter((board) => isPending(board));
-  const plain = pending.filter(({ name, stage }) => !voterOn(fleet, name) && (spec.back || !open.closed.has(stage)));
+  const plain = pending.filter(({ name, stage }) => !findVoter(fleet, name) && (spec.back || !open.closed.has(stage)));
   const havePassed = spec.back || open.stages.every(({ passed }) => passed);
   const voters = pending
-    .filter(({ name }) => voterOn(fleet, name))
-    .toSorted((one, other) => rankOf(one.name, fleet) - rankOf(other.name, fleet));
+    .filter(({ name }) => findVoter(fleet, name))
+    .toSorted((one, other) => restartRank(one.name, fleet) - restartRank(other.name, fleet));
   const [nextVoter] = havePassed && plain.length === 0 ? voters : [];
   const hasBegun = (board: ObservedBoard) => Number(isSwitching(board) || board.step === "stage");
   return [...new Set([...voters.filter(isSwitching), ...plain, nextVoter ?? []].flat())].sort(
@@ -82,15 +89,18 @@ function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readon
 }
 
 /** Other boards fetch only after one board has confirmed the release, unless the hours require fetching ahead. */
-function fetchers({ spec, boards, closedForFetching, closedForSwitching }: TurnFacts, due: readonly ObservedBoard[]) {
+function boardsToStartFetching(
+  { spec, boards, closedForFetching, closedForSwitching }: TurnFacts,
+  due: readonly ObservedBoard[],
+) {
   if (spec.back) return [];
-  if (closedForFetching !== undefined || boards.some(provesRelease)) return boards.filter(isPending);
+  if (closedForFetching !== undefined || boards.some(isUpgradedAndReady)) return boards.filter(isPending);
   const first = due.find(({ node }) => closedForSwitching(node) === undefined) ?? due[0];
   return first === undefined ? [] : [first];
 }
 
-function provesRelease({ state, node }: ObservedBoard): boolean {
-  return state === "Done" && presenceOf(node) === "ready";
+function isUpgradedAndReady({ state, node }: ObservedBoard): boolean {
+  return state === "Done" && nodeReadiness(node) === "ready";
 }
 
 function isPrepared({ step, answer, state }: ObservedBoard, { back }: Upgrade["spec"]): boolean {
@@ -107,14 +117,20 @@ function mayRestartTogether(
 ) {
   const { boards, spec } = facts;
   if (taken.length === 0) return true;
-  const goesAlone = ({ name, file }: ObservedBoard) =>
-    voterOn(fleet, name) !== undefined || !boards.some((other) => other.file === file && provesRelease(other));
-  const plain = boards.filter(({ name, state }) => state !== "Skipped" && !voterOn(fleet, name));
-  return ![board, ...taken].some(goesAlone) && taken.length < Math.floor(plain.length * shareAtOnce[spec.target]);
+  const mustRestartAlone = ({ name, file }: ObservedBoard) =>
+    findVoter(fleet, name) !== undefined || !boards.some((other) => other.file === file && isUpgradedAndReady(other));
+  const plain = boards.filter(({ name, state }) => state !== "Skipped" && !findVoter(fleet, name));
+  return (
+    ![board, ...taken].some(mustRestartAlone) && taken.length < Math.floor(plain.length * shareAtOnce[spec.target])
+  );
 }
 
-function describe(taken: readonly ObservedBoard[], due: readonly ObservedBoard[], wait: string | undefined): string {
-  const names = (boards: readonly ObservedBoard[]) => namesText(boards.map(({ name }) => name));
+function describeTurn(
+  taken: readonly ObservedBoard[],
+  due: readonly ObservedBoard[],
+  wait: string | undefined,
+): string {
+  const names = (boards: readonly ObservedBoard[]) => formatNames(boards.map(({ name }) => name));
   if (taken.length > 0) return `it is the turn of ${names(taken)}`;
   return wait ?? (due.length > 0 ? `waiting for ${names(due)}` : "waiting for the voters");
 }

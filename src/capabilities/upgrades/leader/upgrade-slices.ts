@@ -4,12 +4,12 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { sliceObjectOf } from "../../images/contract/loaded-image-slice.ts";
-import { isReleaseImage, releaseImageOf } from "../contract/orders.ts";
+import { toSliceObject } from "../../images/contract/loaded-image-slice.ts";
+import { isReleaseImage, releaseImageName } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { releaseTrustResource } from "../contract/release-trust.ts";
 import { upgradeResource } from "../contract/upgrade.ts";
-import { fileToKeep, ordersFor } from "./board-orders.ts";
+import { buildBoardOrders, fileToKeep } from "./board-orders.ts";
 
 export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
   const upgrades = informers.for(upgradeResource);
@@ -32,8 +32,8 @@ export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
     // A board fetches its release file by storing the image that carries the file.
     const kept = sources.upgrades
       .flatMap((upgrade) => fileToKeep(upgrade, board) ?? [])
-      .flatMap((file) => images.cache.get(loadedImageName(releaseImageOf(file))) ?? []);
-    return [...ordersFor(node, sources), ...kept.map((image) => sliceObjectOf(image, [board]))];
+      .flatMap((file) => images.cache.get(loadedImageName(releaseImageName(file))) ?? []);
+    return [...buildBoardOrders(node, sources), ...kept.map((image) => toSliceObject(image, [board]))];
   };
   return { objectsFor };
 };

@@ -6,7 +6,7 @@ import type { TelemetryExtension } from "../../../telemetry/extension.ts";
 import { upgradeName } from "../contract/orders.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
-import { boardsDone, upgradeRemedy } from "../contract/upgrade-status.ts";
+import { countDoneBoards, upgradeRemedy } from "../contract/upgrade-status.ts";
 
 export const upgradesTelemetry: TelemetryExtension = ({ follow }) => {
   const upgrades = follow(upgradeResource, () => [{ about: "fleet" }]);
@@ -20,17 +20,23 @@ export const upgradesTelemetry: TelemetryExtension = ({ follow }) => {
     overviewFields: summary,
     findInFleet(found) {
       const upgrade = upgrades.get(upgradeName);
-      found.note("upgrade.fleet", upgrade && upgradeTrouble(upgrade));
-      for (const reboot of reboots.values()) found.note(`reboot.${reboot.metadata.name}`, rebootTrouble(reboot));
+      found.note("upgrade.fleet", upgrade && findUpgradeProblem(upgrade));
+      for (const reboot of reboots.values()) found.note(`reboot.${reboot.metadata.name}`, findRebootProblem(reboot));
     },
   };
 };
 
 function upgradeSummary({ spec: { version, target }, status }: Upgrade): UpgradeSummary {
-  return { version, target, phase: status.phase ?? "Checking", ...boardsDone(status), message: status.message ?? "" };
+  return {
+    version,
+    target,
+    phase: status.phase ?? "Checking",
+    ...countDoneBoards(status),
+    message: status.message ?? "",
+  };
 }
 
-export function upgradeTrouble({ kind, metadata: { name }, spec, status }: Upgrade): Trouble | undefined {
+export function findUpgradeProblem({ kind, metadata: { name }, spec, status }: Upgrade): Trouble | undefined {
   const { phase, message, boards = [] } = status;
   const subject = spec.back ? `Going back from ${spec.version}` : `The upgrade to ${spec.version}`;
   if (phase === "Stopped" || phase === "Refused") {
@@ -45,7 +51,7 @@ export function upgradeTrouble({ kind, metadata: { name }, spec, status }: Upgra
 }
 
 /** A refused one-time Reboot has ended, and its command has already printed the reason. */
-export function rebootTrouble({ kind, metadata: { name }, spec, status }: Reboot): Trouble | undefined {
+export function findRebootProblem({ kind, metadata: { name }, spec, status }: Reboot): Trouble | undefined {
   const board = status.boards?.find(({ state }) => state === "Missing" || (state === "Failed" && spec.whenRequired));
   if (board === undefined) return undefined;
   const title = board.state === "Missing" ? `Reboots have stopped at ${board.name}` : `${board.name} cannot reboot`;

@@ -6,7 +6,7 @@ import { keptKeysFile } from "../../../platform/host/fleet-directory.ts";
 import { writeDurably } from "../../../platform/host/write-durably.ts";
 import { type KeyList, readKeyList } from "../contract/key-list.ts";
 
-/** Undefined if the board has no keys. Throws for a damaged file, because a board without keys accepts any keys. */
+/** Reads the trusted keys, if any. Throws for a damaged file, because a board without keys accepts any keys. */
 export async function readKeptKeys(dataDir: string): Promise<KeyList | undefined> {
   const path = join(dataDir, keptKeysFile);
   const text = await readFile(path, "utf8").catch(ignoreMissing);

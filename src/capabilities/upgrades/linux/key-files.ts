@@ -20,7 +20,7 @@ export async function writeNewKey(secretPath: string, publicPath: string): Promi
 /** This function and `readPublicKey` throw `UsageError`. */
 export async function readSecretKey(path: string): Promise<SecretKey> {
   try {
-    return parseSecretKey(await keyText(path));
+    return parseSecretKey(await readKeyFile(path));
   } catch (cause) {
     throw new UsageError(`cannot sign with ${path}: ${messageOf(cause)}`, { cause });
   }
@@ -28,13 +28,13 @@ export async function readSecretKey(path: string): Promise<SecretKey> {
 
 export async function readPublicKey(path: string): Promise<PublicKey> {
   try {
-    return parsePublicKey(await keyText(path));
+    return parsePublicKey(await readKeyFile(path));
   } catch (cause) {
     throw new UsageError(`cannot trust ${path}: ${messageOf(cause)}`, { cause });
   }
 }
 
-async function keyText(path: string): Promise<string> {
+async function readKeyFile(path: string): Promise<string> {
   if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
   return textOfBytes(await readFile(path));
 }

@@ -32,9 +32,9 @@ export interface ListOptions {
 }
 
 /** Throws `UsageError`, and changes nothing, if the directory is not a release. */
-export async function listRelease(directory: string, options: ListOptions): Promise<ReleaseList> {
+export async function writeReleaseLists(directory: string, options: ListOptions): Promise<ReleaseList> {
   const path = (name: string) => join(directory, name);
-  const names = await namesIn(directory);
+  const names = await readReleaseFileNames(directory);
   const present = parseReleaseList(await readFile(path(releaseListName), "utf8").catch(() => ""));
   const version = options.version ?? present?.version;
   if (version === undefined)
@@ -45,7 +45,8 @@ export async function listRelease(directory: string, options: ListOptions): Prom
   const packageMin = options.packageMin ?? present?.files.find(({ kind }) => kind === "program")?.packageMin;
 
   const files: ReleaseFile[] = [];
-  for (const name of names) files.push({ name, ...purposeOf(name, packageMin), ...(await measure(path(name))) });
+  for (const name of names)
+    files.push({ name, ...classifyReleaseFile(name, packageMin), ...(await readSizeAndHash(path(name))) });
   if (files.every(({ kind }) => kind === "other"))
     throw new UsageError(
       `${directory} has neither a program nor a system: give the directory that scripts/release wrote`,
@@ -72,7 +73,7 @@ export async function listRelease(directory: string, options: ListOptions): Prom
 }
 
 /** The release's file names, without the lists themselves and the hidden files that file managers leave. */
-async function namesIn(directory: string): Promise<readonly string[]> {
+async function readReleaseFileNames(directory: string): Promise<readonly string[]> {
   const entries = await readdir(directory, { withFileTypes: true }).catch((cause: unknown) => {
     throw new UsageError(`cannot read the release's directory: ${messageOf(cause)}`, { cause });
   });
@@ -91,7 +92,10 @@ async function namesIn(directory: string): Promise<readonly string[]> {
   return names.sort();
 }
 
-function purposeOf(name: string, packageMin: string | undefined): { readonly kind: string } & Partial<ReleaseFile> {
+function classifyReleaseFile(
+  name: string,
+  packageMin: string | undefined,
+): { readonly kind: string } & Partial<ReleaseFile> {
   const [, processor] = /^bramble-linux-(x64|arm64)$/.exec(name) ?? [];
   if (processor !== undefined)
     return { kind: "program", architecture: processor === "x64" ? "amd64" : processor, packageMin };
@@ -99,7 +103,7 @@ function purposeOf(name: string, packageMin: string | undefined): { readonly kin
   return compatible === undefined ? { kind: "other" } : { kind: "system", architecture: "arm64", compatible };
 }
 
-async function measure(path: string): Promise<Pick<ReleaseFile, "size" | "sha256">> {
+async function readSizeAndHash(path: string): Promise<Pick<ReleaseFile, "size" | "sha256">> {
   const hash = createHash("sha256");
   for await (const chunk of readLargeFile(path)) hash.update(chunk);
   return { size: (await stat(path)).size, sha256: hash.digest("hex") };

@@ -25,16 +25,16 @@ export async function openRelease(
   signal: AbortSignal,
 ): Promise<OpenedRelease> {
   const source = await findReleaseSource(text);
-  const list = await readSmall(source, releaseListName, signal);
+  const list = await readSmallFile(source, releaseListName, signal);
   if (list === undefined)
     throw new UsageError(
-      `there is no ${source.placeOf(releaseListName)}, so this is no signed release: make one with \`bramble release sign\``,
+      `there is no ${source.displayLocation(releaseListName)}, so this is no signed release: make one with \`bramble release sign\``,
     );
-  const signature = await readSmall(source, signatureName, signal);
+  const signature = await readSmallFile(source, signatureName, signal);
   // The list is signed byte for byte.
   const signed = { list: list.toString(), signature: signature === undefined ? "" : textOfBytes(signature) };
   const scratch = await makeScratch("bramble-release-");
-  const pathOf = ({ name }: ReleaseFile) => join(source.directory ?? scratch, name);
+  const localPath = ({ name }: ReleaseFile) => join(source.directory ?? scratch, name);
   return {
     ...signed,
     isRemote: source.directory === undefined,
@@ -43,11 +43,11 @@ export async function openRelease(
       if ("refusal" in verified) throw new UsageError(verified.message);
       return verified.list;
     },
-    check: (file, onProgress) => explainFullScratch(checkFile(source, file, pathOf(file), onProgress, signal)),
+    check: (file, onProgress) => explainFullScratch(checkFile(source, file, localPath(file), onProgress, signal)),
     async send(file, board, onProgress) {
       const { name, size, architecture = "unknown" } = file;
       const sent = await uploadFile(files, {
-        file: { path: pathOf(file), digest: `sha256:${file.sha256}`, size },
+        file: { path: localPath(file), digest: `sha256:${file.sha256}`, size },
         board,
         // A system's bundle is compressed already, and too large for a board to keep twice.
         packedPath: file.kind === "system" ? undefined : join(scratch, ".packed"),
@@ -59,12 +59,12 @@ export async function openRelease(
   };
 }
 
-async function readSmall(source: ReleaseSource, name: string, signal: AbortSignal): Promise<Buffer | undefined> {
+async function readSmallFile(source: ReleaseSource, name: string, signal: AbortSignal): Promise<Buffer | undefined> {
   const chunks = await source.read(name, signal);
   const refuse = (bytes: number) => {
     if (bytes > signedTextBytesMax)
       throw new UsageError(
-        `${source.placeOf(name)} has more than ${signedTextBytesMax} bytes: it is not part of a release`,
+        `${source.displayLocation(name)} has more than ${signedTextBytesMax} bytes: it is not part of a release`,
       );
   };
   if (chunks === undefined) return undefined;
@@ -82,19 +82,19 @@ async function checkFile(
   signal: AbortSignal,
 ) {
   const { name, size } = file;
-  const wrong = (what: string) => new UsageError(`${source.placeOf(name)} ${what}: copy the release again`);
+  const fileError = (what: string) => new UsageError(`${source.displayLocation(name)} ${what}: copy the release again`);
   const chunks = await source.read(name, signal);
-  if (chunks === undefined) throw wrong("is missing");
+  if (chunks === undefined) throw fileError("is missing");
   const hash = createHash("sha256");
   let readBytes = 0;
   const limited = counted(chunks, (bytes, chunk) => {
-    if (bytes > size) throw wrong(`has more than the ${size} bytes that were signed`);
+    if (bytes > size) throw fileError(`has more than the ${size} bytes that were signed`);
     hash.update(chunk);
     readBytes = bytes;
     onProgress(`${name}: reading`, bytes, size);
   });
   if (source.directory === undefined) await writeFile(path, limited, { mode: 0o600 });
   else for await (const _chunk of limited);
-  if (readBytes < size) throw wrong(`is cut short, with ${readBytes} of ${size} bytes`);
-  if (hash.digest("hex") !== file.sha256) throw wrong("was changed after the release was signed");
+  if (readBytes < size) throw fileError(`is cut short, with ${readBytes} of ${size} bytes`);
+  if (hash.digest("hex") !== file.sha256) throw fileError("was changed after the release was signed");
 }

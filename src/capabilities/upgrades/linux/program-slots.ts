@@ -37,15 +37,15 @@ export class ProgramSlots implements Slots {
   async read(): Promise<Installed> {
     const { running, trialMs } = this.#options;
     if (await this.#isOnTrial()) {
-      const beganSeconds = Number((await this.#text("trial/starts")).trim().split(" ").at(-1));
+      const beganSeconds = Number((await this.#readText("trial/starts")).trim().split(" ").at(-1));
       const elapsedMs = (uptime() - beganSeconds) * 1_000;
-      const trial = { note: await this.#text("trial/note"), time: { elapsedMs, limitMs: trialMs } };
-      return { running, previous: await this.#text("trial/fallback"), trial };
+      const trial = { note: await this.#readText("trial/note"), time: { elapsedMs, limitMs: trialMs } };
+      return { running, previous: await this.#readText("trial/fallback"), trial };
     }
     // `current` names another version if a newer package has overridden it.
-    const previous = (await this.#otherVersion("current")) ?? (await this.#otherVersion("previous"));
-    const staged = await this.#otherVersion("staged");
-    const returned = await this.#returned();
+    const previous = (await this.#readLinkedVersion("current")) ?? (await this.#readLinkedVersion("previous"));
+    const staged = await this.#readLinkedVersion("staged");
+    const returned = await this.#readFailedTrial();
     return { running, ...(previous && { previous }), ...(staged && { staged }), ...(returned && { returned }) };
   }
 
@@ -53,7 +53,7 @@ export class ProgramSlots implements Slots {
     const { directory } = this.#options;
     const { bavail, bsize } = await statfs(existsSync(directory) ? directory : dirname(directory));
     let free = bavail * bsize;
-    for (const name of await this.#replaceable())
+    for (const name of await this.#replaceableDirectories())
       free += (await stat(this.#path(name, "bramble")).catch(() => undefined))?.size ?? 0;
     return { needed: size, free };
   }
@@ -62,14 +62,14 @@ export class ProgramSlots implements Slots {
   async stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void> {
     assert(isVersion(version) && version !== this.#options.running, "another version is staged");
     await this.#requireNoTrial();
-    const packaged = await this.#packaged();
+    const packaged = await this.#readPackageVersion();
     if (file.packageMin !== undefined && compareVersions(packaged, file.packageMin) < 0)
       throw new TerminalError(
         `version ${version} needs the service of the package ${file.packageMin} or newer, and this board has ${packaged}: run the release's install.sh on it`,
       );
     await this.#linkRunning();
     await rm(this.#path("staged"), { force: true });
-    for (const name of await this.#replaceable()) await this.#discard(name);
+    for (const name of await this.#replaceableDirectories()) await this.#removeDirectory(name);
     const aside = this.#path("incoming");
     try {
       await makeDirectory(aside);
@@ -81,21 +81,21 @@ export class ProgramSlots implements Slots {
       await rm(aside, { recursive: true, force: true });
     }
     await syncDirectory(this.#options.directory);
-    await this.#link("staged", version);
+    await this.#writeSymlink("staged", version);
   }
 
   async start(version: string, note: string): Promise<void> {
     const { running, restart } = this.#options;
     if (version === running) return;
     await this.#requireNoTrial();
-    if (!(await this.#has(version))) throw new OperationalError(`version ${version} is not on this board`);
+    if (!(await this.#hasVersion(version))) throw new OperationalError(`version ${version} is not on this board`);
     await this.#linkRunning();
     // An already installed package does not override this choice, even if it is newer.
     if (existsSync(this.#path(version))) {
-      await writeDurably(this.#path(version, "package"), await this.#packaged());
+      await writeDurably(this.#path(version, "package"), await this.#readPackageVersion());
       await chmod(this.#path(version, "package"), 0o644);
     }
-    for (const name of ["returned", "trial", "incoming"]) await this.#discard(name);
+    for (const name of ["returned", "trial", "incoming"]) await this.#removeDirectory(name);
     await makeDirectory(this.#path("incoming"));
     for (const [name, text] of Object.entries({ version, fallback: running, note }))
       await writeDurably(this.#path("incoming", name), text);
@@ -107,9 +107,9 @@ export class ProgramSlots implements Slots {
 
   async confirm(): Promise<void> {
     if (!(await this.#isOnTrial())) return;
-    await this.#link("previous", await this.#text("trial/fallback"));
-    await this.#link("current", this.#options.running);
-    await this.#discard("trial");
+    await this.#writeSymlink("previous", await this.#readText("trial/fallback"));
+    await this.#writeSymlink("current", this.#options.running);
+    await this.#removeDirectory("trial");
   }
 
   async giveUp(cause: string): Promise<void> {
@@ -120,19 +120,19 @@ export class ProgramSlots implements Slots {
   }
 
   async #isOnTrial(): Promise<boolean> {
-    return (await this.#text("trial/version")) === this.#options.running;
+    return (await this.#readText("trial/version")) === this.#options.running;
   }
 
   async #requireNoTrial(): Promise<void> {
     if (await this.#isOnTrial()) throw new OperationalError(`version ${this.#options.running} is still on trial`);
   }
 
-  async #returned(): Promise<Installed["returned"]> {
-    const from = await this.#text("returned/version");
+  async #readFailedTrial(): Promise<Installed["returned"]> {
+    const from = await this.#readText("returned/version");
     if (from === "") return undefined;
     const cause =
-      (await this.#text("returned/cause")).trim() || "the cause could not be recorded: the disk may be full";
-    return { from, cause, note: await this.#text("returned/note") };
+      (await this.#readText("returned/cause")).trim() || "the cause could not be recorded: the disk may be full";
+    return { from, cause, note: await this.#readText("returned/note") };
   }
 
   /** Points `current` at the running version, so that changes to other versions cannot affect the starter's choice. */
@@ -140,33 +140,36 @@ export class ProgramSlots implements Slots {
     const { directory, running } = this.#options;
     await makeDirectory(directory);
     await syncDirectory(dirname(directory));
-    const overruled = await this.#otherVersion("current");
-    if (overruled !== undefined) await this.#link("previous", overruled);
-    await this.#link("current", running);
+    const overruled = await this.#readLinkedVersion("current");
+    if (overruled !== undefined) await this.#writeSymlink("previous", overruled);
+    await this.#writeSymlink("current", running);
   }
 
   /** The directories that `stage` removes. */
-  async #replaceable(): Promise<readonly string[]> {
+  async #replaceableDirectories(): Promise<readonly string[]> {
     const { directory, running } = this.#options;
     const names = existsSync(directory) ? await readdir(directory) : [];
     return names.filter((name) => name === "incoming" || (isVersion(name) && name !== running));
   }
 
   /** The version that a link names, if it is on this board and is not the running one. */
-  async #otherVersion(link: string): Promise<string | undefined> {
+  async #readLinkedVersion(link: string): Promise<string | undefined> {
     const version = await readlink(this.#path(link)).catch(() => "");
-    return version !== this.#options.running && (await this.#has(version)) ? version : undefined;
+    return version !== this.#options.running && (await this.#hasVersion(version)) ? version : undefined;
   }
 
-  async #has(version: string): Promise<boolean> {
-    return isVersion(version) && (existsSync(this.#path(version, "bramble")) || version === (await this.#packaged()));
+  async #hasVersion(version: string): Promise<boolean> {
+    return (
+      isVersion(version) &&
+      (existsSync(this.#path(version, "bramble")) || version === (await this.#readPackageVersion()))
+    );
   }
 
-  async #packaged(): Promise<string> {
+  async #readPackageVersion(): Promise<string> {
     return (await readFile(join(this.#options.packageDirectory, "version"), "utf8")).trim();
   }
 
-  async #link(name: string, version: string): Promise<void> {
+  async #writeSymlink(name: string, version: string): Promise<void> {
     const aside = this.#path(`${name}.new`);
     await rm(aside, { force: true });
     await symlink(version, aside);
@@ -175,7 +178,7 @@ export class ProgramSlots implements Slots {
   }
 
   /** Renames before deleting, so that a half-deleted directory is never visible. */
-  async #discard(name: string): Promise<void> {
+  async #removeDirectory(name: string): Promise<void> {
     if (!existsSync(this.#path(name))) return;
     const discarded = this.#path("discarded");
     await rm(discarded, { recursive: true, force: true });
@@ -184,8 +187,8 @@ export class ProgramSlots implements Slots {
     await rm(discarded, { recursive: true });
   }
 
-  /** Empty if there is no such file. */
-  async #text(name: string): Promise<string> {
+  /** Returns the file's text, or "" if the file does not exist. */
+  async #readText(name: string): Promise<string> {
     return existsSync(this.#path(name)) ? readFile(this.#path(name), "utf8") : "";
   }
 

@@ -8,7 +8,7 @@ import { releaseListName, signatureName } from "../contract/release-list.ts";
 
 export interface ReleaseSource {
   /** The file's location for messages, without a URL's password or query. */
-  placeOf(name: string): string;
+  displayLocation(name: string): string;
   /** Undefined for a web server. */
   readonly directory: string | undefined;
   /** Undefined if there is no such file. The call and its chunks throw `UsageError`. */
@@ -27,13 +27,15 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
   if (found.isFile() && /\.(tar|tgz|zip|tar\.\w+)$/i.test(text))
     throw new UsageError(`${text} is an archive: unpack it, and give the directory with ${releaseListName}`);
   const directory = found.isDirectory() ? text : dirname(text);
-  const placeOf = (name: string) => join(directory, name);
+  const displayLocation = (name: string) => join(directory, name);
   return {
     directory,
-    placeOf,
+    displayLocation,
     async read(name, signal) {
-      const isFile = (await stat(placeOf(name)).catch(() => undefined))?.isFile();
-      return isFile ? withExplainedErrors(readLargeFile(placeOf(name), signal), placeOf(name)) : undefined;
+      const isFile = (await stat(displayLocation(name)).catch(() => undefined))?.isFile();
+      return isFile
+        ? withExplainedErrors(readLargeFile(displayLocation(name), signal), displayLocation(name))
+        : undefined;
     },
   };
 }
@@ -44,20 +46,20 @@ function webSource(text: string): ReleaseSource {
     throw new UsageError("the release's URL cannot be used: give one that begins with https:// or http://");
   const namesFile = [releaseListName, signatureName].some((name) => base.pathname.endsWith(`/${name}`));
   const path = namesFile ? base.pathname.replace(/[^/]*$/, "") : base.pathname.replace(/\/?$/, "/");
-  const placeOf = (name: string) => `${base.origin}${path}${name}`;
+  const displayLocation = (name: string) => `${base.origin}${path}${name}`;
   return {
     directory: undefined,
-    placeOf,
+    displayLocation,
     async read(name, signal) {
       const url = new URL(base);
       url.pathname = path + name;
       const { status, body } = await download(url, { stallMs: silenceMsMax, signal }).catch((cause: unknown) => {
-        throw unreadable(placeOf(name), cause);
+        throw unreadableError(displayLocation(name), cause);
       });
       if (status === 404) return undefined;
       if (body === undefined)
-        throw unreadable(placeOf(name), new Error(`the server answers with the status ${status}`));
-      return withExplainedErrors(freeingBuffers(body), placeOf(name));
+        throw unreadableError(displayLocation(name), new Error(`the server answers with the status ${status}`));
+      return withExplainedErrors(freeingBuffers(body), displayLocation(name));
     },
   };
 }
@@ -66,11 +68,11 @@ async function* withExplainedErrors(chunks: AsyncIterable<Uint8Array>, place: st
   try {
     yield* chunks;
   } catch (cause) {
-    throw unreadable(place, cause);
+    throw unreadableError(place, cause);
   }
 }
 
-function unreadable(place: string, cause: unknown): UsageError {
+function unreadableError(place: string, cause: unknown): UsageError {
   const message = `${place} cannot be read (${downloadFailure(cause)}): check it, and run the command again`;
   return new UsageError(message, { cause });
 }

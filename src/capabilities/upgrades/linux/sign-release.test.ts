@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { brambleCommand } from "../../../cli/testing/bramble-command.ts";
 import { writeNewKey } from "./key-files.ts";
-import { listRelease } from "./list-release.ts";
+import { writeReleaseLists } from "./list-release.ts";
 import { signRelease } from "./sign-release.ts";
 
 let scratch = "";
@@ -20,7 +20,7 @@ beforeEach(async () => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-sign-"));
   mkdirSync(at("release"));
   for (const name of ["bramble-linux-x64", "install.sh", ".DS_Store"]) writeFileSync(at(`release/${name}`), name);
-  await listRelease(at("release"), { version: "0.6.1", packageMin: "0.6.0" });
+  await writeReleaseLists(at("release"), { version: "0.6.1", packageMin: "0.6.0" });
   expect((await release("keygen", at("farm"))).code).toBe(0);
 });
 afterEach(() => rmSync(scratch, { recursive: true }));

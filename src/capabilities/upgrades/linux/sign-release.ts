@@ -1,9 +1,9 @@
 /** `bramble release sign`. */
 import type { SignedList, SignOptions } from "../cli/upgrade-actions.ts";
 import { readSecretKey } from "./key-files.ts";
-import { listRelease } from "./list-release.ts";
+import { writeReleaseLists } from "./list-release.ts";
 
 export async function signRelease(directory: string, options: SignOptions): Promise<SignedList> {
   const key = await readSecretKey(options.key);
-  return { list: await listRelease(directory, { ...options, key }), keyId: key.publicKey.id };
+  return { list: await writeReleaseLists(directory, { ...options, key }), keyId: key.publicKey.id };
 }

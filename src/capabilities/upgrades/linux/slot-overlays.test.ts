@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { makePod, makeVolume } from "../../../client/testing/objects.ts";
-import { dataPathsOf } from "../board/data-paths.ts";
+import { listDataPaths } from "../board/data-paths.ts";
 import { SlotOverlays } from "./slot-overlays.ts";
 
 const copiedPaths = new URL("../../../../firmware-images/slots/usr/lib/bramble-image/copied-paths", import.meta.url);
@@ -17,7 +17,7 @@ function write(path: string, text = "data"): void {
 function obstacleFor(path: string, readOnly = false): Promise<string | undefined> {
   const containers = [{ name: "main", image: "app", volumeMounts: [{ name: "data", mountPath: "/data", readOnly }] }];
   const pod = makePod("app", { spec: { containers, volumes: [{ name: "data", hostPath: { path } }] } });
-  return new SlotOverlays("A", root).obstacle(dataPathsOf([pod], []));
+  return new SlotOverlays("A", root).obstacle(listDataPaths([pod], []));
 }
 
 beforeEach(() => {
@@ -55,7 +55,7 @@ it.each([
 it("names the place of a volume's data that an earlier upgrade has hidden", async () => {
   write("/data/slots/B/changes/usr/share/claims/pv/db");
   const volume = makeVolume("pv", { spec: { local: { path: "/usr/share/claims/pv" } } });
-  expect(await new SlotOverlays("A", root).obstacle(dataPathsOf([], [volume]))).toContain(
+  expect(await new SlotOverlays("A", root).obstacle(listDataPaths([], [volume]))).toContain(
     "move /data/slots/B/changes/usr/share/claims/pv to a shared directory",
   );
 });
@@ -75,9 +75,9 @@ it("keeps all files of each replaced overlay, except those of packages", async (
     write("/data/slots/B/changes/etc/mosquitto/users", round);
     write("/data/slots/B/changes/usr/bin/haproxy");
     symlinkSync(join(root, "elsewhere"), join(root, "data/slots/B/changes/var"));
-    await new SlotOverlays("A", root).clearOther();
+    await new SlotOverlays("A", root).clearOtherOverlay();
   }
-  await new SlotOverlays("A", root).clearOther();
+  await new SlotOverlays("A", root).clearOtherOverlay();
   const kept = join(root, "data/slots/left-behind");
   expect(["1", "2"].map((round) => readFileSync(join(kept, round, "etc/mosquitto/users"), "utf8"))).toEqual(["1", "2"]);
   const paths = ["data/slots/B", "data/slots/left-behind/1/usr/bin", "elsewhere/cache/file"];

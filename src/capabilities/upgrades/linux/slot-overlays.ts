@@ -34,7 +34,7 @@ export class SlotOverlays {
   async obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
     for (const data of paths) {
       try {
-        const obstacle = await this.#obstacleOf(data);
+        const obstacle = await this.#findObstacleForPath(data);
         if (obstacle !== undefined) return obstacle;
       } catch (thrown) {
         return `it cannot tell whether the next system would have ${resolve(data.path)} (${messageOf(thrown)}): check its card with bramble doctor`;
@@ -47,10 +47,10 @@ export class SlotOverlays {
    * Empties the other slot's overlay, whose changes would hide files of the next system. Apart from installed packages, its
    * files move to `/data/slots/left-behind/<number>`: they may belong to a workload that has no pod at present.
    */
-  async clearOther(): Promise<void> {
+  async clearOtherOverlay(): Promise<void> {
     const other = otherSlot(this.#booted);
     const slots = `${this.#root}/data/slots`;
-    const changes = `${this.#root}${overlayOf(other)}`;
+    const changes = `${this.#root}${overlayDirectory(other)}`;
     if ((await lstat(changes).catch(ignoreMissingPath)) !== undefined) {
       for (const directory of packageDirectories) {
         const path = `${changes}${directory}`;
@@ -66,55 +66,56 @@ export class SlotOverlays {
     await rm(join(slots, other), { recursive: true, force: true });
   }
 
-  async #obstacleOf({ path: given, user, isReadOnly }: DataPath): Promise<string | undefined> {
+  async #findObstacleForPath({ path: given, user, isReadOnly }: DataPath): Promise<string | undefined> {
     const named = resolve(given);
     const real = (await realpath(`${this.#root}${named}`).catch(ignoreMissingPath))?.slice(this.#root.length) || named;
     const copied = await this.#copiedPatterns();
-    const shared = (await this.#text("/data/shared/paths")).split("\n").filter(Boolean);
+    const shared = (await this.#readText("/data/shared/paths")).split("\n").filter(Boolean);
     for (const path of new Set([real, named])) {
       if (systemDirectories.includes(path) || [...passingDirectories, ...shared].some((each) => isWithin(path, each)))
         continue;
-      if (isReadOnly && (await this.#isOfSystem(path))) continue;
-      if (await this.#hasFile(this.#booted, path, copied))
+      if (isReadOnly && (await this.#isInSystemImage(path))) continue;
+      if (await this.#hasUncopiedFile(this.#booted, path, copied))
         return `${path}, which ${user} uses, would stay behind in the present system: move it to a shared directory such as /srv and change the path, or list settings in /etc/bramble/copied-paths`;
       const other = otherSlot(this.#booted);
-      if (await this.#hasFile(other, path, copied))
-        return `${path}, which ${user} uses, has stayed behind in the previous system: move ${overlayOf(other)}${path} to a shared directory such as /srv, and change the path`;
+      if (await this.#hasUncopiedFile(other, path, copied))
+        return `${path}, which ${user} uses, has stayed behind in the previous system: move ${overlayDirectory(other)}${path} to a shared directory such as /srv, and change the path`;
     }
     return undefined;
   }
 
   /** Whether the overlay has a file at or below `path` that the other slot will lack. Device nodes mark deletions. */
-  async #hasFile(slot: SlotName, path: string, copied: readonly string[]): Promise<boolean> {
-    if (copied.some((pattern) => ancestryOf(path).some((each) => matchesGlob(each, pattern)))) return false;
-    const place = `${this.#root}${overlayOf(slot)}${path}`;
+  async #hasUncopiedFile(slot: SlotName, path: string, copied: readonly string[]): Promise<boolean> {
+    if (copied.some((pattern) => pathPrefixes(path).some((each) => matchesGlob(each, pattern)))) return false;
+    const place = `${this.#root}${overlayDirectory(slot)}${path}`;
     const found = await lstat(place).catch(ignoreMissingPath);
     if (found === undefined) return false;
     // A new directory directly under /, /var or /var/lib is shared between the slots from the next boot on.
     const [, top] = /^(\/var\/lib\/[^/]+|\/var\/[^/]+|\/[^/]+)/.exec(path) ?? [];
-    if (top !== undefined && (top !== path || found.isDirectory()) && !(await this.#isOfSystem(top))) return false;
+    if (top !== undefined && (top !== path || found.isDirectory()) && !(await this.#isInSystemImage(top))) return false;
     if (!found.isDirectory()) return found.isFile() || found.isSymbolicLink();
-    for (const name of await readdir(place)) if (await this.#hasFile(slot, join(path, name), copied)) return true;
+    for (const name of await readdir(place))
+      if (await this.#hasUncopiedFile(slot, join(path, name), copied)) return true;
     return false;
   }
 
-  async #isOfSystem(path: string): Promise<boolean> {
+  async #isInSystemImage(path: string): Promise<boolean> {
     return (await lstat(`${this.#root}/system${path}`).catch(ignoreMissingPath)) !== undefined;
   }
 
   /** The path patterns that the script `copy-settings` copies. */
   async #copiedPatterns(): Promise<readonly string[]> {
-    const texts = await Promise.all(copiedLists.map((list) => this.#text(list)));
+    const texts = await Promise.all(copiedLists.map((list) => this.#readText(list)));
     const lines = texts.flatMap((text) => text.replace(/[\r\0]/g, "").split("\n"));
     return lines.flatMap((line) => /^[^#a-zA-Z]*([a-zA-Z].*?)[ /]*$/.exec(line)?.[1] ?? []).map((each) => `/${each}`);
   }
 
-  async #text(path: string): Promise<string> {
+  async #readText(path: string): Promise<string> {
     return (await readFile(`${this.#root}${path}`, "utf8").catch(ignoreMissingPath)) ?? "";
   }
 }
 
-function overlayOf(slot: SlotName): string {
+function overlayDirectory(slot: SlotName): string {
   return `/data/slots/${slot}/changes`;
 }
 
@@ -123,7 +124,7 @@ function isWithin(path: string, directory: string): boolean {
 }
 
 /** `/a/b` gives `/a` and `/a/b`. */
-function ancestryOf(path: string): readonly string[] {
+function pathPrefixes(path: string): readonly string[] {
   const names = path.split("/");
   return names.slice(1).map((_, index) => names.slice(0, index + 2).join("/"));
 }

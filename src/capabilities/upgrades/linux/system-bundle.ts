@@ -6,7 +6,7 @@ import type { ReleaseFile } from "../contract/release-list.ts";
 import { requireListedFile } from "./listed-file.ts";
 import { keyringPath, type SystemDescription } from "./system-files.ts";
 
-/** RAUC's own limit. */
+/** RAUC's size limit for a bundle's signature. */
 const signatureBytesMax = 65_536;
 
 /**
@@ -20,8 +20,8 @@ export async function checkBundle(
   signal: AbortSignal,
 ): Promise<string> {
   await requireListedFile(path, file, signal);
-  const signature = await signatureOf(path, file.size);
-  const { certificate, manifest } = await openSignature(signature).catch((cause: unknown) => {
+  const signature = await readBundleSignature(path, file.size);
+  const { certificate, manifest } = await extractCertificateAndManifest(signature).catch((cause: unknown) => {
     if (!(cause instanceof CommandError) || cause.isKilled) throw cause;
     throw new TerminalError(`${file.name} is no RAUC bundle in the format verity: build it with scripts/build-image`, {
       cause,
@@ -66,7 +66,7 @@ export async function stopRauc(): Promise<void> {
 }
 
 /** A bundle ends with its signature, and the signature's length in 8 bytes. */
-async function signatureOf(path: string, size: number): Promise<Buffer> {
+async function readBundleSignature(path: string, size: number): Promise<Buffer> {
   await using bundle = await open(path);
   const tail = Buffer.alloc(Math.min(size, signatureBytesMax + 8));
   await bundle.read(tail, 0, tail.length, size - tail.length);
@@ -75,7 +75,9 @@ async function signatureOf(path: string, size: number): Promise<Buffer> {
 }
 
 /** The signature of a verity bundle contains its manifest. */
-async function openSignature(signature: Buffer): Promise<{ readonly certificate: string; readonly manifest: string }> {
+async function extractCertificateAndManifest(
+  signature: Buffer,
+): Promise<{ readonly certificate: string; readonly manifest: string }> {
   const pem = `-----BEGIN PKCS7-----\n${signature.toString("base64").replace(/.{1,64}/g, "$&\n")}-----END PKCS7-----\n`;
   return {
     certificate: await runCommand(["openssl", "pkcs7", "-print_certs"], pem),

@@ -15,7 +15,7 @@ import { checkBundle, installBundle, stopRauc } from "./system-bundle.ts";
 import { descriptionPath, type SystemDescription, systemDescription } from "./system-files.ts";
 import {
   bootCounter,
-  installedOf,
+  deriveInstalledVersions,
   otherSlot,
   type SlotName,
   type SlotRecord,
@@ -63,16 +63,16 @@ class SystemSlots implements Slots {
   }
 
   async read(): Promise<Installed> {
-    const limitMs = Number(await textOf(deadlinePath)) * 1_000;
+    const limitMs = Number(await readTrimmedFile(deadlinePath)) * 1_000;
     this.#shown ??= await runLongCommand([slotsScript, "show"]);
-    return installedOf({
+    return deriveInstalledVersions({
       running: this.#system.version,
       booted: this.#booted,
       bootId: await bootId(),
       ...(limitMs > 0 && { time: { elapsedMs: uptime() * 1_000, limitMs } }),
       counter: bootCounter.parse(this.#shown.trim().split(" ")),
       record: await readRecord(),
-      cause: await textOf(causePath),
+      cause: await readTrimmedFile(causePath),
     });
   }
 
@@ -93,8 +93,8 @@ class SystemSlots implements Slots {
     // An earlier process may have left a RAUC installation running.
     await stopRauc();
     await writeRecord({ returned });
-    await this.#changeCounter(slotsScript, "set-state", this.#other, "bad");
-    await this.#overlays.clearOther();
+    await this.#changeBootCounter(slotsScript, "set-state", this.#other, "bad");
+    await this.#overlays.clearOtherOverlay();
     await installBundle(path, certificate, signal);
     await writeRecord({ returned, staged: { slot: this.#other, version } });
   }
@@ -106,23 +106,23 @@ class SystemSlots implements Slots {
       throw new OperationalError(`the system ${version} is not on this card`);
     await runLongCommand([`${scripts}/copy-settings`, this.#booted, this.#other]);
     // In this order, a power cut cannot make an earlier failure look like this trial's.
-    await this.#changeCounter(slotsScript, "set-primary", this.#booted);
+    await this.#changeBootCounter(slotsScript, "set-primary", this.#booted);
     await rm(causePath, { force: true });
     await writeRecord({ started: { slot: this.#other, version, note, previous: running, bootId: await bootId() } });
-    await this.#changeCounter(slotsScript, "set-primary", this.#other);
+    await this.#changeBootCounter(slotsScript, "set-primary", this.#other);
     await reboot();
   }
 
   /** Confirms through RAUC, so that a system with a broken RAUC is rolled back: no upgrade could replace it. */
   async confirm(): Promise<void> {
     if ((await this.read()).trial === undefined) return;
-    await this.#changeCounter("rauc", "status", "mark-good");
+    await this.#changeBootCounter("rauc", "status", "mark-good");
     await stopRauc();
   }
 
   async giveUp(cause: string): Promise<void> {
     if ((await this.read()).trial === undefined) return;
-    await this.#changeCounter(slotsScript, "give-up", cause);
+    await this.#changeBootCounter(slotsScript, "give-up", cause);
     await reboot();
   }
 
@@ -132,8 +132,8 @@ class SystemSlots implements Slots {
     return installed;
   }
 
-  /** Without the usual limit of 30 seconds: a flush can take longer on a busy card. */
-  async #changeCounter(...command: [string, ...string[]]): Promise<void> {
+  /** Runs the command without the usual 30-second timeout: a flush can take longer on a busy card. */
+  async #changeBootCounter(...command: [string, ...string[]]): Promise<void> {
     try {
       await runLongCommand(command);
     } finally {
@@ -148,7 +148,7 @@ async function reboot(): Promise<void> {
 
 /** A damaged record is treated as missing; the other slot is then rewritten before it is used. */
 async function readRecord(): Promise<SlotRecord> {
-  return jsonAs(slotRecord, await textOf(recordPath)) ?? {};
+  return jsonAs(slotRecord, await readTrimmedFile(recordPath)) ?? {};
 }
 
 function writeRecord(record: SlotRecord): Promise<void> {
@@ -156,10 +156,10 @@ function writeRecord(record: SlotRecord): Promise<void> {
 }
 
 function bootId(): Promise<string> {
-  return textOf("/proc/sys/kernel/random/boot_id");
+  return readTrimmedFile("/proc/sys/kernel/random/boot_id");
 }
 
-/** Empty if there is no such file. */
-async function textOf(path: string): Promise<string> {
+/** Returns the file's text, or "" if the file does not exist. */
+async function readTrimmedFile(path: string): Promise<string> {
   return existsSync(path) ? (await readFile(path, "utf8")).trim() : "";
 }

@@ -36,7 +36,7 @@ export function otherSlot(slot: SlotName): SlotName {
   return slot === "A" ? "B" : "A";
 }
 
-export function installedOf(facts: SlotFacts): Installed {
+export function deriveInstalledVersions(facts: SlotFacts): Installed {
   const { running, booted, bootId, time, counter, record } = facts;
   const { staged, started, returned } = record;
   const [confirmed, trial] = counter;
@@ -54,10 +54,10 @@ export function installedOf(facts: SlotFacts): Installed {
   // `start` was interrupted before it wrote the counter, or its reboot is still pending.
   if (confirmed === booted && (trial === "none" || started.bootId === bootId))
     return { running, staged: started.version };
-  return { running, returned: { from: started.version, cause: causeOf(facts), note: started.note } };
+  return { running, returned: { from: started.version, cause: explainTrialFailure(facts), note: started.note } };
 }
 
-function causeOf({ booted, counter: [confirmed, trial], cause }: SlotFacts): string {
+function explainTrialFailure({ booted, counter: [confirmed, trial], cause }: SlotFacts): string {
   if (confirmed !== booted) return "the boot loader could no longer read its kernel: the card may be failing";
   if (trial === "failed") return cause || "it was given up, and the cause could not be recorded: the disk may be full";
   return "it did not come up in two tries: its kernel panicked or hung, the power failed, or the card could not be written";

@@ -10,7 +10,7 @@ import { type BoardPartContext, type RunningPart, startLoop } from "../../../pla
 import { readDiskSpace } from "../../../platform/host/measurements/disk-space.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import type { FindBlob } from "../../images/contract/blob-service.ts";
-import { dataPathsOf } from "../board/data-paths.ts";
+import { listDataPaths } from "../board/data-paths.ts";
 import { FollowedOrders } from "../board/followed-orders.ts";
 import type { BoardCondition } from "../board/trial.ts";
 import { upgradeReport } from "../contract/board-report.ts";
@@ -42,9 +42,9 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
     dataPaths() {
       const { pods, mirrorPods, persistentVolumes } = desired.slice.value.view;
       const own = { path: dataDir, user: "Bramble", isReadOnly: false };
-      return [own, ...dataPathsOf([...pods.values(), ...mirrorPods], persistentVolumes)];
+      return [own, ...listDataPaths([...pods.values(), ...mirrorPods], persistentVolumes)];
     },
-    condition: () => conditionOf(context),
+    condition: () => readBoardCondition(context),
     report: (report) => reporter.node.annotate(upgradeReport.entry(report)),
     readKeys: () => readKeptKeys(dataDir),
     writeKeys: (list) => writeKeptKeys(dataDir, list),
@@ -61,12 +61,12 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
   // Writing a system to a slow card takes long.
   const loop = startLoop({ name: "upgrade", failure, reconcile, reconcileMsMax: 3_600_000 }, context);
   desired.slice.subscribe(() => {
-    if (orders.hasNews()) loop.wake();
+    if (orders.haveOrdersChanged()) loop.wake();
   });
   return loop;
 }
 
-function conditionOf({ desired, lacksLeader, health, reporter }: BoardPartContext): BoardCondition {
+function readBoardCondition({ desired, lacksLeader, health, reporter }: BoardPartContext): BoardCondition {
   const { rows } = health;
   return {
     reachesFleet: desired.isInStep.value && !lacksLeader(),

@@ -2,14 +2,14 @@
 
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import type { Leader } from "../../../platform/board/leader.ts";
-import { mayBeTrying } from "../contract/board-report.ts";
+import { mayBeOnTrial } from "../contract/board-report.ts";
 import { type UpgradePorts, upgradeController } from "../leader/reconcile.ts";
 
 /** How many log entries a caught-up voter may lag, since entries are in flight while clients write. */
 const lagMax = 100;
 
 export function upgradesLeader(leader: Leader): ControllerExtension {
-  return { controllers: [upgradeController(leader, upgradePorts(leader))], hooks: { mayRestartSlowly: mayBeTrying } };
+  return { controllers: [upgradeController(leader, upgradePorts(leader))], hooks: { mayRestartSlowly: mayBeOnTrial } };
 }
 
 function upgradePorts({ replicated: store }: Leader): UpgradePorts {

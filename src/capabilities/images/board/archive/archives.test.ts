@@ -7,7 +7,7 @@ import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
 import { ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
-import { blobOf, collect, readRange } from "../bytes.ts";
+import { collect, describeBlob, readRange } from "../bytes.ts";
 import { writeTar } from "../engine/write-tar.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive } from "../testing/made-image.ts";
 import { openArchive } from "./open-archive.ts";
@@ -58,7 +58,9 @@ describe("an archive is read", () => {
         ...[file("./x/layer.tar", "layer"), file("./c.json", image.config)],
       ]),
     );
-    expect(found?.layers.map((layer) => layer.file.digest)).toEqual(Array(2).fill(blobOf(Buffer.from("layer")).digest));
+    expect(found?.layers.map((layer) => layer.file.digest)).toEqual(
+      Array(2).fill(describeBlob(Buffer.from("layer")).digest),
+    );
   });
 
   it("for several architectures, without those whose blobs it lacks", async () => {

@@ -7,7 +7,7 @@ const marks = { gzip: "1f8b", zstd: "28b52ffd", xz: "fd377a585a00", bzip2: "425a
 export type Compression = keyof typeof marks;
 const chunkSize = 256 * 1024;
 
-export function compressionOf(head: Uint8Array): Compression | undefined {
+export function detectCompression(head: Uint8Array): Compression | undefined {
   const hex = Buffer.from(head.subarray(0, 6)).toString("hex");
   // zstd may begin with a frame that readers skip.
   if (/^5.2a4d18/.test(hex)) return "zstd";
@@ -24,7 +24,7 @@ export function pipeThrough(chunks: AsyncIterable<Uint8Array>, transform: Transf
 export const gzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGzip({ chunkSize }));
 export const gunzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
-/** Node's own zstd stops after the first frame, without an error. */
+/** Decompresses the chunks. zstd uses an external program, because Node's silently stops after the first frame. */
 export function unpacked(
   chunks: AsyncIterable<Uint8Array>,
   compression: Compression | undefined,

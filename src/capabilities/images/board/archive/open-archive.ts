@@ -6,7 +6,7 @@ import { oneLine } from "../../../../lib/one-line.ts";
 import { imageBytesMax } from "../../contract/image-upload.ts";
 import type { FileRange } from "../bytes.ts";
 import type { UnpackWith } from "../ports.ts";
-import { compressionOf, unpacked } from "./compression.ts";
+import { detectCompression, unpacked } from "./compression.ts";
 import { type HashedEntry, scanTar, type TarEntry } from "./scan-tar.ts";
 
 export interface ArchiveSource {
@@ -41,28 +41,28 @@ export async function openArchive(
   const { name } = source;
   const entries = new Map<string, HashedEntry>();
   try {
-    const { head, chunks } = await peek(source.chunks);
-    requireArchive(name, head);
-    const compression = compressionOf(head);
+    const { head, chunks } = await peekFirstBytes(source.chunks);
+    rejectNonArchive(name, head);
+    const compression = detectCompression(head);
     const path = compression === undefined ? (source.path ?? unpackedPath) : unpackedPath;
     const disk = path === unpackedPath ? await statfs(dirname(path)) : undefined;
     const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
-    const plain = limits.of(unpacked(chunks, compression, unpackWith));
+    const plain = limits.limit(unpacked(chunks, compression, unpackWith));
     for await (const entry of scanTar(path === unpackedPath ? writeThrough(plain, path) : plain, (each) =>
-      limits.admit(each),
+      limits.checkEntry(each),
     ))
       entries.set(posix.normalize(entry.name), entry);
-    return { name, file: (wanted) => fileOf(entries, wanted, path) };
+    return { name, file: (wanted) => findArchiveFile(entries, wanted, path) };
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;
-    if (hasErrorCode(cause, "ENOSPC")) throw noSpace(name, dirname(unpackedPath));
+    if (hasErrorCode(cause, "ENOSPC")) throw noSpaceError(name, dirname(unpackedPath));
     const isCut = /unexpected end|premature end|truncated/i.test(messageOf(cause));
     const what = isCut ? "is cut short" : `is damaged, or no tar archive (${oneLine(messageOf(cause), 200)})`;
     throw new UsageError(`${name} ${what}: save or copy it again`, { cause });
   }
 }
 
-function requireArchive(name: string, head: Buffer): void {
+function rejectNonArchive(name: string, head: Buffer): void {
   if (head.length === 0) throw new UsageError(`${name} is empty: save the image again`);
   const start = head.subarray(0, 4).toString("hex");
   if (/^(fffe|feff|efbbbf)/.test(start))
@@ -70,7 +70,7 @@ function requireArchive(name: string, head: Buffer): void {
   if (start === "504b0304") throw new UsageError(`${name} is a zip file: unpack it, and load the tar file in it`);
 }
 
-function noSpace(name: string, directory: string): UsageError {
+function noSpaceError(name: string, directory: string): UsageError {
   return new UsageError(
     `${name} does not fit into ${dirname(directory)} when it is unpacked: set TMPDIR to a larger disk`,
   );
@@ -90,7 +90,7 @@ class Limits {
     this.#directory = directory;
   }
 
-  admit({ name, type, linkname, size }: TarEntry): void {
+  checkEntry({ name, type, linkname, size }: TarEntry): void {
     const target =
       type === "symlink" && !linkname.startsWith("/") ? posix.join(posix.dirname(name), linkname) : linkname;
     if ([name, target].some((path) => /^(\/|\.\.(\/|$))/.test(posix.normalize(path)))) {
@@ -101,11 +101,11 @@ class Limits {
     this.#declaredBytes += size;
     if (this.#entries > entriesMax)
       throw new UsageError(`${this.#name} has more than ${entriesMax} files: save fewer images in it`);
-    if (this.#declaredBytes > imageBytesMax) throw tooLarge(this.#name);
-    if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noSpace(this.#name, this.#directory);
+    if (this.#declaredBytes > imageBytesMax) throw tooLargeError(this.#name);
+    if (this.#declaredBytes > (this.#freeBytes ?? imageBytesMax)) throw noSpaceError(this.#name, this.#directory);
   }
 
-  async *of(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  async *limit(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
     let bytes = 0;
     for await (const chunk of chunks) {
       bytes += chunk.length;
@@ -116,13 +116,13 @@ class Limits {
   }
 }
 
-export function tooLarge(name: string): UsageError {
+export function tooLargeError(name: string): UsageError {
   return new UsageError(
     `${name} unpacks to more than ${imageBytesMax / 2 ** 30} GiB, which is the limit: put large data into a volume`,
   );
 }
 
-async function peek(source: AsyncIterable<Uint8Array>) {
+async function peekFirstBytes(source: AsyncIterable<Uint8Array>) {
   const iterator = source[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
   while (head.length < 8) {
@@ -146,7 +146,11 @@ async function* writeThrough(chunks: AsyncIterable<Uint8Array>, path: string): A
 }
 
 /** Follows links: Docker stores a repeated layer as a link. */
-function fileOf(entries: ReadonlyMap<string, HashedEntry>, wanted: string, path: string): ArchiveFile | undefined {
+function findArchiveFile(
+  entries: ReadonlyMap<string, HashedEntry>,
+  wanted: string,
+  path: string,
+): ArchiveFile | undefined {
   let entry = entries.get(posix.normalize(wanted));
   for (let links = 0; links < linksMax && (entry?.type === "symlink" || entry?.type === "link"); links += 1) {
     const from = entry.type === "symlink" ? posix.dirname(entry.name) : ".";

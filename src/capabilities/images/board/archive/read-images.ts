@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
-import { collect, hexOf, readRange } from "../bytes.ts";
+import { collect, digestHex, readRange } from "../bytes.ts";
 import {
   type Descriptor,
   documentBytesMax,
@@ -63,9 +63,9 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
 
 async function imagesOfDockerManifest(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
   const images: ArchiveImage[] = [];
-  for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await read(file)).toString()))) {
+  for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await readDocument(file)).toString()))) {
     const layers = (Layers ?? []).map((name) => requireFile(archive, name));
-    images.push(await imageOf(RepoTags ?? [], requireFile(archive, Config), layers));
+    images.push(await readArchiveImage(RepoTags ?? [], requireFile(archive, Config), layers));
   }
   return images;
 }
@@ -79,30 +79,30 @@ async function imagesOfIndex(
 ): Promise<readonly ArchiveImage[]> {
   budget.left -= 1;
   if (budget.left < 0) throw new Error(`it lists more than ${imagesMax} manifests`);
-  const document = parseManifest(await read(file));
+  const document = parseManifest(await readDocument(file));
   if ("manifests" in document) {
     const images: ArchiveImage[] = [];
     for (const listed of document.manifests) {
-      const inner = blobFile(archive, listed);
+      const inner = findBlobFile(archive, listed);
       if (inner === undefined || listed.platform?.os === "unknown") continue;
-      images.push(...(await imagesOfIndex(archive, inner, name ?? nameOf(listed), budget)));
+      images.push(...(await imagesOfIndex(archive, inner, name ?? annotatedImageName(listed), budget)));
     }
     return images;
   }
-  const config = blobFile(archive, document.config);
-  const layers = document.layers.flatMap((layer) => blobFile(archive, layer) ?? []);
+  const config = findBlobFile(archive, document.config);
+  const layers = document.layers.flatMap((layer) => findBlobFile(archive, layer) ?? []);
   if (config === undefined || layers.length < document.layers.length) return [];
-  return [await imageOf(name === undefined ? [] : [name], config, layers)];
+  return [await readArchiveImage(name === undefined ? [] : [name], config, layers)];
 }
 
 /** In the OCI Image Layout, the name annotation is often only a tag. */
-function nameOf({ annotations = {} }: Descriptor): string | undefined {
+function annotatedImageName({ annotations = {} }: Descriptor): string | undefined {
   const reference = annotations["org.opencontainers.image.ref.name"];
   return annotations["io.containerd.image.name"] ?? (/[:/]/.test(reference ?? "") ? reference : undefined);
 }
 
-function blobFile(archive: Archive, { digest }: Descriptor): ArchiveFile | undefined {
-  const file = archive.file(`blobs/sha256/${hexOf(digest)}`);
+function findBlobFile(archive: Archive, { digest }: Descriptor): ArchiveFile | undefined {
+  const file = archive.file(`blobs/sha256/${digestHex(digest)}`);
   if (file !== undefined && file.digest !== digest) throw new Error(`the blob ${digest} has another digest`);
   return file;
 }
@@ -113,14 +113,14 @@ function requireFile(archive: Archive, name: string): ArchiveFile {
   throw new UsageError(`${archive.name} lacks ${oneLine(name, 100)}: it is cut short; save or copy it again`);
 }
 
-async function imageOf(names: readonly string[], configFile: ArchiveFile, files: readonly ArchiveFile[]) {
-  const config = await read(configFile);
+async function readArchiveImage(names: readonly string[], configFile: ArchiveFile, files: readonly ArchiveFile[]) {
+  const config = await readDocument(configFile);
   const { rootfs, ...platform } = parseConfig(config);
   if (rootfs.diff_ids.length !== files.length) throw new Error("its manifest and configuration differ in their layers");
   return { names, platform, config, layers: files.map((file, at) => ({ file, diffID: rootfs.diff_ids[at] ?? "" })) };
 }
 
-function read(file: ArchiveFile): Promise<Buffer> {
+function readDocument(file: ArchiveFile): Promise<Buffer> {
   if (file.size > documentBytesMax) throw new Error(`a manifest has more than ${documentBytesMax / 2 ** 20} MiB`);
   return collect(readRange(file));
 }

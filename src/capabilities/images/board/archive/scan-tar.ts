@@ -1,7 +1,7 @@
 /** Finds the entries of a tar archive in one pass, without unpacking anything. */
 import { Readable } from "node:stream";
 import tarStream from "tar-stream";
-import { digestOf, newHash } from "../bytes.ts";
+import { finishDigest, newHash } from "../bytes.ts";
 
 export interface TarEntry {
   /** Without a leading `./`. */
@@ -34,7 +34,7 @@ export async function* scanTar(
       onHeader(entry);
       const hash = newHash();
       for await (const chunk of content) hash.update(chunk as Uint8Array);
-      yield { ...entry, digest: digestOf(hash) };
+      yield { ...entry, digest: finishDigest(hash) };
     }
   } finally {
     source.destroy();

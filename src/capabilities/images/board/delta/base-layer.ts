@@ -3,7 +3,7 @@ import { open } from "node:fs/promises";
 import { constants, createZstdDecompress } from "node:zlib";
 import { pipeThrough } from "../archive/compression.ts";
 import { scanTar } from "../archive/scan-tar.ts";
-import { ByteReader, collect, type FileRange, hexOf, readRange } from "../bytes.ts";
+import { ByteReader, collect, digestHex, type FileRange, readRange } from "../bytes.ts";
 import { decodeInstruction, instruction, instructionBytes, piecesHeadBytes, windowLog } from "./difference-format.ts";
 import { filesMax, hashBytes, isIndexed, nameHash, pieceBits, piecesMax, splitIntoPieces } from "./pieces.ts";
 
@@ -25,7 +25,7 @@ export class BaseLayer {
     for await (const entry of scanTar(chunks)) {
       const number = this.#starts.length;
       if (!isIndexed(entry) || number === filesMax) continue;
-      hashes.write(hexOf(entry.digest), number * hashBytes, hashBytes, "hex");
+      hashes.write(digestHex(entry.digest), number * hashBytes, hashBytes, "hex");
       this.#byName.set(nameHash(entry.name), number);
       this.#starts.push(entry.start);
       this.#sizes.push(entry.size);
@@ -44,7 +44,7 @@ export class BaseLayer {
       const head = answer.subarray(at, at + piecesHeadBytes).fill(0);
       at += piecesHeadBytes;
       if (number === undefined) continue;
-      const file = this.#file(number);
+      const file = this.#fileRange(number);
       const before = total;
       for await (const { hash, size } of splitIntoPieces(readRange(file), pieceBits(file.size))) {
         if (total === piecesMax) break;
@@ -69,10 +69,10 @@ export class BaseLayer {
     while (!(await reader.hasEnded())) {
       const { type, first, second, third } = decodeInstruction(await collect(reader.take(instructionBytes)));
       if (type === instruction.file) last += first;
-      const file = type === instruction.bytes ? undefined : this.#file(type === instruction.file ? last : first);
+      const file = type === instruction.bytes ? undefined : this.#fileRange(type === instruction.file ? last : first);
       const [from, count] = type === instruction.part ? [second, third] : [0, file?.size ?? first];
       written += count;
-      if (count <= 0 || written > size || from + count > (file?.size ?? count)) throw damaged();
+      if (count <= 0 || written > size || from + count > (file?.size ?? count)) throw baseMismatchError();
       if (file === undefined) yield* reader.take(count);
       for (let done = 0; file !== undefined && done < count; done += readBytesMax) {
         const buffer = Buffer.allocUnsafe(Math.min(readBytesMax, count - done));
@@ -82,12 +82,12 @@ export class BaseLayer {
     }
   }
 
-  #file(number: number): FileRange {
+  #fileRange(number: number): FileRange {
     const start = this.#starts[number];
     const size = this.#sizes[number];
-    if (start === undefined || size === undefined) throw damaged();
+    if (start === undefined || size === undefined) throw baseMismatchError();
     return { path: this.#path, start, size };
   }
 }
 
-const damaged = () => new Error("the difference does not fit the layer that the board has");
+const baseMismatchError = () => new Error("the difference does not fit the layer that the board has");

@@ -6,7 +6,7 @@ import { open } from "node:fs/promises";
 import { constants, createZstdCompress } from "node:zlib";
 import { pipeThrough } from "../archive/compression.ts";
 import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
-import { type FileRange, hexOf, readRange } from "../bytes.ts";
+import { digestHex, type FileRange, readRange } from "../bytes.ts";
 import { encodeInstruction, instruction, piecesHeadBytes, windowLog } from "./difference-format.ts";
 import { filesMax, hashBytes, isIndexed, nameHash, splitIntoPieces } from "./pieces.ts";
 
@@ -33,7 +33,7 @@ const sharedShareMin = 0.25;
 const thoroughBytesMax = 32 * 2 ** 20;
 const literalBytesMax = 2 ** 20;
 
-/** `layer` is a plain tar archive. Undefined if it has too little in common with the base. */
+/** Encodes `layer` (a plain tar archive) as a difference. Returns undefined if it shares too little with the base. */
 export async function makeDifference(layer: FileRange, base: BaseHolder): Promise<AsyncIterable<Buffer> | undefined> {
   const files: HashedEntry[] = [];
   for await (const entry of scanTar(readRange(layer)))
@@ -44,7 +44,7 @@ export async function makeDifference(layer: FileRange, base: BaseHolder): Promis
   const matches: Match[] = [];
   const changed: HashedEntry[] = [];
   for (const entry of files) {
-    const file = numbers.get(Number.parseInt(hexOf(entry.digest).slice(0, 2 * hashBytes), 16));
+    const file = numbers.get(Number.parseInt(digestHex(entry.digest).slice(0, 2 * hashBytes), 16));
     if (file !== undefined) matches.push({ start: entry.start, size: entry.size, file, from: undefined });
     else if (entry.size >= cutBytesMin) changed.push(entry);
   }
@@ -61,7 +61,7 @@ export async function makeDifference(layer: FileRange, base: BaseHolder): Promis
     [constants.ZSTD_c_windowLog]: windowLog,
   };
   matches.sort((one, other) => one.start - other.start);
-  return pipeThrough(instructionsFor(layer, matches), createZstdCompress({ params }));
+  return pipeThrough(encodeInstructions(layer, matches), createZstdCompress({ params }));
 }
 
 async function matchPieces(content: FileRange, start: number, listed: Buffer, matches: Match[]): Promise<void> {
@@ -87,7 +87,10 @@ async function matchPieces(content: FileRange, start: number, listed: Buffer, ma
   }
 }
 
-async function* instructionsFor(layer: FileRange, matches: readonly Match[]): AsyncGenerator<Buffer, void, undefined> {
+async function* encodeInstructions(
+  layer: FileRange,
+  matches: readonly Match[],
+): AsyncGenerator<Buffer, void, undefined> {
   await using handle = await open(layer.path);
   let at = 0;
   let lastFile = -1;

@@ -35,7 +35,7 @@ export async function* splitIntoPieces(
   const sizeMin = 2 ** (bits - 2);
   const sizeMax = 2 ** (bits + 2);
   const mask = -1 << (32 - bits);
-  const pieceOf = (bytes: Uint8Array) => ({
+  const hashPiece = (bytes: Uint8Array) => ({
     hash: hash("sha256", bytes, "buffer").readUIntBE(0, hashBytes),
     size: bytes.length,
   });
@@ -46,12 +46,12 @@ export async function* splitIntoPieces(
     for (let at = sizeMin, rolling = 0; at < bytes.length; at += 1) {
       rolling = ((rolling << 1) + (gears[bytes[at] ?? 0] ?? 0)) | 0;
       if ((rolling & mask) !== 0 && at - start + 1 < sizeMax) continue;
-      yield pieceOf(bytes.subarray(start, at + 1));
+      yield hashPiece(bytes.subarray(start, at + 1));
       start = at + 1;
       at += sizeMin;
       rolling = 0;
     }
     rest = bytes.subarray(start);
   }
-  if (rest.length > 0) yield pieceOf(rest);
+  if (rest.length > 0) yield hashPiece(rest);
 }

@@ -11,8 +11,8 @@ import { isUnfinished, shortDigest, unfinishedRepository } from "../../../../api
 import { delay } from "../../../../lib/clock.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
-import { blobOf, hexOf } from "../bytes.ts";
-import { type ImageConfig, indexText, type Manifest, manifestText, mediaTypes } from "../manifests.ts";
+import { describeBlob, digestHex } from "../bytes.ts";
+import { type ImageConfig, type Manifest, mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
 import type { Blob, Chunks, ImageStore } from "../ports.ts";
 import { endMark, type TarFile, textFile, writeTar } from "./write-tar.ts";
 
@@ -30,21 +30,21 @@ const batchBytesMin = 8 * 2 ** 20;
 const firstCheckMs = 50;
 const checkMs = 250;
 
-export async function removeUnfinished(engine: ImageStore): Promise<void> {
+export async function removeUnfinishedImages(engine: ImageStore): Promise<void> {
   for (const name of await engine.names()) if (isUnfinished(name)) await engine.untag(name);
 }
 
 /** Counts the lowest layers that the engine has. The engine reuses a layer only on top of the same parent layers. */
-export async function layersPresent(engine: ImageStore, { rootfs }: ImageConfig): Promise<number> {
-  const shared = (chain: readonly string[]) => {
+export async function countPresentLayers(engine: ImageStore, { rootfs }: ImageConfig): Promise<number> {
+  const countSharedLayers = (chain: readonly string[]) => {
     const first = rootfs.diff_ids.findIndex((id, at) => chain[at] !== id);
     return first < 0 ? rootfs.diff_ids.length : first;
   };
-  return Math.max(0, ...(await engine.layerChains()).map(shared));
+  return Math.max(0, ...(await engine.layerChains()).map(countSharedLayers));
 }
 
 /** `arrivals` has one promise per missing layer. Throws `ImageRefusedError` if another attempt may succeed. */
-export async function feedEngine(
+export async function streamImageToEngine(
   board: BoardBlobs,
   image: PlatformImage,
   { arrivals, names }: { readonly arrivals: readonly Promise<void>[]; readonly names: readonly string[] },
@@ -53,17 +53,18 @@ export async function feedEngine(
   const { engine } = board;
   const { layers } = image.manifest;
   const present = layers.length - arrivals.length;
-  const nameOf = (count: number) =>
-    `${unfinishedRepository}:${shortDigest(blobOf(Buffer.from(names.join())).digest)}-${count}`;
+  const temporaryName = (count: number) =>
+    `${unfinishedRepository}:${shortDigest(describeBlob(Buffer.from(names.join())).digest)}-${count}`;
   const failed = new AbortController();
   const signal = AbortSignal.any([stopping, failed.signal]);
   const ends = batchEnds(layers, present);
   const loads: Promise<void>[] = [];
   const removals = new Map<number, Promise<void>>();
   // Temporary images left by a failure are removed when the process next starts.
-  const remove = (end: number) => removals.set(end, removals.get(end) ?? engine.untag(nameOf(end)).catch(() => {}));
+  const remove = (end: number) =>
+    removals.set(end, removals.get(end) ?? engine.untag(temporaryName(end)).catch(() => {}));
   /** Flushes and untags during the download, to shorten the final step. */
-  const tidyAfter = (at: number) => {
+  const cleanUpAfterBatch = (at: number) => {
     if (at < ends.length - 1) engine.flush().catch(() => {});
     for (const end of ends.slice(0, at)) remove(end);
   };
@@ -74,20 +75,23 @@ export async function feedEngine(
       await Promise.all([loads[at - 2], untilAborted(Promise.resolve(arrivals[start - present - 1]), signal)]);
       const files = layers
         .slice(start, end)
-        .map((layer, each) => layerFile(board, layer, arrivals[start - present + each], signal));
+        .map((layer, each) => streamedLayerFile(board, layer, arrivals[start - present + each], signal));
       const load = engine.load(
-        delayEndMark(loads[at - 1], writeTar(archiveOf(imageOfLowestLayers(image, end), nameOf(end), files))),
+        delayEndMark(
+          loads[at - 1],
+          writeTar(imageArchiveFiles(imageOfLowestLayers(image, end), temporaryName(end), files)),
+        ),
         signal,
       );
       load.then(
-        () => tidyAfter(at),
+        () => cleanUpAfterBatch(at),
         (thrown: unknown) => failed.abort(thrown),
       );
       loads.push(load);
     }
     await Promise.all(loads);
-    await Promise.all([engine.check(nameOf(layers.length)), engine.flush()]);
-    for (const name of names) await engine.tag(nameOf(layers.length), name);
+    await Promise.all([engine.check(temporaryName(layers.length)), engine.flush()]);
+    for (const name of names) await engine.tag(temporaryName(layers.length), name);
   } catch (thrown) {
     failed.abort(thrown);
     await Promise.allSettled(loads);
@@ -120,10 +124,10 @@ async function* delayEndMark(before: Promise<void> | undefined, archive: Chunks)
   }
 }
 
-const pathOf = ({ digest }: Blob) => `blobs/sha256/${hexOf(digest)}`;
+const blobPath = ({ digest }: Blob) => `blobs/sha256/${digestHex(digest)}`;
 
 /** Streams a layer during its download. Throws at the end if the streamed bytes were wrong. */
-function layerFile(
+function streamedLayerFile(
   { store, clock }: BoardBlobs,
   layer: Blob,
   arrival: Promise<void> | undefined,
@@ -141,17 +145,17 @@ function layerFile(
         arrived,
         delay(clock, at === 0 ? firstCheckMs : checkMs, signal).then(() => false),
       ]);
-      if (at === 0) cuts = store.cutsOf(digest);
-      if (!isWhole && !store.isArriving(digest)) continue;
+      if (at === 0) cuts = store.truncationCount(digest);
+      if (!isWhole && !store.isDownloading(digest)) continue;
       for await (const chunk of store.read(digest, at, signal)) {
         at += chunk.length;
         yield chunk;
       }
     }
-    if (store.cutsOf(digest) !== cuts)
+    if (store.truncationCount(digest) !== cuts)
       throw new ImageRefusedError("wrong bytes of a layer were replaced while it was loaded");
   }
-  return { name: pathOf(layer), size, content };
+  return { name: blobPath(layer), size, content };
 }
 
 /** An image of the lowest `count` layers. */
@@ -164,24 +168,29 @@ function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage
   const configBytes = Buffer.from(JSON.stringify(config));
   const manifest = {
     mediaType: mediaTypes.manifest,
-    config: blobOf(configBytes),
+    config: describeBlob(configBytes),
     layers: image.manifest.layers.slice(0, count),
   };
-  return { config, configBytes, manifest, manifestBytes: Buffer.from(manifestText(manifest.config, manifest.layers)) };
+  return {
+    config,
+    configBytes,
+    manifest,
+    manifestBytes: Buffer.from(serializeManifest(manifest.config, manifest.layers)),
+  };
 }
 
 /** The classic store reads `manifest.json`. The containerd store accepts missing layers only with `index.json`. */
-function archiveOf(image: PlatformImage, name: string, layers: readonly TarFile[]): readonly TarFile[] {
+function imageArchiveFiles(image: PlatformImage, name: string, layers: readonly TarFile[]): readonly TarFile[] {
   const { manifest, manifestBytes, configBytes } = image;
   const annotations = { "io.containerd.image.name": `docker.io/${name}` };
-  const listed = { ...blobOf(manifestBytes), mediaType: manifest.mediaType, annotations };
-  const classic = { Config: pathOf(manifest.config), RepoTags: [name], Layers: manifest.layers.map(pathOf) };
+  const listed = { ...describeBlob(manifestBytes), mediaType: manifest.mediaType, annotations };
+  const classic = { Config: blobPath(manifest.config), RepoTags: [name], Layers: manifest.layers.map(blobPath) };
   return [
     textFile("oci-layout", '{"imageLayoutVersion":"1.0.0"}'),
-    textFile("index.json", indexText([listed])),
+    textFile("index.json", serializeIndex([listed])),
     textFile("manifest.json", JSON.stringify([classic])),
-    textFile(pathOf(listed), manifestBytes),
-    textFile(pathOf(manifest.config), configBytes),
+    textFile(blobPath(listed), manifestBytes),
+    textFile(blobPath(manifest.config), configBytes),
     ...new Map(layers.map((file) => [file.name, file])).values(),
   ];
 }

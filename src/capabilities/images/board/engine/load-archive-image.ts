@@ -1,7 +1,7 @@
 /** Loads one image of an archive into the engine, in a format that all engines read. */
 import { unfinishedRepository } from "../../../../api/rules/images/image-name.ts";
 import type { ArchiveImage } from "../archive/read-images.ts";
-import { hexOf, readRange } from "../bytes.ts";
+import { digestHex, readRange } from "../bytes.ts";
 import type { ImageStore } from "../ports.ts";
 import { textFile, writeTar } from "./write-tar.ts";
 
@@ -13,7 +13,7 @@ export async function loadArchiveImage(
 ): Promise<void> {
   const unfinished = `${unfinishedRepository}:archive`;
   const files = layers.map(({ file }) => ({
-    name: hexOf(file.digest),
+    name: digestHex(file.digest),
     size: file.size,
     content: () => readRange(file),
   }));

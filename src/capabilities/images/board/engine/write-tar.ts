@@ -19,7 +19,7 @@ export function textFile(name: string, content: string | Uint8Array): TarFile {
 
 export async function* writeTar(files: readonly TarFile[]): Chunks {
   for (const { name, size, content } of files) {
-    yield headerOf(name, size);
+    yield tarHeader(name, size);
     let written = 0;
     for await (const chunk of content()) {
       written += chunk.length;
@@ -32,7 +32,7 @@ export async function* writeTar(files: readonly TarFile[]): Chunks {
 }
 
 /** POSIX ustar. A size of 8 GiB or more is written in binary, as GNU tar does. */
-function headerOf(name: string, size: number): Buffer {
+function tarHeader(name: string, size: number): Buffer {
   const header = Buffer.alloc(blockBytes);
   const octal = (value: number, at: number, digits: number) =>
     header.write(value.toString(8).padStart(digits, "0"), at);

@@ -7,7 +7,7 @@ import { delay } from "../../../../lib/clock.ts";
 import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
 import { type BlobQuestion, type Chunks, isFailure, type Peer, type Repository } from "../ports.ts";
 import type { Step } from "../site/plan.ts";
-import { proofOf } from "../store/access.ts";
+import { computeAccessProof } from "../store/access.ts";
 import type { Spool } from "../store/spool.ts";
 
 /** Where a site gets a build from. */
@@ -19,8 +19,8 @@ export type Origin =
 export interface TransferStats {
   /** Monotonic time of the last received byte; undefined before the first. */
   readonly movedAtMs: number | undefined;
-  moved(bytes: number, source: string): void;
-  interrupted(problem: string): void;
+  recordBytes(bytes: number, source: string): void;
+  reportInterruption(problem: string): void;
 }
 
 /** A longer uplink outage ends the attempt. The pod then shows the error and retries. */
@@ -55,7 +55,7 @@ export class BlobTransfer {
     this.#origin = origin;
     this.#tally = tally;
     this.#signal = signal;
-    this.#question = { digest, proofs: keys.map((key) => proofOf(key, board.node, digest)) };
+    this.#question = { digest, proofs: keys.map((key) => computeAccessProof(key, board.node, digest)) };
     this.#startMs = board.clock.monotonicMs();
     this.#isResumed = spool.bytes > 0;
   }
@@ -65,22 +65,22 @@ export class BlobTransfer {
     const spool = this.#spool;
     for (;;) {
       while (spool.bytes < spool.blob.size) {
-        const step = await this.#board.site.decide(this.#question, spool.bytes, this.#shunned, this.#signal);
-        await (step.type === "fetch" ? this.#fetch() : this.#follow(step));
+        const step = await this.#board.site.chooseSource(this.#question, spool.bytes, this.#shunned, this.#signal);
+        await (step.type === "fetch" ? this.#fetchForSite() : this.#readOrAwaitPeer(step));
       }
-      if (await spool.isRight()) return;
-      await this.#discard();
+      if (await spool.verifyAndFlush()) return;
+      await this.#discardWrongBytes();
     }
   }
 
-  async #follow(step: Exclude<Step, { type: "fetch" }>): Promise<void> {
+  async #readOrAwaitPeer(step: Exclude<Step, { type: "fetch" }>): Promise<void> {
     const { clock, view } = this.#board;
     const { peer } = step;
     if (this.#awaited?.name !== peer.name) this.#awaited = { name: peer.name, sinceMs: clock.monotonicMs() };
     const isOverdue = clock.monotonicMs() - this.#awaited.sinceMs > reservationMsMax;
     const before = this.#spool.bytes;
     if (step.type === "take" || (isOverdue && step.why === "busy")) {
-      await this.#takeFrom(peer).catch((thrown: unknown) => {
+      await this.#downloadFromPeer(peer).catch((thrown: unknown) => {
         if (!isFailure(thrown, "unreachable")) throw thrown;
       });
     }
@@ -94,38 +94,38 @@ export class BlobTransfer {
     await delay(clock, 100 + 5 * view().peers.length, this.#signal);
   }
 
-  async #fetch(): Promise<void> {
+  async #fetchForSite(): Promise<void> {
     const { site, clock } = this.#board;
     const before = this.#spool.bytes;
     this.#awaited = undefined;
     try {
-      await this.#takeFromOrigin().finally(() => site.release(this.#question.digest));
+      await this.#downloadFromOrigin().finally(() => site.release(this.#question.digest));
       if (this.#spool.bytes === before) throw new FetchError("unreachable", "the download ends without a byte");
     } catch (thrown) {
       if (!isFailure(thrown, "unreachable")) throw thrown;
       this.#failures = this.#spool.bytes > before ? 0 : this.#failures + 1;
       const sinceMs = this.#tally.movedAtMs ?? (before > 0 ? this.#startMs : undefined);
-      const hasTriedAll = this.#failures >= (this.#origin.type === "holders" ? this.#holders().length : 1);
+      const hasTriedAll = this.#failures >= (this.#origin.type === "holders" ? this.#usableHolders().length : 1);
       if (hasTriedAll && (sinceMs === undefined || clock.monotonicMs() - sinceMs > retryTimeoutMs)) throw thrown;
-      this.#tally.interrupted(thrown.message);
+      this.#tally.reportInterruption(thrown.message);
       await delay(clock, doublingMs(retries, this.#failures), this.#signal);
     }
   }
 
-  async #takeFromOrigin(): Promise<void> {
+  async #downloadFromOrigin(): Promise<void> {
     const origin = this.#origin;
     const { blob, bytes } = this.#spool;
     if (origin.type === "registry")
       return this.#append(origin.repository.read(blob, bytes, this.#signal), origin.name, "registry");
-    const holders = this.#holders();
+    const holders = this.#usableHolders();
     const holder = holders[this.#failures % holders.length];
-    if (holder !== undefined) return this.#takeFrom(holder);
+    if (holder !== undefined) return this.#downloadFromPeer(holder);
     const shunned = [...this.#shunned].join(", ");
     const why = shunned === "" ? "no board has a copy of it" : `${shunned} sent wrong bytes, or none`;
     throw new FetchError("final", `${why}: see bramble image list, and load the image again if it is lost`);
   }
 
-  #holders(): readonly Peer[] {
+  #usableHolders(): readonly Peer[] {
     const names = this.#origin.type === "holders" ? this.#origin.names() : [];
     return this.#board
       .view()
@@ -133,7 +133,7 @@ export class BlobTransfer {
       .toSorted((one, other) => Number(other.isOnSite) - Number(one.isOnSite));
   }
 
-  async #takeFrom(peer: Peer): Promise<void> {
+  async #downloadFromPeer(peer: Peer): Promise<void> {
     const before = this.#spool.bytes;
     if (this.#suppliers.size === 0) this.#ownBytes = before;
     try {
@@ -147,22 +147,22 @@ export class BlobTransfer {
   #append(chunks: Chunks, source: string, counterpart: TransferEndpoint): Promise<void> {
     const { downloadPace, catalogue, onMoved } = this.#board;
     const isCrossing = counterpart !== "site";
-    if (isCrossing) catalogue.noteCrossed(this.#question.digest);
-    return this.#spool.append(isCrossing ? downloadPace.of(chunks, this.#signal) : chunks, (bytes) => {
+    if (isCrossing) catalogue.markFetchedOverUplink(this.#question.digest);
+    return this.#spool.append(isCrossing ? downloadPace.limit(chunks, this.#signal) : chunks, (bytes) => {
       onMoved(bytes, counterpart);
-      this.#tally.moved(bytes, source);
+      this.#tally.recordBytes(bytes, source);
     });
   }
 
   /** Drops bytes after a digest mismatch. Bytes that came over the uplink are dropped last. */
-  async #discard(): Promise<void> {
+  async #discardWrongBytes(): Promise<void> {
     const { neighbours, log } = this.#board;
     const { digest } = this.#question;
     const suppliers = [...this.#suppliers];
     this.#suppliers.clear();
     const blamesDisk = this.#isResumed && (suppliers.length === 0 || this.#origin.type === "holders");
     const keptBytes = blamesDisk || suppliers.length === 0 ? 0 : this.#ownBytes;
-    await this.#spool.cutTo(keptBytes);
+    await this.#spool.truncateTo(keptBytes);
     this.#isResumed &&= keptBytes > 0;
     if (blamesDisk) return;
     if (suppliers.length === 0) {
@@ -175,7 +175,7 @@ export class BlobTransfer {
     log.warn("a blob from other boards has a wrong digest", { digest, boards: suppliers.map(({ name }) => name) });
     for (const peer of suppliers) {
       this.#shunned.add(peer.name);
-      void neighbours.doubt(peer, this.#question);
+      void neighbours.reportWrongBytes(peer, this.#question);
     }
   }
 }

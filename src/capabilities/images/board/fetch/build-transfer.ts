@@ -42,21 +42,21 @@ export class BuildTransfer implements TransferStats, Disposable {
     this.#signal = AbortSignal.any([signal, this.#ending.signal]);
   }
 
-  /** Undefined before the first layer. */
+  /** The download progress; undefined until the layer downloads start. */
   get progress(): FetchProgress | undefined {
     return this.#progress;
   }
 
   /** Fetches a manifest, an index or a configuration. */
-  async document(blob: Blob): Promise<Buffer> {
+  async readDocument(blob: Blob): Promise<Buffer> {
     if (blob.size > documentBytesMax)
       throw new FetchError("unsupported", `a document of the image has more than ${documentBytesMax} bytes`);
     const { store } = this.#board;
-    await this.#note([blob]);
-    const known = await store.document(blob.digest);
+    await this.#addToCatalogue([blob]);
+    const known = await store.readDocument(blob.digest);
     if (known !== undefined) return known;
-    await this.#complete(blob);
-    const bytes = await store.document(blob.digest);
+    await this.#downloadBlob(blob);
+    const bytes = await store.readDocument(blob.digest);
     if (bytes === undefined) throw new FetchError("final", "the board's disk does not keep what is written to it");
     return bytes;
   }
@@ -65,14 +65,15 @@ export class BuildTransfer implements TransferStats, Disposable {
   async missingBytes(layers: readonly Blob[]): Promise<number> {
     const unique = new Map(layers.map(({ digest, size }) => [digest, size]));
     let missing = 0;
-    for (const [digest, size] of unique) missing += Math.max(0, size - (await this.#board.store.held(digest)).bytes);
+    for (const [digest, size] of unique)
+      missing += Math.max(0, size - (await this.#board.store.statBlob(digest)).bytes);
     return missing;
   }
 
   /** Fetches the layers in order and returns a promise for each. If one rejects, all remaining ones reject too. */
-  async layers(layers: readonly Blob[]): Promise<readonly Promise<void>[]> {
+  async fetchLayers(layers: readonly Blob[]): Promise<readonly Promise<void>[]> {
     const { origin, onProgress } = this.#options;
-    await this.#note(layers);
+    await this.#addToCatalogue(layers);
     await this.#board.catalogue.save();
     const totalBytes = new Map(layers.map(({ digest, size }) => [digest, size])).values().reduce((a, b) => a + b, 0);
     const source = origin.type === "registry" ? origin.name : "other boards";
@@ -83,11 +84,11 @@ export class BuildTransfer implements TransferStats, Disposable {
     const moving = new Set<Blob>();
     const { store } = this.#board;
     const startNext = () => {
-      const leftBytes = moving.values().reduce((sum, blob) => sum + blob.size - store.arrivedBytes(blob.digest), 0);
+      const leftBytes = moving.values().reduce((sum, blob) => sum + blob.size - store.downloadedBytes(blob.digest), 0);
       const next = moving.size < layersAtOnce && leftBytes <= overlapBytes ? waiting.shift() : undefined;
       if (next === undefined) return;
       moving.add(next.blob);
-      this.#complete(next.blob).then(
+      this.#downloadBlob(next.blob).then(
         () => {
           moving.delete(next.blob);
           next.resolve();
@@ -107,7 +108,7 @@ export class BuildTransfer implements TransferStats, Disposable {
     return arrivals.map(({ promise }) => promise);
   }
 
-  moved(bytes: number, source: string): void {
+  recordBytes(bytes: number, source: string): void {
     this.movedAtMs = this.#board.clock.monotonicMs();
     this.bytesFrom.set(source, (this.bytesFrom.get(source) ?? 0) + bytes);
     this.#onMoved();
@@ -117,7 +118,7 @@ export class BuildTransfer implements TransferStats, Disposable {
     this.#options.onProgress?.(this.#progress);
   }
 
-  interrupted(problem: string): void {
+  reportInterruption(problem: string): void {
     if (this.#progress !== undefined) this.#options.onProgress?.({ ...this.#progress, problem });
   }
 
@@ -128,18 +129,18 @@ export class BuildTransfer implements TransferStats, Disposable {
   }
 
   /** Adds the blobs to the catalogue before their download, so that a private blob is never treated as public. */
-  async #note(blobs: readonly Blob[]): Promise<void> {
+  async #addToCatalogue(blobs: readonly Blob[]): Promise<void> {
     const { catalogue, store } = this.#board;
     const { digest: build, origin, isCopy } = this.#options;
     const entry = { keys: origin.type === "registry" ? origin.keys : [], builds: [build], ...(isCopy && { isCopy }) };
     for (const { digest } of blobs) {
       this.#held.add(digest);
-      const isNew = !store.isArriving(digest) && (await store.held(digest)).bytes === 0;
-      catalogue.note(digest, entry, isNew);
+      const isNew = !store.isDownloading(digest) && (await store.statBlob(digest)).bytes === 0;
+      catalogue.addEntry(digest, entry, isNew);
     }
   }
 
-  #complete(blob: Blob): Promise<void> {
+  #downloadBlob(blob: Blob): Promise<void> {
     const board = this.#board;
     const signal = this.#signal;
     return board.store.complete(

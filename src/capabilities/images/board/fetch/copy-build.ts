@@ -11,13 +11,13 @@ interface BuildBlobs {
 }
 
 /** Lists the build's blobs. The list is incomplete if `read` lacks a manifest. */
-async function blobsOf(root: Blob, read: (blob: Blob) => Promise<Buffer | undefined>): Promise<BuildBlobs> {
+async function listBuildBlobs(root: Blob, read: (blob: Blob) => Promise<Buffer | undefined>): Promise<BuildBlobs> {
   const bytes = await read(root);
   const document = bytes && parseManifest(bytes);
   if (document === undefined) return { documents: [root], layers: [] };
   if (!("manifests" in document)) return { documents: [root, document.config], layers: document.layers };
   const parts: BuildBlobs[] = [];
-  for (const manifest of document.manifests) parts.push(await blobsOf(manifest, read));
+  for (const manifest of document.manifests) parts.push(await listBuildBlobs(manifest, read));
   return {
     documents: [root, ...parts.flatMap(({ documents }) => documents)],
     layers: parts.flatMap(({ layers }) => layers),
@@ -26,9 +26,9 @@ async function blobsOf(root: Blob, read: (blob: Blob) => Promise<Buffer | undefi
 
 /** Returns the digests of the build's known blobs, and whether the board has all blobs. Writes nothing. */
 export async function checkStoredBuild({ store }: BoardBlobs, root: Blob) {
-  const { documents, layers } = await blobsOf(root, ({ digest }) => store.document(digest));
+  const { documents, layers } = await listBuildBlobs(root, ({ digest }) => store.readDocument(digest));
   const digests = [...documents, ...layers].map(({ digest }) => digest);
-  const held = await Promise.all(digests.map((digest) => store.held(digest)));
+  const held = await Promise.all(digests.map((digest) => store.statBlob(digest)));
   return { digests, isWhole: held.every(({ isWhole }) => isWhole) };
 }
 
@@ -41,8 +41,8 @@ export async function fetchWholeBuild(
 ): Promise<void> {
   const origin = { type: "holders", names: holders } as const;
   using transfer = new BuildTransfer(board, { digest: root.digest, origin, isCopy: true }, signal);
-  const { documents, layers } = await blobsOf(root, (blob) => transfer.document(blob));
-  for (const document of documents) await transfer.document(document);
+  const { documents, layers } = await listBuildBlobs(root, (blob) => transfer.readDocument(blob));
+  for (const document of documents) await transfer.readDocument(document);
   await requireSpace(board, { spoolBytes: await transfer.missingBytes(layers), layers: [], makeSpace: async () => {} });
-  await Promise.all(await transfer.layers(layers));
+  await Promise.all(await transfer.fetchLayers(layers));
 }

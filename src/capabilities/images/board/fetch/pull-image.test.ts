@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ownArchitecture } from "../../../../../scripts/write-image.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
-import { hexOf } from "../bytes.ts";
+import { digestHex } from "../bytes.ts";
 import { describeImage } from "../describe-image.ts";
 import { file, makeImage, noise } from "../testing/made-image.ts";
 import { listen, TestRegistry } from "../testing/test-registry.ts";
@@ -89,7 +89,7 @@ describe("a pull", () => {
     site.speed = 1_000;
     Object.assign(registry, { cutAfter: 300_000, ignoresRanges: true });
     await expect(pull(board, reference)).rejects.toThrow("it ignores ranges");
-    expect(readdirSync(join(board.directory, "blobs"))).toContain(`${hexOf(largest)}.part`);
+    expect(readdirSync(join(board.directory, "blobs"))).toContain(`${digestHex(largest)}.part`);
   });
 
   it("tries each credential, and gives neither it nor the token to a redirect's target", async () => {
@@ -145,7 +145,7 @@ describe("a pull", () => {
   it("fetches a blob again that the disk has damaged", async () => {
     const { tag } = await pull(board, reference);
     board.engine.images.clear();
-    writeFileSync(join(board.directory, "blobs", hexOf(largest)), Buffer.alloc(image.layers[0]?.size ?? 0));
+    writeFileSync(join(board.directory, "blobs", digestHex(largest)), Buffer.alloc(image.layers[0]?.size ?? 0));
     await pull(board, reference);
     expect(board.engine.images.get(tag)).toHaveLength(2);
   });
@@ -156,7 +156,7 @@ describe("a pull that fails says why:", () => {
     registry.blobs.set(largest, Buffer.alloc(image.layers[0]?.size ?? 0, 1));
     await expect(pull(board, reference)).rejects.toThrow(/sent wrong bytes for \w{12}, whose digest does not match/);
     expect(await board.engine.names()).toEqual([]);
-    expect(readdirSync(join(board.directory, "blobs"))).toContain(hexOf(image.root.digest));
+    expect(readdirSync(join(board.directory, "blobs"))).toContain(digestHex(image.root.digest));
   });
 
   it("a login page", async () => {

@@ -6,10 +6,15 @@ import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
 import { anyArchitectureAnnotation } from "../../contract/architectures.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
-import { feedEngine, layersPresent, type PlatformImage, removeUnfinished } from "../engine/feed-engine.ts";
-import { architecturesOf, chooseForArchitecture, noBuildFor, parseConfig, parseManifest } from "../manifests.ts";
+import {
+  countPresentLayers,
+  type PlatformImage,
+  removeUnfinishedImages,
+  streamImageToEngine,
+} from "../engine/feed-engine.ts";
+import { chooseForArchitecture, linuxArchitectures, noBuildError, parseConfig, parseManifest } from "../manifests.ts";
 import { type Blob, type FetchProgress, type ImageRequest, isFailure } from "../ports.ts";
-import { accessKey } from "../store/access.ts";
+import { deriveAccessKey } from "../store/access.ts";
 import type { Origin } from "./blob-transfer.ts";
 import { BuildTransfer } from "./build-transfer.ts";
 import { requireSpace } from "./require-space.ts";
@@ -26,8 +31,8 @@ export class ImagePuller {
   }
 
   /** Removes the unfinished images that an earlier process left in the engine. Runs only once. */
-  clean(): Promise<void> {
-    this.#cleaned ??= removeUnfinished(this.#board.engine).catch((thrown: unknown) => {
+  removeLeftovers(): Promise<void> {
+    this.#cleaned ??= removeUnfinishedImages(this.#board.engine).catch((thrown: unknown) => {
       this.#cleaned = undefined;
       throw thrown;
     });
@@ -39,7 +44,7 @@ export class ImagePuller {
     const { reference, build, holders, credentials } = request;
     if (build?.origin === "loaded") return this.#pull(request, build, { type: "holders", names: holders }, signal);
     const { registry, version } = splitImageName(reference);
-    const keys = await Promise.all(credentials(reference).map((credential) => accessKey(credential, registry)));
+    const keys = await Promise.all(credentials(reference).map((credential) => deriveAccessKey(credential, registry)));
     const repository = await this.#board.openRepository(reference, credentials);
     const origin = { type: "registry", name: registry, repository, keys } as const;
     if (build !== undefined) {
@@ -64,14 +69,14 @@ export class ImagePuller {
     };
     const work = async (): Promise<FetchedImage> => {
       signal.throwIfAborted();
-      await this.clean();
+      await this.removeLeftovers();
       if ((await board.engine.names()).includes(tag)) {
         for (const name of names.slice(0, -1)) await board.engine.tag(tag, name);
         return { tag, digest, bytesFrom: new Map() };
       }
       using transfer = new BuildTransfer(board, { digest, origin, onProgress }, signal);
       const image = await readImage(transfer, root, board.architecture, request.takesAnyArchitecture);
-      await load(board, transfer, image, { ...request, names }, signal);
+      await loadIntoEngine(board, transfer, image, { ...request, names }, signal);
       return { tag, digest, bytesFrom: transfer.bytesFrom };
     };
     this.#requests.set(request, tag);
@@ -84,25 +89,25 @@ export class ImagePuller {
 }
 
 async function readImage(transfer: BuildTransfer, root: Blob, arch: string, takesAny: boolean): Promise<PlatformImage> {
-  let manifestBytes = await transfer.document({ ...root, isManifest: true });
+  let manifestBytes = await transfer.readDocument({ ...root, isManifest: true });
   let manifest = parseManifest(manifestBytes);
   if ("manifests" in manifest) {
-    const built = architecturesOf(manifest.manifests);
+    const built = linuxArchitectures(manifest.manifests);
     if (built.length === 0) throw new FetchError("unsupported", "the image's index names no platform of Linux");
     const chosen =
       chooseForArchitecture(arch, manifest.manifests) ??
       (takesAny ? chooseForArchitecture(built[0] ?? "", manifest.manifests) : undefined);
-    if (chosen === undefined) throw noBuildFor(arch, built);
-    manifestBytes = await transfer.document({ ...chosen, isManifest: true });
+    if (chosen === undefined) throw noBuildError(arch, built);
+    manifestBytes = await transfer.readDocument({ ...chosen, isManifest: true });
     manifest = parseManifest(manifestBytes);
     if ("manifests" in manifest) throw new FetchError("unsupported", "the image's index lists further indexes");
   }
-  const configBytes = await transfer.document(manifest.config);
+  const configBytes = await transfer.readDocument(manifest.config);
   const config = parseConfig(configBytes);
   if (config.rootfs.diff_ids.length !== manifest.layers.length)
     throw new FetchError("unsupported", "the image's manifest and configuration differ in their layers");
   if (!takesAny && chooseForArchitecture(arch, [{ platform: config }]) === undefined) {
-    const { message } = noBuildFor(arch, [config.os === "linux" ? config.architecture : config.os]);
+    const { message } = noBuildError(arch, [config.os === "linux" ? config.architecture : config.os]);
     throw new FetchError(
       "final",
       `${message}; if it runs there all the same, annotate the pod with ${anyArchitectureAnnotation}=true`,
@@ -112,7 +117,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
 }
 
 /** Retries once if the engine refuses the image: a blob may be damaged, or the engine may have lost a layer. */
-async function load(
+async function loadIntoEngine(
   board: BoardBlobs,
   transfer: BuildTransfer,
   image: PlatformImage,
@@ -123,21 +128,23 @@ async function load(
   const all = image.manifest.layers;
   if (all.some(({ mediaType }) => mediaType?.includes("zstd")) && !(await engine.unpacksZstd()))
     throw new FetchError("final", "its layers are compressed with zstd, which needs Docker 23 or newer on the board");
-  const begin = async (layers: readonly Blob[]) => {
+  const startLayerDownloads = async (layers: readonly Blob[]) => {
     await requireSpace(board, { spoolBytes: await transfer.missingBytes(layers), layers, makeSpace });
-    return transfer.layers(layers);
+    return transfer.fetchLayers(layers);
   };
-  const arrivals = await begin(all.slice(await layersPresent(engine, image.config)));
+  const arrivals = await startLayerDownloads(all.slice(await countPresentLayers(engine, image.config)));
   try {
-    await feedEngine(board, image, { arrivals, names }, signal);
+    await streamImageToEngine(board, image, { arrivals, names }, signal);
   } catch (thrown) {
     if (signal.aborted || !(thrown instanceof ImageRefusedError)) throw thrown;
     await Promise.all(arrivals);
     // Layers that were left out are fetched only if nothing else explains the refusal.
-    let isExplained = all.some(({ digest }) => store.cutsOf(digest) > 0);
+    let isExplained = all.some(({ digest }) => store.truncationCount(digest) > 0);
     for (const { digest } of all) isExplained = (await store.dropIfDamaged(digest, signal)) || isExplained;
-    const again = await begin(isExplained ? all.slice(await layersPresent(engine, image.config)) : all);
+    const again = await startLayerDownloads(
+      isExplained ? all.slice(await countPresentLayers(engine, image.config)) : all,
+    );
     await Promise.all(again);
-    await feedEngine(board, image, { arrivals: again, names }, signal);
+    await streamImageToEngine(board, image, { arrivals: again, names }, signal);
   }
 }

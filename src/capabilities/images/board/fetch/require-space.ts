@@ -23,7 +23,7 @@ export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, re
   const { spoolBytes, layers, makeSpace } = request;
   const sizes = layers.map(({ size }) => size);
   const packedBytes = sizes.reduce((sum, size) => sum + size, 0);
-  const shortage = async (growth: number) => {
+  const findShortage = async (growth: number) => {
     // The engine copies a layer before it unpacks it.
     const engineBytes = packedBytes * growth + Math.max(0, ...sizes);
     const own = await store.space();
@@ -34,12 +34,12 @@ export async function requireSpace({ store, engine, emptyTrash }: BoardBlobs, re
       { freeBytes: engines.freeBytes, bytes: engineBytes },
     ].find(({ freeBytes, bytes }) => bytes > 0 && freeBytes < bytes + reserveBytes);
   };
-  const usual = await shortage(usualGrowth);
+  const usual = await findShortage(usualGrowth);
   if (usual === undefined) return;
   await makeSpace(usual.bytes);
-  const least = await shortage(1);
+  const least = await findShortage(1);
   if (least !== undefined) await emptyTrash?.(least.bytes + reserveBytes);
-  const certain = await shortage(1);
+  const certain = await findShortage(1);
   if (certain === undefined) return;
   throw new FetchError(
     "final",

@@ -32,7 +32,7 @@ export function byRank(digest: string): (one: { name: string }, other: { name: s
 }
 
 /** A board follows only a peer that has more bytes or is fetching, so two boards never wait for each other. */
-export function planStep({ self, digest, bytes, shares, offers, rivals }: SiteView): Step {
+export function planDownloadStep({ self, digest, bytes, shares, offers, rivals }: SiteView): Step {
   const sources = offers
     .filter((offer) => offer.bytes > bytes || (offer.state === "fetching" && offer.bytes >= bytes - behindBytesMax))
     .toSorted((one, other) => other.bytes - one.bytes);

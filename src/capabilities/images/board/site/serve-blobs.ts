@@ -2,7 +2,7 @@
 import type { BoardBlobs } from "../board-blobs.ts";
 import { RateLimiter } from "../pace.ts";
 import type { BlobQuestion, BlobService, Chunks, Offer, Peer } from "../ports.ts";
-import { proofOf } from "../store/access.ts";
+import { computeAccessProof } from "../store/access.ts";
 
 /** With this many readers the board reports itself busy. Others then read from those, which forms a tree. */
 const readersEnough = 4;
@@ -24,28 +24,28 @@ export class BlobServer implements BlobService {
   async offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined> {
     const { store, site } = this.#board;
     const { digest } = question;
-    const peer = this.#entitled(address, question);
+    const peer = this.#findAuthorizedPeer(address, question);
     if (peer === undefined) return undefined;
     // Read the state first: a blob whose download ends between the two reads is then complete, or not offered.
-    const state = site.hear(peer, digest, isReserving);
-    const isArriving = store.isArriving(digest);
-    const { bytes, isWhole } = await store.held(digest);
+    const state = site.recordPeerQuestion(peer, digest, isReserving);
+    const isArriving = store.isDownloading(digest);
+    const { bytes, isWhole } = await store.statBlob(digest);
     return isWhole || isArriving ? { bytes, state, isBusy: this.#readers >= readersEnough } : undefined;
   }
 
   async read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined> {
     const { store } = this.#board;
     const { digest } = question;
-    const peer = this.#entitled(address, question);
+    const peer = this.#findAuthorizedPeer(address, question);
     if (peer === undefined || this.#readers >= readersMax) return undefined;
-    const isThere = store.isArriving(digest) || (await store.held(digest)).isWhole;
+    const isThere = store.isDownloading(digest) || (await store.statBlob(digest)).isWhole;
     return isThere ? this.#send(peer, digest, from, signal) : undefined;
   }
 
-  async doubt(address: string, question: BlobQuestion): Promise<void> {
+  async reportWrongBytes(address: string, question: BlobQuestion): Promise<void> {
     const { store, clock, log, onChange } = this.#board;
     const { digest } = question;
-    if (this.#entitled(address, question) === undefined || this.#checked.has(digest)) return;
+    if (this.#findAuthorizedPeer(address, question) === undefined || this.#checked.has(digest)) return;
     this.#checked.add(digest);
     clock.after(checkEveryMs, () => this.#checked.delete(digest));
     if (!(await store.dropIfDamaged(digest, new AbortController().signal))) return;
@@ -57,7 +57,7 @@ export class BlobServer implements BlobService {
     const { store, uses, onMoved } = this.#board;
     this.#readers += 1;
     try {
-      for await (const chunk of this.#pace.of(store.read(digest, from, signal), signal)) {
+      for await (const chunk of this.#pace.limit(store.read(digest, from, signal), signal)) {
         onMoved(chunk.length, peer.isOnSite ? "site" : "otherSite");
         yield chunk;
       }
@@ -67,11 +67,13 @@ export class BlobServer implements BlobService {
     }
   }
 
-  #entitled(address: string, { digest, proofs }: BlobQuestion): Peer | undefined {
+  #findAuthorizedPeer(address: string, { digest, proofs }: BlobQuestion): Peer | undefined {
     const { peers, shares } = this.#board.view();
     const peer = peers.find((each) => each.address === address);
     const keys = this.#board.catalogue.get(digest)?.keys;
     if (!shares || peer === undefined || keys === undefined) return undefined;
-    return keys.length === 0 || keys.some((key) => proofs.includes(proofOf(key, peer.name, digest))) ? peer : undefined;
+    return keys.length === 0 || keys.some((key) => proofs.includes(computeAccessProof(key, peer.name, digest)))
+      ? peer
+      : undefined;
   }
 }

@@ -2,7 +2,7 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { hexOf } from "../bytes.ts";
+import { digestHex } from "../bytes.ts";
 import { file, makeImage, noise } from "../testing/made-image.ts";
 import { TestRegistry } from "../testing/test-registry.ts";
 import { pull, type TestBoard, TestSite } from "../testing/test-site.ts";
@@ -88,7 +88,7 @@ it("an address that is no board's gets nothing", async () => {
 it("wrong bytes of a neighbour are replaced, and it drops the blob that its disk has damaged", async () => {
   await fetch(first);
   const [{ digest = "", size = 0 } = {}] = image.layers;
-  const path = join(first.directory, "blobs", hexOf(digest));
+  const path = join(first.directory, "blobs", digestHex(digest));
   writeFileSync(path, Buffer.alloc(size, 1));
   expect((await fetch(second)).bytesFrom.get(registry.host)).toBe(size);
   await expect.poll(() => existsSync(path)).toBe(false);
@@ -104,7 +104,7 @@ it.each([
   first.service = {
     offer: async () => ({ isBusy: false, ...offer }),
     read: async () => undefined,
-    doubt: async () => {},
+    reportWrongBytes: async () => {},
   };
   expect([...(await fetch(second)).bytesFrom]).toEqual([[registry.host, wholeBytes]]);
 });

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../../../lib/clock.ts";
 import type { BlobQuestion, Neighbours, Offer, Peer } from "../ports.ts";
-import { byRank, planStep, type Step } from "./plan.ts";
+import { byRank, planDownloadStep, type Step } from "./plan.ts";
 
 export interface SiteOptions {
   readonly self: string;
@@ -37,7 +37,7 @@ export class Site {
   }
 
   /** After a step `fetch`, call `release` as soon as the download ends. */
-  async decide(
+  async chooseSource(
     question: BlobQuestion,
     bytes: number,
     shunned: ReadonlySet<string>,
@@ -58,7 +58,7 @@ export class Site {
       const answers = asked.slice(at, at + askedAtOnce).map((peer) => this.#ask(peer, question, shares, signal));
       offers.push(...(await Promise.all(answers)).flat());
       const rivals = [...reservation.rivals].filter(({ name }) => !shunned.has(name));
-      step = planStep({ self, digest, bytes, shares, offers, rivals });
+      step = planDownloadStep({ self, digest, bytes, shares, offers, rivals });
       const looksFurther = step.type === "wait" && step.why === "busy" && at + askedAtOnce < askedWhileBusyMax;
       if (step.type !== "fetch" && !looksFurther) break;
     }
@@ -73,7 +73,7 @@ export class Site {
   }
 
   /** Records another board's question. Returns this board's download state for the blob. */
-  hear(peer: Peer, digest: string, isReserving: boolean): Offer["state"] {
+  recordPeerQuestion(peer: Peer, digest: string, isReserving: boolean): Offer["state"] {
     this.#silentUntilMs.delete(peer.name);
     const reservation = this.#reservations.get(digest);
     if (isReserving && peer.isOnSite) reservation?.rivals.add(peer);

@@ -8,7 +8,7 @@ import type { RegistryCredential } from "../../../../agent/ports/images.ts";
 /** Makes it slow to guess a password from a proof. */
 const rounds = 50_000;
 
-export function accessKey({ username, password }: RegistryCredential, registry: string): Promise<string> {
+export function deriveAccessKey({ username, password }: RegistryCredential, registry: string): Promise<string> {
   return new Promise((resolve, reject) =>
     pbkdf2(`${username}:${password}`, registry, rounds, 32, "sha256", (error, key) =>
       error === null ? resolve(key.toString("hex")) : reject(error),
@@ -16,6 +16,6 @@ export function accessKey({ username, password }: RegistryCredential, registry: 
   );
 }
 
-export function proofOf(key: string, board: string, digest: string): string {
+export function computeAccessProof(key: string, board: string, digest: string): string {
   return createHmac("sha256", key).update(`${board} ${digest}`).digest("hex");
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { hasErrorCode, ignoreMissing } from "../../../../lib/errors.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
-import { blobOf, digestOf, hexOf, newHash } from "../bytes.ts";
+import { describeBlob, digestHex, finishDigest, newHash } from "../bytes.ts";
 import type { Blob, Chunks } from "../ports.ts";
 import { Spool } from "./spool.ts";
 
@@ -30,46 +30,46 @@ export class BlobStore {
   }
 
   pathOf(digest: string): string {
-    return join(this.#directory, hexOf(digest));
+    return join(this.#directory, digestHex(digest));
   }
 
-  async held(digest: string): Promise<HeldBlob> {
+  async statBlob(digest: string): Promise<HeldBlob> {
     const spool = this.#spools.get(digest);
     if (spool !== undefined) return { digest, bytes: spool.bytes, isWhole: false };
-    const whole = await sizeOf(this.pathOf(digest));
-    const bytes = whole ?? (await sizeOf(`${this.pathOf(digest)}.part`)) ?? 0;
+    const whole = await fileSize(this.pathOf(digest));
+    const bytes = whole ?? (await fileSize(`${this.pathOf(digest)}.part`)) ?? 0;
     return { digest, bytes, isWhole: whole !== undefined };
   }
 
-  isArriving(digest: string): boolean {
+  isDownloading(digest: string): boolean {
     return this.#spools.has(digest);
   }
 
   /** Bytes downloaded so far; 0 unless a download is in progress. */
-  arrivedBytes(digest: string): number {
+  downloadedBytes(digest: string): number {
     return this.#spools.get(digest)?.bytes ?? 0;
   }
 
   /** Counts truncations of a partial blob. Bytes read from it are valid while this count stays the same. */
-  cutsOf(digest: string): number {
+  truncationCount(digest: string): number {
     return this.#cuts.get(digest) ?? 0;
   }
 
   async list(): Promise<readonly HeldBlob[]> {
     const names = (await readdir(this.#directory).catch(ignoreMissing)) ?? [];
     const digests = new Set(names.flatMap((name) => /^[0-9a-f]{64}/.exec(name) ?? []));
-    return Promise.all(Array.from(digests, (hex) => this.held(`sha256:${hex}`)));
+    return Promise.all(Array.from(digests, (hex) => this.statBlob(`sha256:${hex}`)));
   }
 
   /**
-   * Calls `fill` to download the blob, unless it is complete already. `fill` must return only after `isRight` has
+   * Calls `fill` to download the blob, unless it is complete. `fill` must return only after `verifyAndFlush` has
    * succeeded. Only one caller at a time gets the spool.
    */
   async complete(blob: Blob, fill: (spool: Spool) => Promise<void>, signal: AbortSignal): Promise<void> {
     const path = this.pathOf(blob.digest);
     const work = this.#turns.run(blob.digest, async () => {
       signal.throwIfAborted();
-      if ((await sizeOf(path)) !== undefined) return;
+      if ((await fileSize(path)) !== undefined) return;
       await mkdir(this.#directory, { recursive: true, mode: 0o700 });
       const spool = await this.#openSpool(blob);
       this.#spools.set(blob.digest, spool);
@@ -121,23 +121,23 @@ export class BlobStore {
   }
 
   /** Reads a small blob; undefined if it is missing. A corrupt blob is removed. */
-  async document(digest: string): Promise<Buffer | undefined> {
+  async readDocument(digest: string): Promise<Buffer | undefined> {
     const bytes = await readFile(this.pathOf(digest), { flag: reading }).catch(ignoreMissing);
-    if (bytes === undefined || blobOf(bytes).digest === digest) return bytes;
+    if (bytes === undefined || describeBlob(bytes).digest === digest) return bytes;
     await this.remove(digest);
     return undefined;
   }
 
   /** Verifies a complete blob again, and removes it if it is corrupt. Returns whether it was removed. */
   async dropIfDamaged(digest: string, signal: AbortSignal): Promise<boolean> {
-    if (!(await this.held(digest)).isWhole) return false;
+    if (!(await this.statBlob(digest)).isWhole) return false;
     const hash = newHash();
     try {
       for await (const chunk of this.read(digest, 0, signal)) hash.update(chunk);
     } catch (thrown) {
       if (!hasErrorCode(thrown, "EIO")) throw thrown;
     }
-    if (digestOf(hash) === digest) return false;
+    if (finishDigest(hash) === digest) return false;
     await this.remove(digest);
     return true;
   }
@@ -166,10 +166,12 @@ export class BlobStore {
 
   #openSpool(blob: Blob): Promise<Spool> {
     const { digest } = blob;
-    return Spool.open(`${this.pathOf(digest)}.part`, blob, () => this.#cuts.set(digest, this.cutsOf(digest) + 1));
+    return Spool.open(`${this.pathOf(digest)}.part`, blob, () =>
+      this.#cuts.set(digest, this.truncationCount(digest) + 1),
+    );
   }
 }
 
-async function sizeOf(path: string): Promise<number | undefined> {
+async function fileSize(path: string): Promise<number | undefined> {
   return (await stat(path).catch(ignoreMissing))?.size;
 }

@@ -7,7 +7,7 @@ import type { Logger } from "../../../../lib/logger.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 
 const entrySchema = z.object({
-  /** `accessKey`s; none for a blob that every board of the fleet may have. */
+  /** Keys from `deriveAccessKey`; none for a blob that every board of the fleet may have. */
   keys: z.array(z.string()),
   /** The digests of the builds that contain the blob. */
   builds: z.array(z.string()),
@@ -51,7 +51,7 @@ export class Catalogue {
   }
 
   /** `isNew`: the board has no byte of the blob. Otherwise a pull without credentials leaves a private blob private. */
-  note(digest: string, { keys, builds, ...more }: CatalogueEntry, isNew: boolean): void {
+  addEntry(digest: string, { keys, builds, ...more }: CatalogueEntry, isNew: boolean): void {
     const known = this.#entries.get(digest);
     const joined = (before: readonly string[] = [], added: readonly string[]) =>
       [...new Set([...before, ...added])].slice(-listedMax);
@@ -60,7 +60,7 @@ export class Catalogue {
     this.#set(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
   }
 
-  noteCrossed(digest: string): void {
+  markFetchedOverUplink(digest: string): void {
     const known = this.#entries.get(digest);
     if (known !== undefined) this.#set(digest, { ...known, hasCrossed: true });
   }

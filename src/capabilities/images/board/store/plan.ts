@@ -32,7 +32,7 @@ const recentMs = 10 * 60_000;
 const unfinishedMs = 24 * 3_600_000;
 
 /** The time until the blob is removed: 0 for now, and infinite while it stays. */
-export function remainingMs(blob: BlobFacts, { isAsked, isInStep, isDiskShort }: BoardFacts): number {
+export function remainingRetentionMs(blob: BlobFacts, { isAsked, isInStep, isDiskShort }: BoardFacts): number {
   const after = (limitMs: number) => Math.max(0, limitMs - blob.idleMs);
   if (blob.isNeeded || ((blob.isCopy || blob.isUnknown) && !isInStep)) return Number.POSITIVE_INFINITY;
   if (!blob.isWhole || blob.isUploaded || blob.isAwaited) return after(isDiskShort ? recentMs : unfinishedMs);

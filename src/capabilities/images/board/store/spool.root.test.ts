@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, it } from "vitest";
 import { PowerCutDisk } from "../../../../../test/support/power-cut-disk.ts";
 import { repetitions } from "../../../../../test/support/repetitions.ts";
 import { seededRandom } from "../../../../lib/random.ts";
-import { blobOf } from "../bytes.ts";
+import { describeBlob } from "../bytes.ts";
 import { noise } from "../testing/made-image.ts";
 import { Spool } from "./spool.ts";
 
@@ -31,7 +31,7 @@ afterAll(async () => {
 it("each power cut costs at most 4 MiB, and the blob is right in the end", { timeout }, async () => {
   const random = seededRandom(1);
   const content = noise("layer", cuts * 8_000_000 + 1);
-  const blob = blobOf(content);
+  const blob = describeBlob(content);
   async function* between(from: number, to: number) {
     for (let at = from; at < to; at += 61_111) yield content.subarray(at, Math.min(to, at + 61_111));
   }
@@ -47,7 +47,7 @@ it("each power cut costs at most 4 MiB, and the blob is right in the end", { tim
     lost.push(reached - spool.bytes);
   }
   await spool.append(between(spool.bytes, blob.size), () => {});
-  expect(await spool.isRight().finally(() => spool.close())).toBe(true);
+  expect(await spool.verifyAndFlush().finally(() => spool.close())).toBe(true);
   expect(Math.max(...lost)).toBeGreaterThan(0);
   expect(Math.max(...lost)).toBeLessThanOrEqual(4 * 2 ** 20);
 });
@@ -56,7 +56,7 @@ it("blocks that read as zeros are fetched again", async () => {
   const content = noise("layer", 6_000_000);
   const path = join(disk, "torn");
   await writeFile(path, Buffer.from(content.subarray(0, 5_000_000)).fill(0, 3_001_000, 3_100_000));
-  const spool = await Spool.open(path, blobOf(content));
+  const spool = await Spool.open(path, describeBlob(content));
   await spool.close();
   expect(spool.bytes).toBe(2_998_272);
 });

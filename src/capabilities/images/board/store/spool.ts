@@ -1,7 +1,7 @@
 /** The file of a blob during its download. It is append-only, and a power cut loses only its last few MB. */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { digestOf, newHash } from "../bytes.ts";
+import { finishDigest, newHash } from "../bytes.ts";
 import type { Blob, Chunks } from "../ports.ts";
 
 /** Bytes per flush. One step is flushed while the next is written, so a power cut loses at most two steps. */
@@ -31,7 +31,7 @@ export class Spool {
     const spool = new Spool(blob, await open(path, constants.O_RDWR | constants.O_CREAT, 0o600), onCut);
     try {
       const { size } = await spool.#file.stat();
-      if (size > 0) await spool.cutTo(await spool.#intactBytes(Math.min(size, blob.size)));
+      if (size > 0) await spool.truncateTo(await spool.#intactBytes(Math.min(size, blob.size)));
       return spool;
     } catch (thrown) {
       await spool.close();
@@ -60,19 +60,19 @@ export class Spool {
       }
     } finally {
       this.#isFed = false;
-      this.#announce();
+      this.#wakeReaders();
     }
   }
 
   /** Whether the bytes match the blob's digest. If so, they are flushed to disk. */
-  async isRight(): Promise<boolean> {
-    if (digestOf(this.#hash.copy()) !== this.blob.digest) return false;
+  async verifyAndFlush(): Promise<boolean> {
+    if (finishDigest(this.#hash.copy()) !== this.blob.digest) return false;
     await this.#flushing;
     await this.#file.datasync();
     return true;
   }
 
-  async cutTo(bytes: number): Promise<void> {
+  async truncateTo(bytes: number): Promise<void> {
     this.#onCut();
     this.#bytes = 0;
     await this.#file.truncate(bytes);
@@ -96,7 +96,7 @@ export class Spool {
       done += (await this.#file.write(chunk, done, chunk.length - done, this.#bytes + done)).bytesWritten;
     this.#hash.update(chunk);
     this.#bytes += chunk.length;
-    this.#announce();
+    this.#wakeReaders();
     if (this.#bytes - this.#flushStartedAt < flushBytes) return;
     await this.#flushing;
     this.#flushStartedAt = this.#bytes;
@@ -105,7 +105,7 @@ export class Spool {
     this.#flushing.catch(() => {});
   }
 
-  #announce(): void {
+  #wakeReaders(): void {
     this.#changed.resolve();
     this.#changed = Promise.withResolvers();
   }

@@ -2,8 +2,8 @@
 import { createCipheriv, hash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { busyboxFiles, type ImageFile, ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
-import { blobOf, hexOf } from "../bytes.ts";
-import { indexText, manifestText, mediaTypes } from "../manifests.ts";
+import { describeBlob, digestHex } from "../bytes.ts";
+import { mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
 import type { Blob } from "../ports.ts";
 
 export interface MadeImage {
@@ -37,23 +37,23 @@ export async function makeImage(
   const blobs = new Map<string, { bytes: Buffer; mediaType: string }>();
   const add = (content: string | Buffer, mediaType: string) => {
     const bytes = Buffer.from(content);
-    const blob = { ...blobOf(bytes), mediaType };
+    const blob = { ...describeBlob(bytes), mediaType };
     blobs.set(blob.digest, { bytes, mediaType });
     return blob;
   };
   const plainLayers = await Promise.all(files.map(tar));
   const layers = plainLayers.map((layer) => add(gzipSync(layer, { level: gzipLevel }), mediaTypes.gzipLayer));
-  const rootfs = { type: "layers", diff_ids: plainLayers.map((layer) => blobOf(layer).digest) };
+  const rootfs = { type: "layers", diff_ids: plainLayers.map((layer) => describeBlob(layer).digest) };
   const settings = { Env: ["PATH=/bin"], Cmd: ["sh", "-c", "trap exit TERM; sleep 86400 & wait"] };
   const configOf = (architecture = "") =>
     Buffer.from(JSON.stringify({ architecture, os: "linux", config: settings, rootfs }));
   const manifests = architectures.map((architecture) => ({
-    ...add(manifestText(add(configOf(architecture), mediaTypes.config), layers), mediaTypes.manifest),
+    ...add(serializeManifest(add(configOf(architecture), mediaTypes.config), layers), mediaTypes.manifest),
     platform: { os: "linux", architecture },
   }));
   const [only, ...more] = manifests;
   const { digest, size, mediaType } =
-    only !== undefined && more.length === 0 ? only : add(indexText(manifests), mediaTypes.index);
+    only !== undefined && more.length === 0 ? only : add(serializeIndex(manifests), mediaTypes.index);
   return { root: { digest, size, mediaType }, blobs, layers, plainLayers, config: configOf(architectures[0]) };
 }
 
@@ -73,7 +73,7 @@ export function ociArchive(
 ): Promise<Buffer> {
   return tar([
     file("oci-layout", '{"imageLayoutVersion":"1.0.0"}'),
-    ...Array.from(blobs, ([digest, { bytes }]) => file(`blobs/sha256/${hexOf(digest)}`, bytes)),
-    file("index.json", indexText([{ ...root, annotations }])),
+    ...Array.from(blobs, ([digest, { bytes }]) => file(`blobs/sha256/${digestHex(digest)}`, bytes)),
+    file("index.json", serializeIndex([{ ...root, annotations }])),
   ]);
 }

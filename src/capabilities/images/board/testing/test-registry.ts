@@ -33,7 +33,7 @@ export class TestRegistry implements Disposable {
   intercept: (request: IncomingMessage, response: ServerResponse) => boolean = () => false;
   readonly blobs = new Map<string, Buffer>();
   readonly #tags = new Map<string, string>();
-  readonly #server = createServer((request, response) => this.#answer(request, response));
+  readonly #server = createServer((request, response) => this.#handleRequest(request, response));
   readonly #validTokens = new Set<string>();
 
   static async start(): Promise<TestRegistry> {
@@ -52,10 +52,10 @@ export class TestRegistry implements Disposable {
     this.#server.closeAllConnections();
   }
 
-  #answer(request: IncomingMessage, response: ServerResponse): void {
+  #handleRequest(request: IncomingMessage, response: ServerResponse): void {
     const { method = "", url = "", headers } = request;
     this.asked.push({ method, url, authorization: headers.authorization, range: headers.range });
-    if (this.intercept(request, response) || this.#signIn(request, response)) return;
+    if (this.intercept(request, response) || this.#handleAuthentication(request, response)) return;
     const [, kind, name = ""] = /\/(manifests|blobs)\/([^?]+)/.exec(url) ?? [];
     const digest = this.#tags.get(name) ?? name;
     const bytes = this.blobs.get(digest);
@@ -67,7 +67,7 @@ export class TestRegistry implements Disposable {
   }
 
   /** Handles authentication. Returns whether the request has been answered. */
-  #signIn({ url = "", headers: { authorization } }: IncomingMessage, response: ServerResponse): boolean {
+  #handleAuthentication({ url = "", headers: { authorization } }: IncomingMessage, response: ServerResponse): boolean {
     if (this.tokens === undefined || this.#validTokens.has(authorization ?? "")) return false;
     const { password } = this.tokens;
     const isKnown = password === undefined || authorization === `Basic ${btoa(`farm:${password}`)}`;

@@ -15,11 +15,11 @@ import { meshNeighbours, serveBlobs } from "../../linux/mesh-blobs.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
 import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
 import { BoardImages } from "../board-images.ts";
-import { collect, hexOf } from "../bytes.ts";
+import { collect, digestHex } from "../bytes.ts";
 import { parseConfig } from "../manifests.ts";
 import type { BlobService, Chunks, ImageRequest, ImageStore } from "../ports.ts";
 import { UploadClient } from "../upload/upload-client.ts";
-import { lineOf } from "../upload/upload-link.ts";
+import { encodeJsonLine } from "../upload/upload-link.ts";
 import { listen } from "./test-registry.ts";
 
 export const plainNetwork: EngineNetwork = {
@@ -59,7 +59,7 @@ class TestEngine implements ImageStore {
       const isThere = this.images
         .values()
         .some((chain) => ids.slice(0, at + 1).every((id, each) => chain[each] === id));
-      if (!isThere && !path.endsWith(hexOf(files.get(path)?.digest ?? "sha256:none")))
+      if (!isThere && !path.endsWith(digestHex(files.get(path)?.digest ?? "sha256:none")))
         throw new ImageRefusedError(`${path} is wrong`);
     }
     this.images.set(RepoTags[0], ids);
@@ -135,7 +135,7 @@ export class TestSite implements AsyncDisposable {
     const service: BlobService = {
       offer: (...args) => board.service.offer(...args),
       read: (...args) => board.service.read(...args),
-      doubt: (...args) => board.service.doubt(...args),
+      reportWrongBytes: (...args) => board.service.reportWrongBytes(...args),
     };
     this.#stack.use(await serveBlobs(service, address, this.#port));
     this.#stack.defer(() => images.stop());
@@ -159,14 +159,14 @@ export function pull(
 }
 
 /** A client whose connection breaks after `bytesMax`. */
-export function clientOf({ name, images }: TestBoard, bytesMax = Number.POSITIVE_INFINITY): UploadClient {
+export function createUploadClient({ name, images }: TestBoard, bytesMax = Number.POSITIVE_INFINITY): UploadClient {
   return new UploadClient(name, async () => {
     const up = new PassThrough();
     const down = new PassThrough();
     let bytes = 0;
     images.receive({ input: up, write: async (answer) => void down.write(answer) }, new AbortController().signal).then(
       () => down.end(),
-      (thrown: Error) => down.end(lineOf({ failure: thrown.message })),
+      (thrown: Error) => down.end(encodeJsonLine({ failure: thrown.message })),
     );
     return {
       input: down,

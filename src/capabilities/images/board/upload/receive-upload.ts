@@ -11,12 +11,12 @@ import {
 } from "../../contract/image-upload.ts";
 import { gunzipped, gzipped } from "../archive/compression.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
-import { ByteReader, digestOf, newHash, readRange, writeHashed } from "../bytes.ts";
+import { ByteReader, finishDigest, newHash, readRange, writeHashed } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
 import { fetchWholeBuild } from "../fetch/copy-build.ts";
 import { requireSpace } from "../fetch/require-space.ts";
 import type { Blob } from "../ports.ts";
-import { lineOf, type UploadLink } from "./upload-link.ts";
+import { encodeJsonLine, type UploadLink } from "./upload-link.ts";
 
 type Request<Type> = Extract<UploadRequest, { readonly type: Type }>;
 
@@ -49,7 +49,7 @@ class UploadSession implements AsyncDisposable {
   async serve(): Promise<void> {
     while (!(await this.#reader.hasEnded())) {
       const request = uploadRequestSchema.parse(JSON.parse(await this.#reader.line(uploadLineBytesMax)));
-      await this.#link.write(lineOf(await this.#answer(request)));
+      await this.#link.write(encodeJsonLine(await this.#handleRequest(request)));
     }
   }
 
@@ -59,18 +59,18 @@ class UploadSession implements AsyncDisposable {
     this.#board.onChange();
   }
 
-  async #answer(request: UploadRequest): Promise<object> {
+  async #handleRequest(request: UploadRequest): Promise<object> {
     switch (request.type) {
       case "held":
-        return this.#heldOf(request.blob);
+        return this.#countStoredBytes(request.blob);
       case "blob":
-        return this.#receive(request);
+        return this.#receiveBlob(request);
       case "base":
         return { hashes: (await this.#unpackBase(request.blob)).toString("base64") };
       case "pieces":
         return { hashes: (await this.#requireBase().pieces(request.names)).toString("base64") };
       case "difference":
-        return this.#rebuild(request);
+        return this.#rebuildLayer(request);
       case "complete":
         await fetchWholeBuild(this.#board, request.blob, () => request.holders, this.#signal);
         return {};
@@ -80,18 +80,18 @@ class UploadSession implements AsyncDisposable {
   }
 
   /** How many bytes of the blob the board has. The full size is reported only for a verified blob. */
-  async #heldOf(blob: Blob): Promise<{ bytes: number }> {
+  async #countStoredBytes(blob: Blob): Promise<{ bytes: number }> {
     const { store } = this.#board;
     this.#held.add(blob.digest);
-    const { bytes, isWhole } = await store.held(blob.digest);
+    const { bytes, isWhole } = await store.statBlob(blob.digest);
     if (isWhole || bytes === 0) return { bytes: Math.min(bytes, blob.size) };
     return { bytes: Math.max(0, Math.min(await store.intactBytes(blob), blob.size - 1)) };
   }
 
-  async #receive({ blob, bytes }: Request<"blob">): Promise<object> {
+  async #receiveBlob({ blob, bytes }: Request<"blob">): Promise<object> {
     const { store, onMoved } = this.#board;
     await this.#requireSpace(bytes);
-    this.#note(blob.digest);
+    this.#recordUploadedBlob(blob.digest);
     const chunks = this.#reader.take(bytes);
     await store.complete(
       blob,
@@ -99,10 +99,10 @@ class UploadSession implements AsyncDisposable {
         const from = blob.size - bytes;
         if (from < 0 || from > spool.bytes)
           throw new Error("the board has lost a part of the layer: run the command again");
-        if (from < spool.bytes) await spool.cutTo(from);
+        if (from < spool.bytes) await spool.truncateTo(from);
         await spool.append(chunks, (count) => onMoved(count, "upload"));
-        if (await spool.isRight()) return;
-        await spool.cutTo(0);
+        if (await spool.verifyAndFlush()) return;
+        await spool.truncateTo(0);
         throw new Error(`the layer ${shortDigest(blob.digest)} has arrived with a wrong digest: run the command again`);
       },
       this.#signal,
@@ -134,7 +134,7 @@ class UploadSession implements AsyncDisposable {
     return this.#base.index(counted(readRange({ path, start: 0, size })));
   }
 
-  async #rebuild({ diffID, size, bytes }: Request<"difference">): Promise<Blob> {
+  async #rebuildLayer({ diffID, size, bytes }: Request<"difference">): Promise<Blob> {
     const { store, onMoved } = this.#board;
     const base = this.#requireBase();
     const hash = newHash();
@@ -149,17 +149,17 @@ class UploadSession implements AsyncDisposable {
     const path = join(this.#scratch ?? "", "layer");
     const blob = await writeHashed(path, gzipped(hashed()));
     onMoved(bytes, "upload");
-    if (digestOf(hash) !== diffID) throw new Error("the difference has given a layer with a wrong digest");
-    this.#note(blob.digest);
+    if (finishDigest(hash) !== diffID) throw new Error("the difference has given a layer with a wrong digest");
+    this.#recordUploadedBlob(blob.digest);
     await store.adopt(path, blob.digest);
     return blob;
   }
 
-  #note(digest: string): void {
+  #recordUploadedBlob(digest: string): void {
     const { catalogue, uses } = this.#board;
     this.#held.add(digest);
     uses.uploaded.add(digest);
-    catalogue.note(digest, { keys: [], builds: [], isCopy: true }, false);
+    catalogue.addEntry(digest, { keys: [], builds: [], isCopy: true }, false);
   }
 
   #requireBase(): BaseLayer {

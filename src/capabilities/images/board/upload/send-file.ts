@@ -1,8 +1,8 @@
 /** Sends single blobs to a board, skipping the bytes that it already has. */
 import { z } from "zod";
 import { heldAnswerSchema } from "../../contract/image-upload.ts";
-import { blobOf, type FileRange, readRange } from "../bytes.ts";
-import { manifestText } from "../manifests.ts";
+import { describeBlob, type FileRange, readRange } from "../bytes.ts";
+import { serializeManifest } from "../manifests.ts";
 import type { Blob } from "../ports.ts";
 import type { UploadClient } from "./upload-client.ts";
 
@@ -10,7 +10,7 @@ const anything = z.unknown();
 
 export async function sendDocument(client: UploadClient, content: string | Buffer): Promise<Blob> {
   const bytes = Buffer.from(content);
-  const blob = blobOf(bytes);
+  const blob = describeBlob(bytes);
   if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < blob.size)
     await client.ask({ type: "blob", blob, bytes: blob.size }, anything, { chunks: [bytes], onSent: () => {} });
   return blob;
@@ -41,5 +41,5 @@ export async function sendFile(
   onHeld: (bytes: number) => void,
 ): Promise<Blob> {
   const layer = await sendBlob(client, { ...file, start: 0 }, file.digest, onHeld);
-  return sendDocument(client, manifestText(await sendDocument(client, "{}"), [layer]));
+  return sendDocument(client, serializeManifest(await sendDocument(client, "{}"), [layer]));
 }

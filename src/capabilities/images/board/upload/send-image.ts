@@ -6,12 +6,12 @@ import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { blobSchema, hashesAnswerSchema, heldAnswerSchema, imageBytesMax } from "../../contract/image-upload.ts";
 import type { ImagePlatform } from "../../contract/loaded-image.ts";
-import { type Compression, compressionOf, gzipped, unpacked } from "../archive/compression.ts";
-import { tooLarge } from "../archive/open-archive.ts";
+import { type Compression, detectCompression, gzipped, unpacked } from "../archive/compression.ts";
+import { tooLargeError } from "../archive/open-archive.ts";
 import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
-import { collect, digestOf, type FileRange, newHash, readRange, writeHashed } from "../bytes.ts";
+import { collect, type FileRange, finishDigest, newHash, readRange, writeHashed } from "../bytes.ts";
 import { makeDifference } from "../delta/make-difference.ts";
-import { type Descriptor, indexText, manifestText, mediaTypes } from "../manifests.ts";
+import { type Descriptor, mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
 import type { Blob, UnpackWith } from "../ports.ts";
 import { sendBlob, sendDocument } from "./send-file.ts";
 import type { UploadClient } from "./upload-client.ts";
@@ -64,21 +64,26 @@ export async function sendImage(images: readonly ArchiveImage[], options: SendOp
       const what = `layer ${sent + 1} of ${missing.size}`;
       if (!known.has(layer.diffID)) sent += 1;
       const { digest, size } =
-        known.get(layer.diffID) ?? (await new LayerSender(layer, what, options).send(baseFor(image, at, former)));
+        known.get(layer.diffID) ??
+        (await new LayerSender(layer, what, options).send(chooseBaseLayer(image, at, former)));
       known.set(layer.diffID, { digest, size });
       layers.push({ diffID: layer.diffID, digest, size });
     }
-    const manifest = await sendDocument(client, manifestText(await sendDocument(client, config), layers));
+    const manifest = await sendDocument(client, serializeManifest(await sendDocument(client, config), layers));
     manifests.push({ mediaType: mediaTypes.manifest, ...manifest, platform });
     platforms.push({ architecture: platform.architecture, layers });
   }
-  const index = await sendDocument(client, indexText(manifests));
+  const index = await sendDocument(client, serializeIndex(manifests));
   await client.ask({ type: "complete", blob: index, holders: [...holders] }, anything);
   return { index, platforms };
 }
 
 /** Chooses the base layer: the old layer at the same position, or else the largest that the new build lacks. */
-function baseFor({ platform, layers }: ArchiveImage, at: number, former: readonly ImagePlatform[]): Blob | undefined {
+function chooseBaseLayer(
+  { platform, layers }: ArchiveImage,
+  at: number,
+  former: readonly ImagePlatform[],
+): Blob | undefined {
   const before = former.find(({ architecture }) => architecture === platform.architecture)?.layers ?? [];
   const gone = before.filter(({ diffID }) => !layers.some((layer) => layer.diffID === diffID));
   const inPlace = before.length === layers.length ? gone.find((layer) => layer === before[at]) : undefined;
@@ -100,9 +105,10 @@ class LayerSender {
   async send(base: Blob | undefined): Promise<Blob> {
     const { file } = this.#layer;
     const { scratch, unpackWith, onWarning } = this.#options;
-    const compression = compressionOf(await collect(readRange({ ...file, size: Math.min(8, file.size) })));
-    const size = await this.#check(compression);
-    const plain = (doing: SendProgress["doing"]) => unpacked(this.#read(file, doing), compression, unpackWith);
+    const compression = detectCompression(await collect(readRange({ ...file, size: Math.min(8, file.size) })));
+    const size = await this.#verifyLayer(compression);
+    const plain = (doing: SendProgress["doing"]) =>
+      unpacked(this.#readWithProgress(file, doing), compression, unpackWith);
     try {
       if (base !== undefined && size >= differenceBytesMin) {
         const unpacked = { path: join(scratch, "plain"), start: 0, size };
@@ -124,7 +130,7 @@ class LayerSender {
   }
 
   /** Rejects a layer that engines would refuse, before it is sent. Returns the layer's unpacked size. */
-  async #check(compression: Compression | undefined): Promise<number> {
+  async #verifyLayer(compression: Compression | undefined): Promise<number> {
     const { file, diffID } = this.#layer;
     const name = `the layer ${shortDigest(diffID)}`;
     const damaged = (cause?: unknown) =>
@@ -136,15 +142,19 @@ class LayerSender {
     const hash = newHash();
     let size = 0;
     try {
-      for await (const chunk of unpacked(this.#read(file, "reading"), compression, this.#options.unpackWith)) {
+      for await (const chunk of unpacked(
+        this.#readWithProgress(file, "reading"),
+        compression,
+        this.#options.unpackWith,
+      )) {
         size += chunk.length;
-        if (size > imageBytesMax) throw tooLarge(name);
+        if (size > imageBytesMax) throw tooLargeError(name);
         hash.update(chunk);
       }
     } catch (thrown) {
       throw thrown instanceof UsageError ? thrown : damaged(thrown);
     }
-    if (digestOf(hash) !== diffID) throw damaged();
+    if (finishDigest(hash) !== diffID) throw damaged();
     return size;
   }
 
@@ -153,10 +163,11 @@ class LayerSender {
     const blob = { digest: base.digest, size: base.size };
     if ((await client.ask({ type: "held", blob }, heldAnswerSchema)).bytes < base.size) return undefined;
     onProgress({ what: this.#what, doing: "comparing", bytes: 0, totalBytes: plain.size });
-    const bytesOf = ({ hashes }: { hashes: string }) => Buffer.from(hashes, "base64");
+    const decodeHashes = ({ hashes }: { hashes: string }) => Buffer.from(hashes, "base64");
     const difference = await makeDifference(plain, {
-      files: async () => bytesOf(await client.ask({ type: "base", blob }, hashesAnswerSchema)),
-      pieces: async (names) => bytesOf(await client.ask({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
+      files: async () => decodeHashes(await client.ask({ type: "base", blob }, hashesAnswerSchema)),
+      pieces: async (names) =>
+        decodeHashes(await client.ask({ type: "pieces", names: [...names] }, hashesAnswerSchema)),
     });
     if (difference === undefined) return undefined;
     const path = join(scratch, "packed");
@@ -164,19 +175,19 @@ class LayerSender {
     const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
     return client.ask(request, blobSchema, {
       chunks: readRange({ path, start: 0, size: bytes }),
-      onSent: this.#onSent(bytes),
+      onSent: this.#progressCallback(bytes),
     });
   }
 
   #sendWhole(packed: FileRange, digest: string): Promise<Blob> {
-    return sendBlob(this.#options.client, packed, digest, this.#onSent(packed.size));
+    return sendBlob(this.#options.client, packed, digest, this.#progressCallback(packed.size));
   }
 
-  #onSent(totalBytes: number) {
+  #progressCallback(totalBytes: number) {
     return (bytes: number) => this.#options.onProgress({ what: this.#what, doing: "sending", bytes, totalBytes });
   }
 
-  async *#read(range: FileRange, doing: SendProgress["doing"]): AsyncIterable<Uint8Array> {
+  async *#readWithProgress(range: FileRange, doing: SendProgress["doing"]): AsyncIterable<Uint8Array> {
     let bytes = 0;
     for await (const chunk of readRange(range)) {
       bytes += chunk.length;

@@ -4,7 +4,7 @@ import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { type UploadRequest, uploadFailureSchema, uploadLineBytesMax } from "../../contract/image-upload.ts";
 import { ByteReader } from "../bytes.ts";
-import { lineOf, type UploadLink } from "./upload-link.ts";
+import { encodeJsonLine, type UploadLink } from "./upload-link.ts";
 
 export type ConnectUpload = () => Promise<UploadLink & Disposable>;
 
@@ -33,7 +33,7 @@ export class UploadClient implements Disposable {
     }
     const { link, reader } = this.#session;
     const send = async () => {
-      await this.#write(link, lineOf(request));
+      await this.#write(link, encodeJsonLine(request));
       let sent = 0;
       for await (const chunk of body?.chunks ?? []) {
         await this.#write(link, chunk);

@@ -6,6 +6,6 @@ export interface UploadLink {
   write(bytes: Uint8Array): Promise<void>;
 }
 
-export function lineOf(message: object): Uint8Array {
+export function encodeJsonLine(message: object): Uint8Array {
   return Buffer.from(`${JSON.stringify(message)}\n`);
 }

@@ -15,7 +15,7 @@ import { collect, readRange, writeHashed } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
 import { makeDifference } from "../delta/make-difference.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive } from "../testing/made-image.ts";
-import { clientOf, pull, type TestBoard, TestSite } from "../testing/test-site.ts";
+import { createUploadClient, pull, type TestBoard, TestSite } from "../testing/test-site.ts";
 import { type SentImage, sendImage } from "./send-image.ts";
 
 let site: TestSite;
@@ -40,7 +40,7 @@ async function load(
   const source = { name: "app.tar", chunks: Readable.from([archive]) };
   const images = await readImages(await openArchive(source, join(scratch, "archive"), unpackWith));
   const platforms = former?.platforms ?? [];
-  using client = clientOf(to, bytesMax);
+  using client = createUploadClient(to, bytesMax);
   const sent = await sendImage(images, {
     client,
     scratch,

@@ -6,7 +6,7 @@ import { type Controller, done, type Outcome } from "../../../../client/controll
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
 import { imagePinResource } from "../../contract/image-pin.ts";
-import { isAhead, isPinValid, pinKeysOf, startedWith } from "../../contract/image-pins.ts";
+import { findPodStartedWithPin, isPinValid, isPrefetchPin, pinKeysOf } from "../../contract/image-pins.ts";
 
 /** Time for a board that has fetched the build to list it on its Node. */
 const settleMs = 30_000;
@@ -29,11 +29,11 @@ export function imagePinController(context: ControllerContext): Controller {
     const users = Array.from(pods.cache.values()).filter(
       (pod) => pod.metadata.namespace === namespace && pinKeysOf(pod).includes(key),
     );
-    const podUID = isAhead(pin) ? startedWith(pin, users)?.metadata.uid : undefined;
+    const podUID = isPrefetchPin(pin) ? findPodStartedWithPin(pin, users)?.metadata.uid : undefined;
     if (podUID !== undefined) await client.update(imagePinResource, { ...pin, spec: { ...pin.spec, podUID } }, signal);
     if (isPinValid(pin, users, nodes.cache.values()))
-      return { kind: "after", delayMs: isAhead(pin) ? settleMs : recheckMs };
-    if (isAhead(pin) && !wasUnused) {
+      return { kind: "after", delayMs: isPrefetchPin(pin) ? settleMs : recheckMs };
+    if (isPrefetchPin(pin) && !wasUnused) {
       unused.add(key);
       return { kind: "after", delayMs: settleMs };
     }

@@ -32,32 +32,35 @@ interface Board {
 }
 
 export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts: StoringFacts): LoadedImage["status"] {
-  const boards = facts.nodes.map((node) => boardOf(node, facts)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const boards = facts.nodes.map((node) => summarizeBoard(node, facts)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const sizes = new Map([spec, ...facts.pins.map((pin) => pin.spec)].map(({ digest, size }) => [digest, size]));
-  const has = (board: Board, digest = spec.digest) => board.kept.includes(shortDigest(digest));
+  const hasBuild = (board: Board, digest = spec.digest) => board.kept.includes(shortDigest(digest));
   const builds: KeptBuild[] = Array.from(sizes, ([digest, size]) => ({
     digest,
     size,
-    holders: namesOf(boards.filter((board) => has(board, digest))),
+    holders: boardNames(boards.filter((board) => hasBuild(board, digest))),
   }));
   const isNew = status.builds?.[0]?.digest !== spec.digest;
   const former = new Set([...(status.keepers ?? []), ...(isNew ? [spec.receivedBy] : [])]);
-  const isStoringBoard = (board: Board) => former.has(board.name) || has(board);
+  const isStoringBoard = (board: Board) => former.has(board.name) || hasBuild(board);
   const rank = (board: Board) =>
-    [!board.shares, !has(board), board.name !== spec.receivedBy, !isStoringBoard(board), board.kept.length].map(Number);
+    [!board.shares, !hasBuild(board), board.name !== spec.receivedBy, !isStoringBoard(board), board.kept.length].map(
+      Number,
+    );
   const chosen = boards
     .filter((board) => !board.isTooOld)
-    .filter((board) => !board.isLost && (has(board) || !board.isFull) && (board.isReady || isStoringBoard(board)))
+    .filter((board) => !board.isLost && (hasBuild(board) || !board.isFull) && (board.isReady || isStoringBoard(board)))
     .sort((a, b) => rank(a).reduce((order, value, at) => order || value - (rank(b)[at] ?? 0), 0))
     .slice(0, spec.copies);
-  const isSafe = ({ digest, holders = [] }: KeptBuild) =>
+  const isFullyCopied = ({ digest, holders = [] }: KeptBuild) =>
     chosen.length > 0 &&
-    ((digest !== spec.digest && holders.length === 0) || chosen.every((board) => board.isReady && has(board, digest)));
+    ((digest !== spec.digest && holders.length === 0) ||
+      chosen.every((board) => board.isReady && hasBuild(board, digest)));
   // A board keeps the image until the boards that replace it have it.
-  const storing = builds.every(isSafe)
+  const storing = builds.every(isFullyCopied)
     ? chosen
     : boards.filter((board) => chosen.includes(board) || isStoringBoard(board));
-  const holders = boards.filter((board) => has(board));
+  const holders = boards.filter((board) => hasBuild(board));
   // The receiving board reports the build only after it learns that it is a storing board.
   const wasNeverHeld =
     isNew || (status.builds?.[0]?.holders?.length === 0 && status.conditions?.[0]?.reason === "Copying");
@@ -65,19 +68,19 @@ export function planStoringBoards({ metadata, spec, status }: LoadedImage, facts
   const condition = {
     type: copiedCondition,
     observedGeneration: metadata.generation,
-    ...judge(holders, chosen, Math.min(spec.copies, boards.length), {
+    ...computeCopiedCondition(holders, chosen, Math.min(spec.copies, boards.length), {
       isArriving,
       tooOld: boards.filter((board) => board.isTooOld),
     }),
   };
   return {
-    keepers: namesOf(storing).toSorted(),
+    keepers: boardNames(storing).toSorted(),
     builds,
     conditions: withCondition(status.conditions, condition, facts.now),
   };
 }
 
-function boardOf(node: Node, { isLost }: StoringFacts): Board {
+function summarizeBoard(node: Node, { isLost }: StoringFacts): Board {
   const { name, annotations } = node.metadata;
   const { status } = node;
   return {
@@ -91,9 +94,9 @@ function boardOf(node: Node, { isLost }: StoringFacts): Board {
   };
 }
 
-const namesOf = (boards: readonly Board[]) => boards.map(({ name }) => name);
+const boardNames = (boards: readonly Board[]) => boards.map(({ name }) => name);
 
-function judge(
+function computeCopiedCondition(
   holders: readonly Board[],
   chosen: readonly Board[],
   wanted: number,
@@ -101,21 +104,28 @@ function judge(
 ) {
   const present = holders.filter(({ isLost }) => !isLost);
   const count = `${present.length} of ${wanted}`;
-  const lacking = (reason: string, why: string) => ({ status: "False" as const, reason, message: `${count}: ${why}` });
+  const falseCondition = (reason: string, why: string) => ({
+    status: "False" as const,
+    reason,
+    message: `${count}: ${why}`,
+  });
   if (present.length >= Math.max(1, wanted)) return { status: "True" as const, reason: "Copied", message: count };
-  if (holders.length === 0 && !isArriving) return lacking("Lost", "no board has it; load it again");
+  if (holders.length === 0 && !isArriving) return falseCondition("Lost", "no board has it; load it again");
   if (holders.length > 0 && present.length === 0)
-    return lacking("Away", `only ${namesOf(holders).join(", ")} had it; bring one back, or load it again`);
+    return falseCondition("Away", `only ${boardNames(holders).join(", ")} had it; bring one back, or load it again`);
   if (present.length > 0 && !present.some(({ shares }) => shares)) {
-    const [name] = namesOf(present);
-    return lacking(
+    const [name] = boardNames(present);
+    return falseCondition(
       "NotShared",
       `${name} does not share images; run: kubectl annotate node ${name} ${sharesAnnotation}=true`,
     );
   }
   const waiting = chosen.filter((board) => !holders.includes(board));
   if (waiting.length === 0 && tooOld.length > 0)
-    return lacking("NoBoard", `boards of a release before 0.5.0 take no copy; upgrade ${namesOf(tooOld).join(", ")}`);
-  if (waiting.length === 0) return lacking("NoBoard", "no further board is ready and has room");
-  return lacking("Copying", `copying to ${namesOf(waiting).join(", ")}`);
+    return falseCondition(
+      "NoBoard",
+      `boards of a release before 0.5.0 take no copy; upgrade ${boardNames(tooOld).join(", ")}`,
+    );
+  if (waiting.length === 0) return falseCondition("NoBoard", "no further board is ready and has room");
+  return falseCondition("Copying", `copying to ${boardNames(waiting).join(", ")}`);
 }

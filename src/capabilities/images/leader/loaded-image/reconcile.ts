@@ -13,7 +13,7 @@ import { imagePinResource } from "../../contract/image-pin.ts";
 import { loadedImageResource } from "../../contract/loaded-image.ts";
 import { planStoringBoards } from "./plan.ts";
 
-/** Longer than a reboot. */
+/** A board counts as lost after this time, which is longer than a reboot takes. */
 const lostAfterMs = 90_000;
 
 export function loadedImageController(context: ControllerContext): Controller {

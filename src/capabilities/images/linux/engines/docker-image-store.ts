@@ -67,7 +67,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
         }
       }
       // An error from the archive's source does not count as a refusal by the engine.
-      await detectRefusal(() => send(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
+      await detectRefusal(() => postArchive(socketPath, watched(), signal), signal).catch((thrown: unknown) => {
         throw unread === undefined ? thrown : unread.error;
       });
     },
@@ -103,7 +103,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
 const testContainerName = (name: string) => name.replace(/\W+/g, "_");
 
 /** Bypasses the client library, which reads ahead of the socket. */
-async function send(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
+async function postArchive(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
   const headers = { "content-type": "application/x-tar" };
   const sent = request({ socketPath, method: "POST", path: "/images/load?quiet=1", headers, agent: false, signal });
   const over = new AbortController();
@@ -114,7 +114,7 @@ async function send(socketPath: string, archive: Chunks, signal: AbortSignal): P
       throw new Error(refusalSchema.safeParse(JSON.parse(body.startsWith("{") ? body : "{}")).data?.message ?? body);
     })
     .finally(() => over.abort());
-  // An engine that refuses stops reading, and its answer says why.
+  // An engine that rejects the archive stops reading. Its response has the reason, and is awaited below.
   answer.catch(() => {});
   try {
     for await (const chunk of archive)

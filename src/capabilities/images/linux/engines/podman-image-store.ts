@@ -8,13 +8,13 @@ import { dockerImageStore } from "./docker-image-store.ts";
 export function podmanImageStore(socketPath: string): ImageStore {
   const store = dockerImageStore(socketPath);
   const docker = loadDockerode(socketPath);
-  const named = async (name: string) => (await findPodmanName(docker, name)) ?? fullImageName(name);
+  const toPodmanName = async (name: string) => (await findPodmanName(docker, name)) ?? fullImageName(name);
   return {
     ...store,
     names: async () => (await store.names()).flatMap(podNames),
     unpacksZstd: async () => true,
-    check: async (name) => store.check(await named(name)),
-    tag: async (image, name) => store.tag(await named(image), fullImageName(name)),
-    untag: async (name) => store.untag(await named(name)),
+    check: async (name) => store.check(await toPodmanName(name)),
+    tag: async (image, name) => store.tag(await toPodmanName(image), fullImageName(name)),
+    untag: async (name) => store.untag(await toPodmanName(name)),
   };
 }

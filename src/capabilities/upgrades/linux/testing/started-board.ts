@@ -62,13 +62,13 @@ export class StartedBoard {
 
   /** Starts the service with `prefix` before its command. Resolves with the version that ran, however it ended. */
   async run(...prefix: string[]): Promise<string> {
-    this.running = await this.#versionOf([...prefix, starter, "run"]);
+    this.running = await this.#runAndReadVersion([...prefix, starter, "run"]);
     return this.running;
   }
 
   /** The version that runs when a user types the command in a shell. */
   typed(): Promise<string> {
-    return this.#versionOf([starter, "version"]);
+    return this.#runAndReadVersion([starter, "version"]);
   }
 
   async upgrade(version: string): Promise<void> {
@@ -78,7 +78,7 @@ export class StartedBoard {
     await this.slots.confirm();
   }
 
-  #versionOf([program = "", ...words]: readonly string[]): Promise<string> {
+  #runAndReadVersion([program = "", ...words]: readonly string[]): Promise<string> {
     return new Promise((resolve) =>
       execFile(program, words, { env: this.env }, (_, stdout) => resolve(stdout.replace("bramble", "").trim())),
     );
