@@ -5,7 +5,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { busyboxFiles, ownArchitecture, writeImage } from "../../scripts/write-image.ts";
 import { podSchema } from "../api/kinds/pod.ts";
 import { fillAnnotation } from "../capabilities/compose/contract/annotations.ts";
-import { awaitedVolumes, imageVolumesAnnotation } from "../capabilities/compose/contract/image-volumes.ts";
+import { imageVolumesAnnotation, volumesAwaitingClaims } from "../capabilities/compose/contract/image-volumes.ts";
 import { engineSocketPath } from "../platform/docker/engine-socket.ts";
 import { openRuntime } from "../platform/docker/open-runtime.ts";
 import { systemClock } from "../platform/host/system-clock.ts";
@@ -91,7 +91,7 @@ it.each([
 it("starts no container before its image's VOLUME has a claim", async () => {
   await loadImage("store:1", { Volumes: { "/app/data/": {} } });
   board.voter.put(podOf("store:1", { [imageVolumesAnnotation]: "claims" }));
-  await expect.poll(() => awaitedVolumes(reported()), soon).toEqual([{ container: "main", path: "/app/data" }]);
+  await expect.poll(() => volumesAwaitingClaims(reported()), soon).toEqual([{ container: "main", path: "/app/data" }]);
   expect(await runtime.list(`${label.container}=main`)).toEqual([]);
 });
 

@@ -5,7 +5,7 @@ import type { PersistentVolume } from "../api/kinds/persistent-volume.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { demandOfAll, nodeAllocatable } from "../api/rules/scheduling/resource-demand.ts";
-import { restoreRequestOf } from "../capabilities/backups/contract/restoring.ts";
+import { readRestoreRequest } from "../capabilities/backups/contract/restoring.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../client/testing/objects.ts";
 import { claimsOf } from "./claims.ts";
 import { planPlacement } from "./plan.ts";
@@ -313,7 +313,7 @@ describe("claimsOf", () => {
       }),
       storageClass: (name) => classes.find(({ metadata }) => metadata.name === name),
       users: () => [makePod("other", { spec: { nodeName: "b1" } })],
-      isFilledOnBoard: (each) => restoreRequestOf(each) !== undefined,
+      isFilledOnBoard: (each) => readRestoreRequest(each) !== undefined,
     });
     expect(
       decision.kind === "wait" ? decision.message : decision.volumes.map(({ metadata }) => metadata.name).join(),

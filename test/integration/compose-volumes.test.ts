@@ -7,7 +7,7 @@ import { SmallFleet } from "../../src/boards/testing/small-fleet.ts";
 import {
   needsClaimsMessage,
   needsClaimsReason,
-  uncoveredPaths,
+  unmountedVolumePaths,
 } from "../../src/capabilities/compose/contract/image-volumes.ts";
 import { converted } from "../../src/capabilities/compose/contract/testing/converted.ts";
 
@@ -17,7 +17,7 @@ let fleet: SmallFleet;
 function statusOf(object: unknown) {
   const { metadata, spec } = podSchema.parse(object);
   const [container] = spec.containers;
-  const paths = container?.image?.startsWith("store") ? uncoveredPaths(container, ["/data"]) : [];
+  const paths = container?.image?.startsWith("store") ? unmountedVolumePaths(container, ["/data"]) : [];
   if (paths.length === 0 || metadata.annotations?.["bramble.io/image-volumes"] !== "claims") return undefined;
   const state = { waiting: { reason: needsClaimsReason, message: needsClaimsMessage(paths) } };
   const status = { name: container?.name, state, ready: false, restartCount: 0, image: "", imageID: "" };

@@ -2,7 +2,7 @@
 
 import { runtimeTimeZone } from "../../src/api/rules/cron-job/time-zone.ts";
 import { defaultServiceRange } from "../../src/api/services/service-range.ts";
-import { restoreRequestOf } from "../../src/capabilities/backups/contract/restoring.ts";
+import { readRestoreRequest } from "../../src/capabilities/backups/contract/restoring.ts";
 import { composeLeader } from "../../src/capabilities/compose/leader/compose-leader.ts";
 import { devicesLeader } from "../../src/capabilities/devices/leader/devices-leader.ts";
 import { noRegistry } from "../../src/capabilities/images/leader/image-pinner.ts";
@@ -50,7 +50,7 @@ export function offlineLeader(
     {
       controllers: [],
       hooks: { mayRestartSlowly: mayBeOnTrial },
-      scheduling: { isFilledOnBoard: (claim) => restoreRequestOf(claim) !== undefined },
+      scheduling: { isFilledOnBoard: (claim) => readRestoreRequest(claim) !== undefined },
     },
   ];
   return { controllers: makeControllers(leader, extensions), scheduler: () => schedulerController(leader, extensions) };

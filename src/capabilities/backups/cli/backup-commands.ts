@@ -17,10 +17,10 @@ import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOperations } from "../../volumes/contract/claim-operations.ts";
 import { parseRepository } from "../contract/repository-address.ts";
 import type { BackupActions, RepositoryOptions } from "./backup-actions.ts";
-import { backupsText, restoredFleetText } from "./backup-texts.ts";
+import { describeRestoredFleet, formatBackupTable } from "./backup-texts.ts";
 import type { RestoreSession } from "./replace-data.ts";
 import { type ClaimFlags, restoreClaim, restoreNamespace, restorePath } from "./restore-objects.ts";
-import { backUpNow, findSchedule, listBackups, releaseBackup, warnOfUnreadable } from "./schedule-requests.ts";
+import { backUpNow, findSchedule, listBackups, releaseBackup, warnOfUnreadableSnapshots } from "./schedule-requests.ts";
 
 type ScheduleFlags = PlaceFlags & { readonly schedule?: string };
 type ListFlags = ScheduleFlags & Partial<RepositoryOptions> & { readonly output: OutputFormat };
@@ -44,18 +44,18 @@ export function addBackupCommands(
   const list = administratorOptions(backup.command("list").description("show the backups in a repository"))
     .addOption(scheduleOption())
     .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
-  credentialOptions(list)
+  addCredentialOptions(list)
     .addOption(formatOption())
     .action(async (flags: ListFlags) => {
       const { repository } = flags;
-      const ofSchedule = async (session: ObjectSession) =>
+      const listScheduleBackups = async (session: ObjectSession) =>
         listBackups(session, await findSchedule(session, flags.schedule));
       const backups = await (repository === undefined
-        ? ofSchedule(await open(flags))
+        ? listScheduleBackups(await open(flags))
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
-            .then((list) => warnOfUnreadable(io, list)));
-      io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : backupsText(backups));
+            .then((list) => warnOfUnreadableSnapshots(io, list)));
+      io.out(flags.output === "json" ? `${JSON.stringify(backups, undefined, 2)}\n` : formatBackupTable(backups));
     });
 
   administratorOptions(
@@ -66,14 +66,14 @@ export function addBackupCommands(
     .action(async (id: string, flags: ScheduleFlags) => releaseBackup(await open(flags), id, flags.schedule));
 
   const restore = backup.command("restore").description("bring back a claim, a path, a namespace or the whole fleet");
-  restoreOptions(
+  addRestoreOptions(
     namespacedCommand(restore.command("claim").description("bring back a claim's data; its present data is put aside")),
   )
     .argument("<claim>")
     .option("--to <board>", "the board that gets the data, if the claim's own is lost, or it has none")
     .addOption(onlyOption())
     .action(async (claim: string, flags: PlaceFlags & ClaimFlags) => restoreClaim(await open(flags), claim, flags));
-  restoreOptions(
+  addRestoreOptions(
     administratorOptions(
       restore.command("path").description("bring back a path of a board; its present data is put aside"),
     ),
@@ -85,7 +85,7 @@ export function addBackupCommands(
     .action(async (path: string, flags: PlaceFlags & ClaimFlags & { board: string }) =>
       restorePath(await open(flags), path, flags),
     );
-  restoreOptions(
+  addRestoreOptions(
     administratorOptions(
       restore
         .command("namespace")
@@ -103,7 +103,7 @@ export function addBackupCommands(
     .addOption(
       repositoryOption("a path on this board, sftp:USER@HOST:/PATH or s3:https://SERVER/BUCKET").makeOptionMandatory(),
     );
-  boardOptions(credentialOptions(fleet))
+  boardOptions(addCredentialOptions(fleet))
     .addOption(backupOption())
     .option(
       "--keep-board <board>",
@@ -118,7 +118,7 @@ export function addBackupCommands(
       const restored = await io.interruptible((signal) =>
         actions.restoreBackup(options, (line) => io.err(`${line}\n`), signal),
       );
-      io.out(restoredFleetText(restored, { isCordoned: flags.cordon, startLine: startLine(flags.dataDir, io) }));
+      io.out(describeRestoredFleet(restored, { isCordoned: flags.cordon, startLine: startLine(flags.dataDir, io) }));
     });
 }
 
@@ -126,15 +126,15 @@ const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule
 const onlyOption = () => new Option("--only", "leave the claims and paths that pods use together with it as they are");
 const backupOption = () => new Option("--backup <id>", "as `bramble backup list` shows it; by default the newest");
 const repositoryOption = (description: string) =>
-  new Option("--repository <address>", description).argParser(repositoryValue);
+  new Option("--repository <address>", description).argParser(parseRepositoryFlag);
 
-function repositoryValue(text: string): string {
+function parseRepositoryFlag(text: string): string {
   const address = parseRepository(text);
   if (typeof address === "string") throw new UsageError(`--repository ${address}`);
   return text;
 }
 
-function credentialOptions(command: Command): Command {
+function addCredentialOptions(command: Command): Command {
   return command
     .option("--password-file <file>", "the repository's password; by default RESTIC_PASSWORD")
     .option("--ssh-key <file>", "for SFTP: the private key")
@@ -145,7 +145,7 @@ function credentialOptions(command: Command): Command {
     );
 }
 
-function restoreOptions(command: Command): Command {
+function addRestoreOptions(command: Command): Command {
   return command
     .addOption(scheduleOption())
     .addOption(backupOption())

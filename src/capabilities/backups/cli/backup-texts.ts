@@ -11,7 +11,7 @@ import type { FleetFromBackup } from "./backup-actions.ts";
 
 const claimsNamedMax = 4;
 
-export function backupsText(backups: readonly Backup[]): string {
+export function formatBackupTable(backups: readonly Backup[]): string {
   if (backups.length === 0) return "The repository has no backups yet.\n";
   const rows = backups.map(({ id, timeMs, fleet, schedule, claims }) => {
     const names = claims.slice(0, claimsNamedMax).map(({ claim }) => claim);
@@ -24,7 +24,7 @@ export function backupsText(backups: readonly Backup[]): string {
   return textTable([["BACKUP", "TIME", "FLEET", "SCHEDULE", "DATA", "CLAIMS"], ...rows]);
 }
 
-export function restoredFleetText(
+export function describeRestoredFleet(
   restored: FleetFromBackup,
   { isCordoned, startLine }: { readonly isCordoned: boolean; readonly startLine: string },
 ): string {

@@ -16,12 +16,12 @@ import { type ClaimOperations, requireMovable, type VolumeFlags } from "../../vo
 import { requireReadablePlan } from "../../volumes/contract/copy-plan.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
+  formatRestoreHold,
   type RestoreRequest,
+  readRestoreRequest,
   restoreAnnotations,
   restoredAnnotation,
   restoreFailureAnnotation,
-  restoreRequestOf,
-  restoringText,
 } from "../contract/restoring.ts";
 
 export type RestoreSession = ObjectSession & { readonly claims: ClaimOperations };
@@ -64,7 +64,7 @@ export async function replaceData(
   others?: (signal: AbortSignal) => Promise<void>,
 ): Promise<void> {
   const all: Replacement[] = [];
-  for (const each of claims) all.push(await replacementOf(session, each, flags));
+  for (const each of claims) all.push(await planReplacement(session, each, flags));
   const isAlone = all.length === 1 && others === undefined;
   const held = new Set<Replacement>();
   let isPreparing = !isAlone;
@@ -73,16 +73,16 @@ export async function replaceData(
   // A path may join the claims of several namespaces.
   const batches = Map.groupBy(all, ({ claim, to }) => `${claim.metadata.namespace} ${to}`);
 
-  async function hold([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
+  async function stopPodsThenRestore([batch = [], ...rest]: readonly Replacement[][]): Promise<void> {
     const [first] = batch;
     if (first === undefined) return session.io.interruptible(restore);
-    if (first.to === undefined) return hold(rest);
+    if (first.to === undefined) return stopPodsThenRestore(rest);
     for (const each of batch) {
       await annotate(session, each.claim, noOutcome);
       held.add(each);
     }
     const reason = {
-      why: isAlone ? restoringText(first.request) : preparing,
+      why: isAlone ? formatRestoreHold(first.request) : preparing,
       annotations: isAlone ? restoreAnnotations(first.request) : {},
       board: first.to,
       outlasts: true,
@@ -91,7 +91,7 @@ export async function replaceData(
       batch.map(({ claim }) => claim),
       reason,
       flags,
-      () => hold(rest),
+      () => stopPodsThenRestore(rest),
     );
   }
 
@@ -108,7 +108,7 @@ export async function replaceData(
     }
     const ends = await Promise.allSettled(
       all.map(({ claim, to }) =>
-        to === undefined ? awaitData(session, claim, flags) : untilRestored(session, claim, signal),
+        to === undefined ? waitForClaimData(session, claim, flags) : waitUntilRestored(session, claim, signal),
       ),
     );
     const failures = ends.filter((end) => end.status === "rejected").map(({ reason }): unknown => reason);
@@ -122,10 +122,10 @@ export async function replaceData(
   }
 
   try {
-    await hold(Array.from(batches.values()));
+    await stopPodsThenRestore(Array.from(batches.values()));
   } catch (thrown) {
     for (const { claim, mustWait } of mayBeMixed ? [] : held) {
-      const earlier = restoreRequestOf(claim);
+      const earlier = readRestoreRequest(claim);
       // The leader ignores a claim in the `preparing` state, so no claim may be left in that state.
       if (isPreparing && earlier !== undefined)
         await insist(session, () => annotate(session, claim, restoreAnnotations(earlier)));
@@ -141,8 +141,12 @@ export async function replaceData(
   }
 }
 
-/** Changes nothing. Throws `UsageError`. */
-async function replacementOf(session: RestoreSession, wanted: ClaimRequest, flags: ReplaceFlags): Promise<Replacement> {
+/** Chooses the board that gets the claim's data, and changes nothing. Throws `UsageError`. */
+async function planReplacement(
+  session: RestoreSession,
+  wanted: ClaimRequest,
+  flags: ReplaceFlags,
+): Promise<Replacement> {
   const { claim } = wanted;
   const { name } = claim.metadata;
   if (claim.spec.volumeName === undefined) return { ...wanted, mustWait: true };
@@ -161,12 +165,12 @@ async function replacementOf(session: RestoreSession, wanted: ClaimRequest, flag
     ...wanted,
     to,
     ...(isLost && { lostVolume: volume }),
-    mustWait: isLost || restoreRequestOf(claim) !== undefined,
+    mustWait: isLost || readRestoreRequest(claim) !== undefined,
   };
 }
 
-/** For a claim that waits for its data already, and may have no volume. */
-export async function awaitData(
+/** Waits for a restore that is already requested. The claim may have no volume yet. */
+export async function waitForClaimData(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   { to }: ReplaceFlags,
@@ -175,10 +179,10 @@ export async function awaitData(
     await requireReady(session, to);
     await annotate(session, claim, { [selectedNodeAnnotation]: to });
   }
-  await untilRestored(session, claim, session.io.signal);
+  await waitUntilRestored(session, claim, session.io.signal);
 }
 
-async function untilRestored(
+async function waitUntilRestored(
   session: ObjectSession,
   { metadata: { name, namespace } }: PersistentVolumeClaim,
   signal: AbortSignal,

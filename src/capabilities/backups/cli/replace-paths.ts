@@ -22,7 +22,7 @@ import type { RestoreRequest } from "../contract/restoring.ts";
 export type ReplacePaths = (signal: AbortSignal) => Promise<void>;
 
 /** `places` are on one board; `to` is another board that gets them. Changes nothing yet. Throws `UsageError`. */
-export async function preparePaths(
+export async function preparePathRestore(
   session: ObjectSession,
   [first, ...others]: readonly [BoardPath, ...BoardPath[]],
   { schedule, backup }: RestoreRequest,
@@ -55,17 +55,17 @@ async function replacePaths(
   request: PathRestoreRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const ask = (text: string | null) =>
+  const setRestoreRequest = (text: string | null) =>
     patch(session, backupScheduleResource, { name }, { metadata: { annotations: { [restorePathsAnnotation]: text } } });
   const what = request.paths.join(", ");
-  await ask(pathRestoreOrder.text(request));
+  await setRestoreRequest(pathRestoreOrder.text(request));
   const outcome = await poll(session.io, { everyMs: askEveryMs }, async () => {
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
     const last = pathRestoreReport.read(schedule).value;
     if (last?.id === request.id) return last;
     if (pathRestoreOrder.read(schedule).value?.id !== request.id)
       throw new UsageError(`the restore of ${what} was called off: run this again`);
-    if (signal.aborted) await ask(null);
+    if (signal.aborted) await setRestoreRequest(null);
     signal.throwIfAborted();
     return undefined;
   });

@@ -18,20 +18,20 @@ import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
-import { backupObjectsPath, backupsUpTo, chooseBackup, groupBackupAsOf } from "../contract/backup-catalogue.ts";
-import { manualVolumePathsOf, normalPath, parsePathKey, pathKey } from "../contract/host-paths.ts";
+import { backupObjectsPath, backupsUpTo, chooseBackup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
+import { manualVolumePathsOf, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
-import { entriesOf, sourceText } from "../contract/source-entries.ts";
+import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
 import {
-  awaitData,
   type ClaimRequest,
   isConnected,
   type ReplaceFlags,
   type RestoreSession,
   replaceData,
+  waitForClaimData,
 } from "./replace-data.ts";
-import { preparePaths } from "./replace-paths.ts";
-import { restoredTogether } from "./restored-together.ts";
+import { preparePathRestore } from "./replace-paths.ts";
+import { planGroupRestore } from "./restored-together.ts";
 import { findSchedule, listBackups } from "./schedule-requests.ts";
 
 export interface ClaimFlags extends ReplaceFlags {
@@ -62,7 +62,7 @@ export async function restorePath(
   text: string,
   flags: ClaimFlags & { readonly board: string },
 ): Promise<void> {
-  const path = normalPath(text);
+  const path = normalizeAbsolutePath(text);
   if (path === undefined)
     throw new UsageError(`${text} is no absolute path: name it as \`bramble volume status\` shows it`);
   await restoreGroup(session, pathKey({ board: flags.board, path }), [], flags);
@@ -75,11 +75,13 @@ async function restoreGroup(
   flags: ClaimFlags,
 ): Promise<void> {
   const { io } = session;
-  const { backups, request, schedule } = await choose(session, flags, (each) => each === key);
+  const { backups, request, schedule } = await chooseScheduleBackup(session, flags, (each) => each === key);
   const isFixed = flags.backup !== undefined || flags.only === true;
-  const found = restoredTogether(backupsUpTo(backups, request.backup), key, usedWith, isFixed);
+  const found = planGroupRestore(backupsUpTo(backups, request.backup), key, usedWith, isFixed);
   if (found === undefined)
-    throw new UsageError(`no backup up to ${request.backup} has ${sourceText(key)}: see \`bramble backup list\``);
+    throw new UsageError(
+      `no backup up to ${request.backup} has ${describeClaimOrPath(key)}: see \`bramble backup list\``,
+    );
   const { backup, lacking } = found;
   const others = flags.only === true ? [] : found.others;
   const left = flags.only === true ? [...found.others, ...lacking] : lacking;
@@ -91,15 +93,15 @@ async function restoreGroup(
     io.err(
       `Warning: pods use ${key} together with ${left.join(", ")}, which is not restored, and may not fit that data\n`,
     );
-  const [former] = entriesOf(schedule.status).get(key)?.formerBackups ?? [];
+  const [former] = statusEntriesByKey(schedule.status).get(key)?.formerBackups ?? [];
   if (former !== undefined && flags.backup === undefined && former !== backup.id)
     io.err(
       `Warning: ${key} has begun anew. To get the data from before that, run this again with --backup ${former}\n`,
     );
-  await restoreKeys(session, [key, ...others], { ...request, backup: backup.id }, flags);
+  await restoreClaimsAndPaths(session, [key, ...others], { ...request, backup: backup.id }, flags);
 }
 
-async function restoreKeys(
+async function restoreClaimsAndPaths(
   session: RestoreSession,
   keys: readonly string[],
   request: RestoreRequest,
@@ -111,28 +113,30 @@ async function restoreKeys(
   for (const key of keys.filter((each) => parsePathKey(each) === undefined)) {
     const { namespace = "", name } = parseObjectKey(key);
     const claim = await findClaim(session, name, namespace);
-    if (claim === undefined) deleted.push(await manifestOf(session, request, namespace, name));
+    if (claim === undefined) deleted.push(await fetchClaimManifest(session, request, namespace, name));
     else present.push({ claim, request });
   }
   // Paths stay with the claims of their pods, and the claims of a connected board do not move.
   const { to: _to, ...staying } = flags;
   const stays = place !== undefined && present.length > 0 && (await isConnected(session, place.board));
-  const replacePaths = place && (await preparePaths(session, [place, ...places], request, stays ? staying : flags));
+  const replacePaths =
+    place && (await preparePathRestore(session, [place, ...places], request, stays ? staying : flags));
   const others = async (signal: AbortSignal) => {
     await replacePaths?.(signal);
-    for (const manifest of deleted) await create(session, manifest);
+    for (const manifest of deleted) await createIfMissing(session, manifest);
   };
   await replaceData(session, present, flags, place === undefined && deleted.length === 0 ? undefined : others);
-  for (const manifest of deleted) await awaitData(session, persistentVolumeClaimResource.schema.parse(manifest), flags);
+  for (const manifest of deleted)
+    await waitForClaimData(session, persistentVolumeClaimResource.schema.parse(manifest), flags);
 }
 
-async function manifestOf(
+async function fetchClaimManifest(
   session: ObjectSession,
   request: RestoreRequest,
   namespace: string,
   name: string,
 ): Promise<PlainObject> {
-  const manifest = (await objectsOf(session, request, namespace))
+  const manifest = (await fetchBackupObjects(session, request, namespace))
     .filter(isClaim)
     .find(({ metadata }) => metadata.name === name);
   if (manifest !== undefined) return manifest;
@@ -147,22 +151,22 @@ function findVolume({ api }: ObjectSession, claim: PersistentVolumeClaim): Promi
 /** Objects that exist stay as they are, but claims get their data back. */
 export async function restoreNamespace(session: RestoreSession, flags: ClaimFlags): Promise<void> {
   const { namespace, io } = session;
-  const { backups, request } = await choose(session, flags, (claim) => claim.startsWith(`${namespace}/`));
-  const [itself, ...objects] = await objectsOf(session, request);
+  const { backups, request } = await chooseScheduleBackup(session, flags, (claim) => claim.startsWith(`${namespace}/`));
+  const [itself, ...objects] = await fetchBackupObjects(session, request);
   if (itself === undefined)
     throw new UsageError(
       `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
     );
-  await create(session, itself);
+  await createIfMissing(session, itself);
   // Claims first, and none may fail: a StatefulSet would create an empty one in its place.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
   for (const manifest of objects.filter(isClaim)) {
     const claim = persistentVolumeClaimResource.schema.parse(manifest);
     const present = await findClaim(session, claim.metadata.name);
-    const moment = groupBackupAsOf(backups, request.backup, objectKey(claim));
+    const moment = findLastGroupBackup(backups, request.backup, objectKey(claim));
     const own = { ...request, backup: moment?.id ?? request.backup };
-    if (present === undefined) await create(session, waitingFor(manifest, own));
+    if (present === undefined) await createIfMissing(session, withRestoreRequest(manifest, own));
     if (moment === undefined) io.err(`Warning: no backup has data of the claim ${claim.metadata.name}\n`);
     else if (present === undefined) created.push(claim);
     else existing.push({ claim: present, request: own });
@@ -176,12 +180,12 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
     await replaceData(session, group, flags);
   let isComplete = true;
   for (const object of objects.filter((each) => !isClaim(each))) {
-    await create(session, object).catch((thrown: unknown) => {
+    await createIfMissing(session, object).catch((thrown: unknown) => {
       isComplete = false;
       io.err(`${object.kind} ${object.metadata.name} is not restored: ${messageOf(thrown)}\n`);
     });
   }
-  for (const claim of created) await awaitData(session, claim, flags);
+  for (const claim of created) await waitForClaimData(session, claim, flags);
   if (!isComplete)
     throw new UsageError(
       `some objects of ${namespace} are not restored: mend what is named above, then run this again`,
@@ -201,7 +205,7 @@ async function findClaim(
 }
 
 /** By default the schedule's newest backup that has a wanted claim, or else its newest. */
-async function choose(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
+async function chooseScheduleBackup(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
   const schedule = await findSchedule(session, flags.schedule);
   const { name } = schedule.metadata;
   const backups = await listBackups(session, schedule);
@@ -216,7 +220,7 @@ async function choose(session: ObjectSession, flags: ClaimFlags, isWanted: (clai
   };
 }
 
-async function objectsOf(
+async function fetchBackupObjects(
   session: ObjectSession,
   request: RestoreRequest,
   namespace = session.namespace,
@@ -226,7 +230,7 @@ async function objectsOf(
 }
 
 /** Changes the requested backup, but only for a claim that already waits for one. */
-function waitingFor(manifest: PlainObject, request: RestoreRequest): PlainObject {
+function withRestoreRequest(manifest: PlainObject, request: RestoreRequest): PlainObject {
   const { metadata } = manifest;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return manifest;
   const annotations = { ...metadata.annotations, ...restoreAnnotations(request) };
@@ -237,7 +241,7 @@ function isClaim({ kind }: PlainObject): boolean {
   return kind === persistentVolumeClaimResource.kind;
 }
 
-async function create(session: ObjectSession, object: PlainObject): Promise<void> {
+async function createIfMissing(session: ObjectSession, object: PlainObject): Promise<void> {
   const kind = session.kinds.ofObject(object.apiVersion, object.kind);
   try {
     await session.ask({ method: "POST", path: collectionPath(kind, object.metadata.namespace), body: object });

@@ -1,7 +1,7 @@
 /** Chooses the backup for a claim or a path, and the others that must come from the same one. Pure. */
-import { type Backup, groupIn, holdsAll, savedIn } from "../contract/backup-catalogue.ts";
+import { type Backup, containsAllClaims, findGroupInBackup, findSavedClaim } from "../contract/backup-catalogue.ts";
 
-export interface Together {
+export interface GroupRestore {
   readonly backup: Backup;
   /** The further claims and paths that are restored. */
   readonly others: readonly string[];
@@ -13,21 +13,21 @@ export interface Together {
  * `history`: the backups to choose from, newest first. `usedWith`: the claims that pods use with `key` today. Unless `isFixed`,
  * the choice is the newest backup that has the whole group. Undefined if no backup has `key`.
  */
-export function restoredTogether(
+export function planGroupRestore(
   history: readonly Backup[],
   key: string,
   usedWith: readonly string[],
   isFixed: boolean,
-): Together | undefined {
-  const newest = history.find((backup) => savedIn(backup, key) !== undefined);
+): GroupRestore | undefined {
+  const newest = history.find((backup) => findSavedClaim(backup, key) !== undefined);
   if (newest === undefined) return undefined;
-  const group = Array.from(new Set([...groupIn(newest, key), ...usedWith])).sort();
-  const everSaved = group.filter((member) => history.some((backup) => savedIn(backup, member) !== undefined));
-  const backup = isFixed ? newest : (history.find((each) => holdsAll(each, everSaved)) ?? newest);
+  const group = Array.from(new Set([...findGroupInBackup(newest, key), ...usedWith])).sort();
+  const everSaved = group.filter((member) => history.some((backup) => findSavedClaim(backup, member) !== undefined));
+  const backup = isFixed ? newest : (history.find((each) => containsAllClaims(each, everSaved)) ?? newest);
   const others = group.filter((member) => member !== key);
   return {
     backup,
-    others: others.filter((member) => savedIn(backup, member) !== undefined),
-    lacking: others.filter((member) => savedIn(backup, member) === undefined),
+    others: others.filter((member) => findSavedClaim(backup, member) !== undefined),
+    lacking: others.filter((member) => findSavedClaim(backup, member) === undefined),
   };
 }

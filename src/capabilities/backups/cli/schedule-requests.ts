@@ -10,16 +10,16 @@ import {
   type BackupList,
   backupListPath,
   backupListSchema,
-  unreadableText,
+  describeUnreadableSnapshots,
 } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
   backupNowAnnotation,
   backupScheduleResource,
-  decidingCondition,
+  mostImportantCondition,
   releasedBackupsAnnotation,
 } from "../contract/backup-schedule.ts";
-import { entriesOf } from "../contract/source-entries.ts";
+import { statusEntriesByKey } from "../contract/source-entries.ts";
 
 /** Maximum number of released IDs. Older backups have long been removed from the repository. */
 const releasedMax = 100;
@@ -42,14 +42,14 @@ export async function findSchedule(session: ObjectSession, name: string | undefi
 /** All backups in the schedule's repository, newest first. */
 export async function listBackups(session: ObjectSession, { metadata }: BackupSchedule): Promise<Backup[]> {
   const body = { schedule: metadata.name };
-  return warnOfUnreadable(
+  return warnOfUnreadableSnapshots(
     session.io,
     backupListSchema.parse(await session.ask({ method: "POST", path: backupListPath, body })),
   );
 }
 
-export function warnOfUnreadable(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
-  const unreadable = unreadableText(list);
+export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: BackupList): Backup[] {
+  const unreadable = describeUnreadableSnapshots(list);
   if (unreadable !== undefined) io.err(`Warning: backups may be missing, because ${unreadable}\n`);
   return list.backups;
 }
@@ -64,7 +64,7 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
   const outcome = await poll(io, { everyMs: askEveryMs }, async () => {
     const schedule = await insist(session, () => read(session, backupScheduleResource, name));
     const { request, running, lastBackup } = schedule.status;
-    const { status, reason, message } = decidingCondition(schedule) ?? {};
+    const { status, reason, message } = mostImportantCondition(schedule) ?? {};
     // Another user may have requested a backup meanwhile, which serves as well.
     if (
       request === schedule.metadata.annotations?.[backupNowAnnotation] ||
@@ -87,7 +87,7 @@ export async function releaseBackup(
   scheduleName: string | undefined,
 ): Promise<void> {
   const { metadata, status } = await findSchedule(session, scheduleName);
-  const pinned = Array.from(entriesOf(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
+  const pinned = Array.from(statusEntriesByKey(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
   if (!pinned.includes(id))
     throw new UsageError(
       `the backup ${id} does not stay for the sake of former data: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,

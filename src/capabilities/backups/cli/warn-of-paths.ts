@@ -1,13 +1,13 @@
 import { podSchema } from "../../../api/kinds/pod.ts";
 import type { Drain } from "../../../cli/objects/drain-command.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { writtenPathsOf } from "../contract/host-paths.ts";
+import { writableHostPaths } from "../contract/host-paths.ts";
 
 /** A step of `bramble drain`: a pod's replacement on another board finds other files at its hostPaths, or none. */
-export async function warnOfPaths({ session, pods }: Drain): Promise<void> {
+export async function warnOfHostPaths({ session, pods }: Drain): Promise<void> {
   for (const pod of pods.flatMap((object) => podSchema.safeParse(object).data ?? [])) {
     const { namespace, name } = pod.metadata;
-    for (const { board, path } of writtenPathsOf(pod))
+    for (const { board, path } of writableHostPaths(pod))
       session.io.err(
         `Warning: pod ${namespace}/${name} writes to the hostPath ${oneLine(path)}, which stays on ${board}\n`,
       );

@@ -22,7 +22,7 @@ export const snapshotListSchema = z.object({
 export type SnapshotList = z.infer<typeof snapshotListSchema>;
 
 /** The cause and the remedy; undefined if no snapshot is known to be missing from the list. */
-export function unreadableText({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
+export function describeUnreadableSnapshots({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
   const [first] = unreadable;
   if (first === undefined) return undefined;
   const more = unreadable.length > 1 ? ` and ${unreadable.length - 1} more` : "";
@@ -69,7 +69,7 @@ export function ownerTag({ fleet, authority, schedule }: BackupOwner): string {
 }
 
 export function claimTags(owner: BackupOwner, claim: string): string[] {
-  return [ownerTag(owner), `claim=${escaped(claim)}`];
+  return [ownerTag(owner), `claim=${escapeTagValue(claim)}`];
 }
 
 /** 0.6.0 ignores all tags but `holds`. Paths get that tag too, so that 0.6.0 does not remove their snapshots. */
@@ -81,20 +81,22 @@ export function stateTags(
   return [
     ownerTag(owner),
     "state",
-    ...claims.map(({ claim, snapshot, files, bytes }) => `holds=${escaped(claim)}:${snapshot}:${files}:${bytes}`),
+    ...claims.map(
+      ({ claim, snapshot, files, bytes }) => `holds=${escapeTagValue(claim)}:${snapshot}:${files}:${bytes}`,
+    ),
     ...claims.flatMap(({ snapshot, origin }) => (origin === undefined ? [] : [`origin=${snapshot}:${origin}`])),
-    ...groups.map((group) => `together=${group.map(escaped).join("+")}`),
+    ...groups.map((group) => `together=${group.map(escapeTagValue).join("+")}`),
     ...(orderMs === undefined ? [] : [`order=${orderMs}`]),
     ...(isAfterLeap === true ? ["leap"] : []),
   ];
 }
 
 /** restic splits a tag at commas. */
-function escaped(key: string): string {
+function escapeTagValue(key: string): string {
   return key.replaceAll(/[%,+\s]/g, encodeURIComponent);
 }
 
-function unescaped(text: string): string {
+function unescapeTagValue(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {
@@ -103,7 +105,7 @@ function unescaped(text: string): string {
 }
 
 /** Newest first. Leaves out claims whose snapshots were removed. */
-export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
+export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
   const present = new Set(snapshots.map(({ id }) => shortId(id)));
   const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
     const matches = (pattern: RegExp) => (tags ?? []).map((tag) => pattern.exec(tag)).filter((found) => found !== null);
@@ -112,14 +114,14 @@ export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
     const origins = new Map(matches(/^origin=(\w+):(\w+)$/).map(([, snapshot, origin]) => [snapshot, origin]));
     const claims = matches(/^holds=(.+):(\w+):(\d+):(\d+)$/)
       .map(([, claim = "", snapshot = "", files, bytes]) => ({
-        claim: unescaped(claim),
+        claim: unescapeTagValue(claim),
         snapshot,
         files: Number(files),
         bytes: Number(bytes),
         origin: origins.get(snapshot),
       }))
       .filter(({ snapshot }) => present.has(snapshot));
-    const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescaped));
+    const groups = matches(/^together=(.+)$/).map(([, keys = ""]) => keys.split("+").map(unescapeTagValue));
     const [, order] = matches(/^order=(\d+)$/)[0] ?? [];
     const backup = { id: shortId(id), timeMs: Date.parse(time), fleet, authority, schedule, claims, groups };
     return [
@@ -130,23 +132,23 @@ export function backupsOf(snapshots: readonly ResticSnapshot[]): Backup[] {
       },
     ];
   });
-  return backups.sort((one, other) => orderOf(other) - orderOf(one));
+  return backups.sort((one, other) => sortTimeMs(other) - sortTimeMs(one));
 }
 
-export function orderOf({ orderMs, timeMs }: Backup): number {
+export function sortTimeMs({ orderMs, timeMs }: Backup): number {
   return orderMs ?? timeMs;
 }
 
-export function savedIn({ claims }: Backup, key: string): SavedClaim | undefined {
+export function findSavedClaim({ claims }: Backup, key: string): SavedClaim | undefined {
   return claims.find(({ claim }) => claim === key);
 }
 
-export function holdsAll(backup: Backup, keys: readonly string[]): boolean {
-  return keys.every((key) => savedIn(backup, key) !== undefined);
+export function containsAllClaims(backup: Backup, keys: readonly string[]): boolean {
+  return keys.every((key) => findSavedClaim(backup, key) !== undefined);
 }
 
 /** The group of claims and paths in this backup that includes `key`. */
-export function groupIn({ groups = [] }: Backup, key: string): readonly string[] {
+export function findGroupInBackup({ groups = [] }: Backup, key: string): readonly string[] {
   return groups.find((group) => group.includes(key)) ?? [key];
 }
 
@@ -179,21 +181,23 @@ export function backupsUpTo(backups: readonly Backup[], id: string): Backup[] {
 }
 
 /** The data of a claim as of the backup `id`: from that one, or the last one of its schedule before it that has the claim. */
-export function claimAsOf(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
+export function findLastClaimBackup(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
   for (const backup of backupsUpTo(backups, id)) {
-    const saved = savedIn(backup, claim);
+    const saved = findSavedClaim(backup, claim);
     if (saved !== undefined) return { backup, saved };
   }
   return undefined;
 }
 
 /** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
-export function groupBackupAsOf(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
+export function findLastGroupBackup(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
   const history = backupsUpTo(backups, id);
   // Each member must find the same group, even a member that the newest backups lack.
-  const newest = history.find((backup) => groupIn(backup, claim).length > 1 || savedIn(backup, claim) !== undefined);
-  const group = newest === undefined ? [claim] : groupIn(newest, claim);
-  return history.find((backup) => holdsAll(backup, group)) ?? claimAsOf(backups, id, claim)?.backup;
+  const newest = history.find(
+    (backup) => findGroupInBackup(backup, claim).length > 1 || findSavedClaim(backup, claim) !== undefined,
+  );
+  const group = newest === undefined ? [claim] : findGroupInBackup(newest, claim);
+  return history.find((backup) => containsAllClaims(backup, group)) ?? findLastClaimBackup(backups, id, claim)?.backup;
 }
 
 /** POST: the administrator asks for the backups in the repository of a schedule. */

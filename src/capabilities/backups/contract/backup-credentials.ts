@@ -21,7 +21,7 @@ export function readCredentials(
 ): Repository["credentials"] {
   const credentials: Repository["credentials"] = {};
   for (const key of credentialKeys) {
-    const text = textOf(bytesOf(key) ?? new Uint8Array());
+    const text = decodeCredential(bytesOf(key) ?? new Uint8Array());
     if (text === undefined || text.includes("\0"))
       throw new BackupError("CredentialsMissing", `${nameOf(key)} holds no text: save it as UTF-8`);
     if (text !== "") credentials[key] = text;
@@ -31,7 +31,7 @@ export function readCredentials(
   return credentials;
 }
 
-function textOf(bytes: Uint8Array): string | undefined {
+function decodeCredential(bytes: Uint8Array): string | undefined {
   try {
     return textOfBytes(bytes).replaceAll(/\r\n?/g, "\n").trim();
   } catch {

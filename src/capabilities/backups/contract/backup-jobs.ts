@@ -135,7 +135,7 @@ export class BackupError extends Error {
   }
 }
 
-export const jobLine: (value: BackupJob | JobOutcome) => Uint8Array = jsonLine;
+export const encodeJobLine: (value: BackupJob | JobOutcome) => Uint8Array = jsonLine;
 
 /** Reads a channel to its end; undefined if the stream has ended before its line. */
 export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<unknown> {
@@ -145,6 +145,6 @@ export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<u
 }
 
 /** Whether the board is too old to save paths, or several claims together. */
-export function isBeforeGroupBackups(node: Node): boolean {
+export function isTooOldForGroupBackups(node: Node): boolean {
   return runsReleaseBefore(node, "0.7.0");
 }

@@ -155,12 +155,15 @@ const backupScheduleSchema = define(
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
 /** `shed:/mnt/usb/backups`, or the address of the server. */
-export function placeOfRepository({ repository, board }: Pick<BackupScheduleSpec, "repository" | "board">): string {
+export function formatRepositoryLocation({
+  repository,
+  board,
+}: Pick<BackupScheduleSpec, "repository" | "board">): string {
   return repository.startsWith("/") ? `${board}:${repository}` : repository;
 }
 
 /** The condition that has failed, or else `BackedUp`. */
-export function decidingCondition({ status: { conditions } }: BackupSchedule) {
+export function mostImportantCondition({ status: { conditions } }: BackupSchedule) {
   const [backedUp, readable] = [backedUpCondition, readableCondition].map((type) => findCondition(conditions, type));
   return backedUp?.status !== "False" && readable?.status === "False" ? readable : backedUp;
 }
@@ -175,7 +178,12 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
   columns: [
     nameColumn,
     { name: "Schedule", description: "When backups are made.", cell: ({ spec }) => spec.schedule },
-    { name: "Repository", description: "Where they go.", wide: true, cell: ({ spec }) => placeOfRepository(spec) },
+    {
+      name: "Repository",
+      description: "Where they go.",
+      wide: true,
+      cell: ({ spec }) => formatRepositoryLocation(spec),
+    },
     {
       name: "Last Backup",
       description: "The time since the last backup.",
@@ -184,13 +192,14 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
     {
       name: "State",
       description: "In one word.",
-      cell: (each) => (each.status.running === undefined ? (decidingCondition(each)?.reason ?? "Pending") : "Running"),
+      cell: (each) =>
+        each.status.running === undefined ? (mostImportantCondition(each)?.reason ?? "Pending") : "Running",
     },
     ageColumn,
     {
       name: "Message",
       description: "What was done, or what to do.",
-      cell: (each) => each.status.running ?? decidingCondition(each)?.message ?? "",
+      cell: (each) => each.status.running ?? mostImportantCondition(each)?.message ?? "",
     },
   ],
   desired: ({ spec }) => spec,
@@ -201,7 +210,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
 function validateSpec(spec: BackupScheduleSpec): Cause[] {
   const { keep, claims, timeZone } = spec;
   const address = parseRepository(spec.repository);
-  const within = (path: string, value: number | undefined, min: number, max: number) =>
+  const validateRange = (path: string, value: number | undefined, min: number, max: number) =>
     value !== undefined && (value < min || value > max) ? [invalid(path, value, `must be ${min} to ${max}`)] : [];
   return [
     ...(typeof address === "string" ? [forbidden("spec.repository", address)] : []),
@@ -210,28 +219,30 @@ function validateSpec(spec: BackupScheduleSpec): Cause[] {
       : []),
     ...validateText(spec.board, dnsSubdomain, "spec.board"),
     ...validateText(spec.secretName, dnsSubdomain, "spec.secretName"),
-    ...validateText(spec.schedule, scheduleFault, "spec.schedule"),
+    ...validateText(spec.schedule, checkCronSchedule, "spec.schedule"),
     ...(timeZone === undefined || isTimeZone(timeZone)
       ? []
       : [invalid("spec.timeZone", timeZone, "unknown time zone")]),
-    ...within("spec.keep.last", keep.last, 1, 1_000),
-    ...(["daily", "weekly", "monthly"] as const).flatMap((rule) => within(`spec.keep.${rule}`, keep[rule], 0, 1_000)),
+    ...validateRange("spec.keep.last", keep.last, 1, 1_000),
+    ...(["daily", "weekly", "monthly"] as const).flatMap((rule) =>
+      validateRange(`spec.keep.${rule}`, keep[rule], 0, 1_000),
+    ),
     ...validateEach(claims?.namespaces, "spec.claims.namespaces", (name, path) => validateText(name, dnsLabel, path)),
     ...validateLabelSelector(claims?.selector, "spec.claims.selector"),
-    ...validateEach(spec.hostPaths, "spec.hostPaths", (entry, path) => validateText(entry, hostPathFault, path)),
-    ...within("spec.maxPauseSeconds", spec.maxPauseSeconds, 0, 55),
-    ...within("spec.checkEveryDays", spec.checkEveryDays, 1, 365),
+    ...validateEach(spec.hostPaths, "spec.hostPaths", (entry, path) => validateText(entry, checkHostPathEntry, path)),
+    ...validateRange("spec.maxPauseSeconds", spec.maxPauseSeconds, 0, 55),
+    ...validateRange("spec.checkEveryDays", spec.checkEveryDays, 1, 365),
   ];
 }
 
-function hostPathFault(entry: string): string | undefined {
+function checkHostPathEntry(entry: string): string | undefined {
   const [, board, path = ""] = /^(?:([^:/]+):)?(.*)$/s.exec(entry) ?? [];
   if (!path.startsWith("/") || path.split("/").includes(".."))
     return 'must be an absolute path without "..", perhaps after the name of a board and a colon';
   return board === undefined ? undefined : dnsSubdomain(board);
 }
 
-function scheduleFault(text: string): string | undefined {
+function checkCronSchedule(text: string): string | undefined {
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string") return schedule;
   return nextTime(schedule, () => 0, 0) === undefined ? "names a day that never comes" : undefined;

@@ -15,7 +15,7 @@ export function isTemporaryClaim(claim: PersistentVolumeClaim): boolean {
   return controllerOf(claim)?.kind === "Pod" || claim.metadata.annotations?.[asideOfAnnotation] !== undefined;
 }
 
-export function isChosen({ claims }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
+export function isSelectedForBackup({ claims }: BackupScheduleSpec, claim: PersistentVolumeClaim): boolean {
   const { namespace = "", labels } = claim.metadata;
   return (
     !isTemporaryClaim(claim) &&
@@ -25,30 +25,33 @@ export function isChosen({ claims }: BackupScheduleSpec, claim: PersistentVolume
 }
 
 /** The time of the claim's newest backup that would outlive the board of its volume. */
-export function backupTimeOf(
+export function lastClaimBackupTime(
   { metadata: { namespace, name } }: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
   pods: Iterable<Pod>,
   schedules: readonly BackupSchedule[],
 ): string | undefined {
   const times = (volume === undefined ? [] : manualVolumePathsOf(volume, pods)).map((place) =>
-    pathBackupTimeOf(place, schedules),
+    lastPathBackupTime(place, schedules),
   );
   // A manually created volume counts as backed up only as recently as the oldest of its paths.
   if (times.length > 0) return times.includes(undefined) ? undefined : times.sort()[0];
-  return newestTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
+  return newestBackupTime(volume?.metadata.labels?.[boardLabel], schedules, ({ claims }) =>
     claims?.find((entry) => entry.namespace === namespace && entry.name === name),
   );
 }
 
 /** The time of the path's newest backup that would outlive its board. */
-export function pathBackupTimeOf({ board, path }: BoardPath, schedules: readonly BackupSchedule[]): string | undefined {
-  return newestTime(board, schedules, ({ hostPaths }) =>
+export function lastPathBackupTime(
+  { board, path }: BoardPath,
+  schedules: readonly BackupSchedule[],
+): string | undefined {
+  return newestBackupTime(board, schedules, ({ hostPaths }) =>
     hostPaths?.find((entry) => entry.board === board && entry.path === path),
   );
 }
 
-function newestTime(
+function newestBackupTime(
   board: string | undefined,
   schedules: readonly BackupSchedule[],
   entryIn: (status: BackupSchedule["status"]) => BackedUpSource | undefined,

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
-import { chosenRootOf, manualVolumePathsOf, writtenPathsOf } from "./host-paths.ts";
+import { findBackupRoot, manualVolumePathsOf, writableHostPaths } from "./host-paths.ts";
 
 function podWith(source: object, readOnly = false) {
   const containers = [{ name: "app", image: "app", volumeMounts: [{ name: "v", mountPath: "/v", readOnly }] }];
@@ -25,8 +25,8 @@ it.each([
   [{ path: "/var/lib/bramble/pki" }, undefined],
   [{ path: "/" }, undefined],
 ])("the hostPath %j has data at %s", (hostPath, path) => {
-  expect(writtenPathsOf(podWith({ hostPath }))[0]?.path).toBe(path);
-  expect(writtenPathsOf(podWith({ hostPath }, true))).toEqual([]);
+  expect(writableHostPaths(podWith({ hostPath }))[0]?.path).toBe(path);
+  expect(writableHostPaths(podWith({ hostPath }, true))).toEqual([]);
 });
 
 it("finds a volume that was created by hand on the boards of its claim's pods", () => {
@@ -46,5 +46,5 @@ it.each([
   [["/"], "/"],
   [["/sr", "attic:/srv", "/srv/db/below"], undefined],
 ])("spec.hostPaths %j has shed:/srv/db by %s", (hostPaths, root) => {
-  expect(chosenRootOf({ hostPaths }, { board: "shed", path: "/srv/db" })).toBe(root);
+  expect(findBackupRoot({ hostPaths }, { board: "shed", path: "/srv/db" })).toBe(root);
 });

@@ -57,14 +57,14 @@ export function pathKey({ board, path }: BoardPath): string {
   return `${board}:${path}`;
 }
 
-/** Undefined for the key of a claim. */
+/** Returns the board and path in a key, or undefined for the key of a claim. */
 export function parsePathKey(key: string): BoardPath | undefined {
   const [, board, path] = /^([^:/]+):(\/.*)$/s.exec(key) ?? [];
   return board === undefined || path === undefined ? undefined : { board, path };
 }
 
 /** Undefined for a path that is relative, or has `..`. */
-export function normalPath(path: string): string | undefined {
+export function normalizeAbsolutePath(path: string): string | undefined {
   const names = path.split("/").filter((name) => name !== "" && name !== ".");
   return path.startsWith("/") && !names.includes("..") ? `/${names.join("/")}` : undefined;
 }
@@ -75,19 +75,19 @@ export function isWithin(path: string, directory: string): boolean {
 }
 
 /** The path of a `hostPath` that can hold data, if a container of the pod may write to it. */
-export function writtenPathOf(pod: Pod, { name, hostPath }: Volume): string | undefined {
+export function writableHostPath(pod: Pod, { name, hostPath }: Volume): string | undefined {
   if (hostPath === undefined) return undefined;
   const isWritten = containersOf(pod).some(({ volumeMounts = [] }) =>
     volumeMounts.some((mount) => mount.name === name && mount.readOnly !== true),
   );
-  return isWritten ? dataPathOf(hostPath.path, hostPath.type) : undefined;
+  return isWritten ? asApplicationDataPath(hostPath.path, hostPath.type) : undefined;
 }
 
 /** Empty for a pod that is not scheduled. */
-export function writtenPathsOf(pod: Pod): BoardPath[] {
+export function writableHostPaths(pod: Pod): BoardPath[] {
   const { nodeName: board, volumes = [] } = pod.spec;
   if (board === undefined) return [];
-  return Array.from(new Set(volumes.flatMap((volume) => writtenPathOf(pod, volume) ?? [])), (path) => ({
+  return Array.from(new Set(volumes.flatMap((volume) => writableHostPath(pod, volume) ?? [])), (path) => ({
     board,
     path,
   }));
@@ -96,7 +96,9 @@ export function writtenPathsOf(pod: Pod): BoardPath[] {
 /** The paths of a manually created volume: on the one board that it names, or else on the boards of its pods. */
 export function manualVolumePathsOf({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
   const isOwn = metadata.labels?.[boardLabel] !== undefined;
-  const path = isOwn ? undefined : dataPathOf((spec.hostPath ?? spec.local)?.path ?? "", spec.hostPath?.type);
+  const path = isOwn
+    ? undefined
+    : asApplicationDataPath((spec.hostPath ?? spec.local)?.path ?? "", spec.hostPath?.type);
   if (path === undefined || spec.volumeMode === "Block") return [];
   const named = (spec.nodeAffinity?.required?.nodeSelectorTerms ?? [])
     .flatMap(({ matchExpressions = [] }) => matchExpressions)
@@ -119,7 +121,7 @@ export function podsMounting(
   volumes: readonly PersistentVolume[],
 ): Pod[] {
   const isMatch = (text: string | undefined) => {
-    const path = dataPathOf(text ?? "", undefined);
+    const path = asApplicationDataPath(text ?? "", undefined);
     return path !== undefined && matches(path);
   };
   const claims = volumes.flatMap(({ spec }) =>
@@ -135,20 +137,20 @@ export function podsMounting(
 }
 
 /** The longest entry of the schedule's `hostPaths` that contains the path; undefined if the path is not saved. */
-export function chosenRootOf(
+export function findBackupRoot(
   { hostPaths = [] }: { readonly hostPaths?: readonly string[] | undefined },
   { board, path }: BoardPath,
 ): string | undefined {
   const roots = hostPaths.flatMap((entry) => {
     const chosen = parsePathKey(entry) ?? { board, path: entry };
-    const root = normalPath(chosen.path);
+    const root = normalizeAbsolutePath(chosen.path);
     return chosen.board === board && root !== undefined && isWithin(path, root) ? [root] : [];
   });
   return roots.sort((one, other) => other.length - one.length)[0];
 }
 
-function dataPathOf(text: string, type: string | undefined): string | undefined {
-  const path = normalPath(text);
+function asApplicationDataPath(text: string, type: string | undefined): string | undefined {
+  const path = normalizeAbsolutePath(text);
   if (path === undefined || specialTypes.includes(type ?? "") || /\.sock(et)?$/.test(path)) return undefined;
   return systemDirectories.includes(path) || systemTrees.some((tree) => isWithin(path, tree)) ? undefined : path;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { restoreAnnotations, restoreRequestOf } from "./restoring.ts";
+import { readRestoreRequest, restoreAnnotations } from "./restoring.ts";
 
 const request = { schedule: "nightly", backup: "0000000a" };
 const order = { "bramble.io/restore-from": '{"schedule":"nightly","backup":"0000000a"}' };
@@ -21,5 +21,5 @@ it.each([
     { schedule: "nightly", backup: "0000000b" },
   ],
 ])("reads %s", (_, annotations, expected) => {
-  expect(restoreRequestOf({ metadata: { annotations } })).toEqual(expected);
+  expect(readRestoreRequest({ metadata: { annotations } })).toEqual(expected);
 });

@@ -19,28 +19,28 @@ export type RestoreRequest = Readonly<z.infer<typeof requestSchema>>;
 export const restoreOrder = defineJsonAnnotation("bramble.io/restore-from", requestSchema);
 
 /** The value of `copyingAnnotation`, shown with pods that wait. Earlier releases read the request from it: do not reword it. */
-export function restoringText({ schedule, backup }: RestoreRequest): string {
+export function formatRestoreHold({ schedule, backup }: RestoreRequest): string {
   return `restoring from backup ${schedule}/${backup}`;
 }
 
 /** The annotations that request the restore. They must be written together. */
 export function restoreAnnotations({ schedule, backup }: RestoreRequest): Record<string, string> {
   const request = { schedule, backup };
-  return { ...restoreOrder.entry(request), [copyingAnnotation]: restoringText(request) };
+  return { ...restoreOrder.entry(request), [copyingAnnotation]: formatRestoreHold(request) };
 }
 
 /**
  * An order is valid only while the claim is held for it. Users and earlier releases end or replace a request by
  * changing only `copyingAnnotation`, and the order that they leave behind must not replace any data.
  */
-export function restoreRequestOf(claim: AnnotatedObject): RestoreRequest | undefined {
+export function readRestoreRequest(claim: AnnotatedObject): RestoreRequest | undefined {
   const hold = claim.metadata.annotations?.[copyingAnnotation];
   if (hold === undefined) return undefined;
   const order = restoreOrder.read(claim).value;
-  return order !== undefined && restoringText(order) === hold ? order : requestOfEarlierRelease(hold);
+  return order !== undefined && formatRestoreHold(order) === hold ? order : parseLegacyRestoreRequest(hold);
 }
 
-function requestOfEarlierRelease(hold: string): RestoreRequest | undefined {
+function parseLegacyRestoreRequest(hold: string): RestoreRequest | undefined {
   const [, schedule, backup] = /^restoring from backup ([^/]+)\/(\w+)$/.exec(hold) ?? [];
   return schedule === undefined || backup === undefined ? undefined : { schedule, backup };
 }

@@ -5,14 +5,14 @@ import { parsePathKey, pathKey } from "./host-paths.ts";
 type Lists = Pick<BackupSchedule["status"], "claims" | "hostPaths">;
 export type Entries = ReadonlyMap<string, BackedUpSource>;
 
-export function entriesOf({ claims = [], hostPaths = [] }: Lists): Entries {
+export function statusEntriesByKey({ claims = [], hostPaths = [] }: Lists): Entries {
   return new Map<string, BackedUpSource>([
     ...claims.map((entry) => [`${entry.namespace}/${entry.name}`, entry] as const),
     ...hostPaths.map((entry) => [pathKey(entry), entry] as const),
   ]);
 }
 
-export function listsOf(entries: Entries): Lists {
+export function toStatusLists(entries: Entries): Lists {
   const claims: NonNullable<Lists["claims"]> = [];
   const hostPaths: NonNullable<Lists["hostPaths"]> = [];
   for (const [key, entry] of Array.from(entries).sort(([one], [other]) => (one < other ? -1 : 1))) {
@@ -25,6 +25,6 @@ export function listsOf(entries: Entries): Lists {
 }
 
 /** `the claim shop/db`, `the path shed:/srv/data` */
-export function sourceText(key: string): string {
+export function describeClaimOrPath(key: string): string {
   return `the ${parsePathKey(key) === undefined ? "claim" : "path"} ${key}`;
 }

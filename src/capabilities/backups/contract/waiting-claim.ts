@@ -4,19 +4,19 @@ import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { selectedNodeAnnotation } from "../../volumes/contract/volume-names.ts";
 import {
+  formatRestoreHold,
   type RestoreRequest,
   restoredAnnotation,
   restoreFailureAnnotation,
   restoreOrder,
-  restoringText,
 } from "./restoring.ts";
 
 /** The claim has no volume, so it gets one on the board of its first pod. That pod waits until the data is restored. */
-export function waitingClaim(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
+export function claimAwaitingRestore(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
   const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),
   );
-  const annotations = { ...Object.fromEntries(kept), [copyingAnnotation]: restoringText(request) };
+  const annotations = { ...Object.fromEntries(kept), [copyingAnnotation]: formatRestoreHold(request) };
   return { ...claim, metadata: { ...claim.metadata, annotations }, spec, status: { phase: "Pending" } };
 }

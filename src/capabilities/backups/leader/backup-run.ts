@@ -14,36 +14,36 @@ import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
 import {
   type Backup,
   type BackupOwner,
-  backupsOf,
   type ClaimInBackup,
-  claimAsOf,
   claimTags,
+  describeUnreadableSnapshots,
+  findLastClaimBackup,
   isOwnedBy,
+  parseBackups,
   type SavedClaim,
   stateTags,
-  unreadableText,
 } from "../contract/backup-catalogue.ts";
-import { BackupError, isBeforeGroupBackups, type SnapshotLabels } from "../contract/backup-jobs.ts";
+import { BackupError, isTooOldForGroupBackups, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import {
   type BackedUpSource,
   type BackupSchedule,
   backedUpCondition,
-  placeOfRepository,
+  formatRepositoryLocation,
   readableCondition,
   releasedBackupsAnnotation,
 } from "../contract/backup-schedule.ts";
-import { isChosen } from "../contract/claim-backup.ts";
-import { chosenRootOf, parsePathKey } from "../contract/host-paths.ts";
+import { isSelectedForBackup } from "../contract/claim-backup.ts";
+import { findBackupRoot, parsePathKey } from "../contract/host-paths.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
-import { restoreFailureAnnotation, restoreRequestOf } from "../contract/restoring.ts";
-import { type Entries, entriesOf, listsOf, sourceText } from "../contract/source-entries.ts";
-import { doubtText, orderingFields } from "./backup-times.ts";
-import { formerBackupsOf } from "./former-data.ts";
-import { isCheckDue, isRetried, notPrunedReason, type Scope } from "./plan.ts";
+import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
+import { describeClaimOrPath, type Entries, statusEntriesByKey, toStatusLists } from "../contract/source-entries.ts";
+import { describeSuspectTimes, orderingFields } from "./backup-times.ts";
+import { findBackupsOfFormerData } from "./former-data.ts";
+import { isCheckDue, isRetriableFailure, notPrunedReason, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
-import { failedSources, successText } from "./run-messages.ts";
+import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
 import { type SaveOutcome, saveGroup } from "./save-claim.ts";
 import { claimSources, groupsToSave, type Source } from "./sources.ts";
 
@@ -75,7 +75,7 @@ export class BackupRun {
   readonly #startMs: number;
   #status: Status;
   /** Why the times of some backups may be wrong. */
-  #doubt: string | undefined;
+  #clockWarning: string | undefined;
 
   constructor(context: RunContext, schedule: BackupSchedule, scope: Scope, startMs: number) {
     const { fleet, authority } = context.ports;
@@ -90,26 +90,29 @@ export class BackupRun {
   /** Returns the schedule's new status, which has the cause of any failure. Rejects if it is aborted. */
   async run(): Promise<Status> {
     const { client, ports, signal } = this.#context;
-    const failure = await failureOf(async () => {
+    const failure = await catchBackupError(async () => {
       using session = await RepositorySession.open(client, ports, this.#schedule, signal);
-      const earlier = await this.#open(session);
-      const unsaved = await failureOf(() => this.#save(session, earlier));
+      const earlier = await this.#openRepository(session);
+      const unsaved = await catchBackupError(() => this.#saveClaimsAndState(session, earlier));
       // Removing old backups may free a full disk.
       if (unsaved !== undefined && unsaved.reason !== "DiskFull") throw unsaved;
-      if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#check(session);
-      const unpruned = await failureOf(() => this.#forget(session));
-      const problem = unsaved ?? failedSources(entriesOf(this.#status)) ?? (unpruned && notPruned(unpruned));
+      if (isCheckDue(this.#schedule, this.#scope, this.#startMs)) await this.#checkRepository(session);
+      const unpruned = await catchBackupError(() => this.#removeOldBackups(session));
+      const problem =
+        unsaved ?? summarizeSaveFailures(statusEntriesByKey(this.#status)) ?? (unpruned && notPrunedError(unpruned));
       if (problem !== undefined) throw problem;
     });
-    const success = [successText(entriesOf(this.#status)), this.#doubt ?? []].flat().join("; ");
+    const success = [describeSuccessfulRun(statusEntriesByKey(this.#status)), this.#clockWarning ?? []]
+      .flat()
+      .join("; ");
     this.#setCondition(backedUpCondition, failure, "Saved", success);
     return { ...this.#status, running: undefined };
   }
 
   /** Returns the schedule's backups. */
-  async #open(session: RepositorySession): Promise<Backup[]> {
-    const place = placeOfRepository(this.#schedule.spec);
-    await this.#step("opening the repository");
+  async #openRepository(session: RepositorySession): Promise<Backup[]> {
+    const place = formatRepositoryLocation(this.#schedule.spec);
+    await this.#reportStep("opening the repository");
     const isNew = this.#status.repository !== place;
     const { snapshots } = (await session.runOnRepositoryBoard({ type: "open", mayCreate: isNew })).result;
     // The check result of another repository does not apply to this one.
@@ -120,31 +123,35 @@ export class BackupRun {
       repository: place,
       board: session.repositoryBoard,
     };
-    return backupsOf(snapshots).filter(isOwnedBy(this.#owner));
+    return parseBackups(snapshots).filter(isOwnedBy(this.#owner));
   }
 
-  async #save(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
-    const known = entriesOf(this.#status);
+  async #saveClaimsAndState(session: RepositorySession, earlier: readonly Backup[]): Promise<void> {
+    const known = statusEntriesByKey(this.#status);
     const entries = new Map<string, BackedUpSource>();
     const saved: SavedClaim[] = [];
     const groups: string[][] = [];
-    for (const group of this.#groups()) {
+    for (const group of this.#currentGroups()) {
       const keys = group.map(({ key }) => key);
-      const isDue = this.#scope === "all" || keys.some((key) => isRetried(known.get(key)?.reason));
+      const isDue = this.#scope === "all" || keys.some((key) => isRetriableFailure(known.get(key)?.reason));
       const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
       for (const key of keys) {
         const outcome = outcomes?.get(key);
         const entry =
-          outcome === undefined ? known.get(key) : this.#entryOf(outcome, lastBackupOf(earlier, key), known.get(key));
+          outcome === undefined
+            ? known.get(key)
+            : this.#buildStatusEntry(outcome, findNewestBackup(earlier, key), known.get(key));
         if (entry !== undefined) entries.set(key, entry);
         if (outcome !== undefined && !(outcome instanceof BackupError)) saved.push(outcome.saved);
       }
       if (isDue && keys.length > 1) groups.push(keys);
     }
     if (this.#scope === "all" || saved.length > 0) {
-      await this.#step("saving the fleet's state");
+      await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#context.ports.takeState();
-      const labels = this.#labels(stateTags(this.#owner, saved, { groups, ...orderingFields(earlier, this.#startMs) }));
+      const labels = this.#snapshotLabels(
+        stateTags(this.#owner, saved, { groups, ...orderingFields(earlier, this.#startMs) }),
+      );
       const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
         ...this.#status,
@@ -152,11 +159,11 @@ export class BackupRun {
         ...(this.#scope === "all" && { lastBackupTime: formatTime(this.#startMs) }),
       };
     }
-    this.#status = { ...this.#status, ...listsOf(entries) };
+    this.#status = { ...this.#status, ...toStatusLists(entries) };
   }
 
   /** Reads each group's claims when its turn comes, because the run may have begun hours ago. */
-  *#groups(): Iterable<Source[]> {
+  *#currentGroups(): Iterable<Source[]> {
     const { claims, volumes, pods } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
     const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
@@ -172,24 +179,33 @@ export class BackupRun {
 
   async #saveGroup(session: RepositorySession, group: readonly Source[], earlier: readonly Backup[], known: Entries) {
     const { spec, metadata } = this.#schedule;
-    await this.#step(`saving ${group.map(({ key }) => sourceText(key)).join(", ")}`);
+    await this.#reportStep(`saving ${group.map(({ key }) => describeClaimOrPath(key)).join(", ")}`);
     const node = this.#context.nodes.get(group[0]?.board ?? "");
-    const isOlderBoard = node !== undefined && isBeforeGroupBackups(node);
+    const isOlderBoard = node !== undefined && isTooOldForGroupBackups(node);
     const members = group.map((source) => {
-      const last = lastBackupOf(earlier, source.key)?.saved;
+      const last = findNewestBackup(earlier, source.key)?.saved;
       // Falls back on the status, which also covers a backup that is unreadable at the moment.
       const hadFiles = (last?.files ?? known.get(source.key)?.bytes ?? 0) > 0;
-      return { source, parent: last?.snapshot, hadFiles, labels: this.#labels(claimTags(this.#owner, source.key)) };
+      return {
+        source,
+        parent: last?.snapshot,
+        hadFiles,
+        labels: this.#snapshotLabels(claimTags(this.#owner, source.key)),
+      };
     });
     // Repeated runs would otherwise pause the pods each hour, and fill the history of the other members.
-    const failed = members.filter(({ source }) => isRetried(known.get(source.key)?.reason));
+    const failed = members.filter(({ source }) => isRetriableFailure(known.get(source.key)?.reason));
     const needsAll = this.#scope === "rest" && failed.length < members.length;
     const due = needsAll && isOlderBoard ? failed : members;
     const allowsEmptyPaths = metadata.annotations?.[copyEmptyAnnotation] === "true";
     return saveGroup(session, { spec, members: due, needsAll, isOlderBoard, allowsEmptyPaths });
   }
 
-  #entryOf(outcome: SaveOutcome, last: ClaimInBackup | undefined, known: BackedUpSource | undefined): BackedUpSource {
+  #buildStatusEntry(
+    outcome: SaveOutcome,
+    last: ClaimInBackup | undefined,
+    known: BackedUpSource | undefined,
+  ): BackedUpSource {
     const { formerBackups } = known ?? {};
     if (!(outcome instanceof BackupError))
       return { time: formatTime(this.#startMs), bytes: outcome.saved.bytes, pausedMs: outcome.pausedMs, formerBackups };
@@ -197,20 +213,20 @@ export class BackupRun {
     return { ...before, reason: outcome.reason, message: outcome.message, formerBackups };
   }
 
-  async #check(session: RepositorySession): Promise<void> {
-    await this.#step("checking the repository");
+  async #checkRepository(session: RepositorySession): Promise<void> {
+    await this.#reportStep("checking the repository");
     // After damage, reads everything: another sample could miss the damage that the last one found.
     const readsAll = this.#isDamaged();
-    const failure = await failureOf(() => session.runOnRepositoryBoard({ type: "check", readsAll }));
+    const failure = await catchBackupError(() => session.runOnRepositoryBoard({ type: "check", readsAll }));
     if (readsAll && failure !== undefined && failure.reason !== "CheckFailed") return;
     this.#setCondition(readableCondition, failure, "Checked", "the repository has passed its check");
     this.#status = { ...this.#status, lastCheckTime: formatTime(this.#startMs) };
   }
 
-  async #forget(session: RepositorySession): Promise<void> {
+  async #removeOldBackups(session: RepositorySession): Promise<void> {
     const { claims, clock, timeZone } = this.#context;
     const waiting = Array.from(claims.values()).flatMap((claim) => {
-      const request = restoreRequestOf(claim);
+      const request = readRestoreRequest(claim);
       const isUnderWay =
         claim.spec.volumeName !== undefined && claim.metadata.annotations?.[restoreFailureAnnotation] === undefined;
       return request === undefined ? [] : [{ ...request, claim: objectKey(claim), isUnderWay }];
@@ -219,38 +235,38 @@ export class BackupRun {
     const restoresPaths = pathRestoreOrder.read(this.#context.current() ?? this.#schedule).value !== undefined;
     if (this.#isDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);
-    const unreadable = unreadableText(present);
+    const unreadable = describeUnreadableSnapshots(present);
     if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
-    const own = backupsOf(present.snapshots).filter(isOwnedBy(this.#owner));
+    const own = parseBackups(present.snapshots).filter(isOwnedBy(this.#owner));
     const nowMs = clock.nowMs();
-    this.#doubt = doubtText(own, nowMs);
+    this.#clockWarning = describeSuspectTimes(own, nowMs);
     const snapshots = snapshotsToForget(present, {
       owner: this.#owner,
       keep: this.#schedule.spec.keep,
-      claims: this.#chosenKeys(own),
+      claims: this.#selectedKeys(own),
       pinned: this.#pinFormerData(own),
       awaited: waiting,
       nowMs,
       timeZone,
     });
     if (snapshots.length === 0) return;
-    await this.#step("removing old backups");
+    await this.#reportStep("removing old backups");
     await session.runOnRepositoryBoard({ type: "forget", snapshots });
   }
 
   /** Returns the IDs of the backups that are kept because they have former data, and shows them in the status. */
   #pinFormerData(own: readonly Backup[]): string[] {
     const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
-    const entries = new Map(entriesOf(this.#status));
+    const entries = new Map(statusEntriesByKey(this.#status));
     // Includes claims that do not exist: a user may have deleted a claim in order to restore it.
-    const pinned = keysIn(own).flatMap((key) => {
-      const former = formerBackupsOf(own, key, this.#context.claims.get(key));
+    const pinned = savedClaimKeys(own).flatMap((key) => {
+      const former = findBackupsOfFormerData(own, key, this.#context.claims.get(key));
       const ids = former.map(({ id }) => id).filter((id) => !released.includes(id));
       const entry = entries.get(key);
       if (entry !== undefined) entries.set(key, { ...entry, formerBackups: ids.length === 0 ? undefined : ids });
       return ids;
     });
-    this.#status = { ...this.#status, ...listsOf(entries) };
+    this.#status = { ...this.#status, ...toStatusLists(entries) };
     return pinned;
   }
 
@@ -259,21 +275,21 @@ export class BackupRun {
   }
 
   /** Includes claims without a volume, and paths that no pod uses at the moment: their board may be offline. */
-  #chosenKeys(own: readonly Backup[]): string[] {
+  #selectedKeys(own: readonly Backup[]): string[] {
     const { spec } = this.#schedule;
-    const claims = Array.from(this.#context.claims.values()).filter((claim) => isChosen(spec, claim));
-    const paths = keysIn(own).filter((key) => {
+    const claims = Array.from(this.#context.claims.values()).filter((claim) => isSelectedForBackup(spec, claim));
+    const paths = savedClaimKeys(own).filter((key) => {
       const place = parsePathKey(key);
-      return place !== undefined && chosenRootOf(spec, place) !== undefined;
+      return place !== undefined && findBackupRoot(spec, place) !== undefined;
     });
     return [...claims.map(objectKey), ...paths];
   }
 
-  #labels(tags: string[]): SnapshotLabels {
+  #snapshotLabels(tags: string[]): SnapshotLabels {
     return { host: this.#owner.fleet, timeMs: this.#startMs, tags };
   }
 
-  #step(running: string): Promise<void> {
+  #reportStep(running: string): Promise<void> {
     return this.#context.report({ ...this.#status, running });
   }
 
@@ -287,7 +303,7 @@ export class BackupRun {
   }
 }
 
-async function failureOf(work: () => Promise<unknown>): Promise<BackupError | undefined> {
+async function catchBackupError(work: () => Promise<unknown>): Promise<BackupError | undefined> {
   try {
     await work();
     return undefined;
@@ -297,14 +313,14 @@ async function failureOf(work: () => Promise<unknown>): Promise<BackupError | un
   }
 }
 
-function notPruned({ message }: BackupError): BackupError {
+function notPrunedError({ message }: BackupError): BackupError {
   return new BackupError(notPrunedReason, `the backup was made, but old ones were not removed: ${message}`);
 }
 
-function lastBackupOf(own: readonly Backup[], key: string): ClaimInBackup | undefined {
-  return claimAsOf(own, own[0]?.id ?? "", key);
+function findNewestBackup(own: readonly Backup[], key: string): ClaimInBackup | undefined {
+  return findLastClaimBackup(own, own[0]?.id ?? "", key);
 }
 
-function keysIn(backups: readonly Backup[]): string[] {
+function savedClaimKeys(backups: readonly Backup[]): string[] {
   return Array.from(new Set(backups.flatMap(({ claims }) => claims.map(({ claim }) => claim))));
 }

@@ -1,21 +1,21 @@
 /** Keeps a wrong clock from changing the order of backups, and from expiring good ones. Pure. */
 import { formatTime } from "../../../api/meta/time.ts";
-import { type Backup, orderOf } from "../contract/backup-catalogue.ts";
+import { type Backup, sortTimeMs } from "../contract/backup-catalogue.ts";
 
 const dayMs = 86_400_000;
 /** More than a monthly schedule leaves between two backups. */
-const leapMs = 35 * dayMs;
+const clockJumpMs = 35 * dayMs;
 /** The time that an administrator gets to notice a wrong clock. */
-const doubtMs = 7 * dayMs;
+const gracePeriodMs = 7 * dayMs;
 
 /** The ordering fields for a new backup of this time. `own`: the schedule's backups, newest first. */
 export function orderingFields([previous]: readonly Backup[], timeMs: number): Pick<Backup, "orderMs" | "isAfterLeap"> {
   if (previous === undefined) return {};
   // restic keeps whole seconds.
-  const nextMs = orderOf(previous) + 1_000;
+  const nextMs = sortTimeMs(previous) + 1_000;
   return {
     ...(timeMs < nextMs && { orderMs: nextMs }),
-    ...(timeMs - previous.timeMs > leapMs && { isAfterLeap: true }),
+    ...(timeMs - previous.timeMs > clockJumpMs && { isAfterLeap: true }),
   };
 }
 
@@ -24,16 +24,16 @@ export function orderingFields([previous]: readonly Backup[], timeMs: number): P
  * fleet that was switched off for that long looks the same, and only keeps a few more backups for that week.
  */
 export function backupsWithSuspectTime(own: readonly Backup[], nowMs: number): Backup[] {
-  const leap = recentLeap(own, nowMs);
+  const leap = findRecentClockJump(own, nowMs);
   return own.filter(({ timeMs }) => timeMs > nowMs || (leap !== undefined && timeMs >= leap.timeMs));
 }
 
 /** The text for the schedule's condition; undefined if all times are plausible. */
-export function doubtText(own: readonly Backup[], nowMs: number): string | undefined {
+export function describeSuspectTimes(own: readonly Backup[], nowMs: number): string | undefined {
   const remedy = "check the time with `date` on the voters";
-  const leap = recentLeap(own, nowMs);
+  const leap = findRecentClockJump(own, nowMs);
   if (leap !== undefined)
-    return `by the leader's clock, the backup ${leap.id} came more than ${leapMs / dayMs} days after the one before, so no earlier one makes room until ${formatTime(leap.timeMs + doubtMs)}: ${remedy}`;
+    return `by the leader's clock, the backup ${leap.id} came more than ${clockJumpMs / dayMs} days after the one before, so no earlier one makes room until ${formatTime(leap.timeMs + gracePeriodMs)}: ${remedy}`;
   const future = own.find(({ timeMs }) => timeMs > nowMs);
   return (
     future &&
@@ -41,6 +41,8 @@ export function doubtText(own: readonly Backup[], nowMs: number): string | undef
   );
 }
 
-function recentLeap(own: readonly Backup[], nowMs: number): Backup | undefined {
-  return own.find(({ isAfterLeap, timeMs }) => isAfterLeap === true && timeMs <= nowMs && nowMs < timeMs + doubtMs);
+function findRecentClockJump(own: readonly Backup[], nowMs: number): Backup | undefined {
+  return own.find(
+    ({ isAfterLeap, timeMs }) => isAfterLeap === true && timeMs <= nowMs && nowMs < timeMs + gracePeriodMs,
+  );
 }

@@ -2,16 +2,16 @@
 
 import { parseTime } from "../../../api/meta/time.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
-import { type BackupSchedule, decidingCondition, readableCondition } from "../contract/backup-schedule.ts";
+import { type BackupSchedule, mostImportantCondition, readableCondition } from "../contract/backup-schedule.ts";
 
 /** `recheckMs`: the time until a backup that is still fresh is too old. */
-export function backupTrouble(schedule: BackupSchedule, nowMs: number): { trouble?: Trouble; recheckMs?: number } {
+export function findBackupProblem(schedule: BackupSchedule, nowMs: number): { trouble?: Trouble; recheckMs?: number } {
   const {
     kind,
     metadata: { name },
     status: { staleTime, lastBackupTime, running },
   } = schedule;
-  const condition = decidingCondition(schedule);
+  const condition = mostImportantCondition(schedule);
   const freshMs = (parseTime(staleTime ?? "") ?? Number.POSITIVE_INFINITY) - nowMs;
   const last = lastBackupTime === undefined ? "has made no backup yet" : `has made no backup since ${lastBackupTime}`;
   const hasFailed = condition?.status === "False";

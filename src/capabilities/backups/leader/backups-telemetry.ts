@@ -8,9 +8,9 @@ import { ageOf, offlineAge } from "../../../telemetry/overview.ts";
 import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
 import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
-import { backupTimeOf, pathBackupTimeOf } from "../contract/claim-backup.ts";
-import { manualVolumePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
-import { backupTrouble } from "./backup-troubles.ts";
+import { lastClaimBackupTime, lastPathBackupTime } from "../contract/claim-backup.ts";
+import { manualVolumePathsOf, pathKey, writableHostPaths } from "../contract/host-paths.ts";
+import { findBackupProblem } from "./backup-troubles.ts";
 
 export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
   const pods = informers.for(podResource).cache;
@@ -20,28 +20,30 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
     if ((status.hostPaths ?? []).length === 0) return;
     // The volume of a claim may be such a path.
     for (const { metadata } of claims.values()) yield claimTopic(metadata);
-    for (const pod of pods.values()) if (writtenPathsOf(pod).length > 0) yield podTopic(pod.metadata);
+    for (const pod of pods.values()) if (writableHostPaths(pod).length > 0) yield podTopic(pod.metadata);
   });
   return {
     podFields(pod) {
-      const hostPaths = writtenPathsOf(pod).map((written) => ({
+      const hostPaths = writableHostPaths(pod).map((written) => ({
         path: written.path,
-        backupTime: pathBackupTimeOf(written, schedules.list()),
+        backupTime: lastPathBackupTime(written, schedules.list()),
       }));
       return hostPaths.length === 0 ? {} : { hostPaths };
     },
-    claimFields: (claim, volume) => ({ backupTime: backupTimeOf(claim, volume, pods.values(), schedules.list()) }),
+    claimFields: (claim, volume) => ({
+      backupTime: lastClaimBackupTime(claim, volume, pods.values(), schedules.list()),
+    }),
     claimOverviewFields(claim, volume, view) {
       const [handMade, ...more] = manualVolumePathsOf(volume, pods.values());
       return {
         ...(handMade !== undefined && more.length === 0 && { node: handMade.board }),
-        ...backupAge(backupTimeOf(claim, volume, pods.values(), schedules.list()), view),
+        ...backupAge(lastClaimBackupTime(claim, volume, pods.values(), schedules.list()), view),
       };
     },
-    overviewFields: (view) => ({ paths: pathsOf(pods.values(), schedules.list(), view) }),
+    overviewFields: (view) => ({ paths: hostPathOverviews(pods.values(), schedules.list(), view) }),
     findInFleet(found, { nowMs }) {
       for (const schedule of schedules.values()) {
-        const { trouble, recheckMs } = backupTrouble(schedule, nowMs);
+        const { trouble, recheckMs } = findBackupProblem(schedule, nowMs);
         found.note(`backup.${schedule.metadata.name}`, trouble);
         found.recheck(recheckMs);
       }
@@ -49,13 +51,13 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
   };
 };
 
-function pathsOf(pods: Iterable<Pod>, schedules: readonly BackupSchedule[], view: FleetView): PathOverview[] {
+function hostPathOverviews(pods: Iterable<Pod>, schedules: readonly BackupSchedule[], view: FleetView): PathOverview[] {
   const paths = new Map<string, PathOverview>();
   for (const pod of pods) {
-    for (const written of writtenPathsOf(pod)) {
+    for (const written of writableHostPaths(pod)) {
       const { board: node, path } = written;
       const namespaces = new Set([...(paths.get(pathKey(written))?.namespaces ?? []), pod.metadata.namespace ?? ""]);
-      const ages = { ...backupAge(pathBackupTimeOf(written, schedules), view), ...offlineAge(node, view) };
+      const ages = { ...backupAge(lastPathBackupTime(written, schedules), view), ...offlineAge(node, view) };
       paths.set(pathKey(written), { namespaces: Array.from(namespaces).sort(), path, node, ...ages });
     }
   }

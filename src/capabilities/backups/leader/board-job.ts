@@ -4,8 +4,8 @@ import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../
 import {
   BackupError,
   type BackupJob,
+  encodeJobLine,
   type JobResult,
-  jobLine,
   jobOutcomeSchema,
   jobResultSchemas,
   readJobLine,
@@ -31,8 +31,8 @@ export async function runJob<Job extends BackupJob>(
   try {
     stream = await boards.open(node, { type: "backup" }, signal);
     // A board that refuses the job stops reading, and its answer has the cause.
-    send(stream, job, input).catch(() => {});
-    const [output, outcome] = await Promise.all([outputOf(stream), outcomeOf(stream)]);
+    sendJob(stream, job, input).catch(() => {});
+    const [output, outcome] = await Promise.all([readJobOutput(stream), readJobOutcome(stream)]);
     if (outcome.type === "failed") throw new BackupError(outcome.reason, outcome.message);
     const result = jobResultSchemas[job.type].parse(outcome.result) as JobResult<Job["type"]>;
     return { result, output, ended: stream.ended, [Symbol.dispose]: () => stream?.close() };
@@ -41,31 +41,31 @@ export async function runJob<Job extends BackupJob>(
     signal.throwIfAborted();
     if (!(thrown instanceof BoardStreamError)) throw thrown;
     if (thrown.reason !== "Unavailable") throw new BackupError("BoardFailed", thrown.message);
-    throw boardAway(node);
+    throw boardOfflineError(node);
   }
 }
 
-export function boardAway(node: string): BackupError {
+export function boardOfflineError(node: string): BackupError {
   return new BackupError(
     "BoardAway",
     `board ${node} is not connected, or was cut off meanwhile: check its power and network`,
   );
 }
 
-async function send(stream: BoardStream, job: BackupJob, input: readonly Uint8Array[]): Promise<void> {
-  await stream.write(0, jobLine(job));
+async function sendJob(stream: BoardStream, job: BackupJob, input: readonly Uint8Array[]): Promise<void> {
+  await stream.write(0, encodeJobLine(job));
   stream.finish(0);
   for (const part of input) await stream.write(2, part);
   stream.finish(2);
 }
 
-async function outputOf(stream: BoardStream): Promise<Uint8Array[]> {
+async function readJobOutput(stream: BoardStream): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = [];
   for await (const part of stream.read(2)) parts.push(part);
   return parts;
 }
 
-async function outcomeOf(stream: BoardStream) {
+async function readJobOutcome(stream: BoardStream) {
   const line = await readJobLine(stream.read(1));
   if (line !== undefined) return jobOutcomeSchema.parse(line);
   const end = await stream.ended;

@@ -8,9 +8,9 @@ import { SharedInformers } from "../../../client/shared-informers.ts";
 import { runControllers } from "../../../controllers/start-controllers.ts";
 import { silentLogger } from "../../../lib/logger.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { backupsOf, groupBackupAsOf } from "../contract/backup-catalogue.ts";
+import { findLastGroupBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { backupTrouble } from "./backup-troubles.ts";
+import { findBackupProblem } from "./backup-troubles.ts";
 import { pathRestoreController } from "./path-restore-controller.ts";
 import { claimRestoreController } from "./restore-controller.ts";
 import { backupScheduleController } from "./schedule-controller.ts";
@@ -44,7 +44,7 @@ const status = async (): Promise<Loose> => (await api.get(schedulePath)).body.st
 const reasons = async () =>
   Object.fromEntries((await status()).conditions.map(({ type, reason }: Loose) => [type, reason]));
 const backups = () =>
-  backupsOf(boards.snapshots).map(({ claims }) =>
+  parseBackups(boards.snapshots).map(({ claims }) =>
     claims.map(({ claim, files }) => `${claim.at(-1)}${files}`).join(" "),
   );
 const annotate = (claim: string, annotations: object) =>
@@ -52,7 +52,7 @@ const annotate = (claim: string, annotations: object) =>
 const annotationsOf = async (claim: string) => (await api.get(`${claimsPath}/${claim}`)).body.metadata.annotations;
 const jobsOf = (type: string) => boards.jobs.filter(({ job }) => job.type === type);
 const trouble = async () =>
-  backupTrouble(backupScheduleResource.schema.parse((await api.get(schedulePath)).body), api.clock.nowMs()).trouble;
+  findBackupProblem(backupScheduleResource.schema.parse((await api.get(schedulePath)).body), api.clock.nowMs()).trouble;
 
 async function createSchedule(spec: object = {}): Promise<void> {
   const usual = { repository: "/mnt/usb/backups", board: "b1", secretName: "backups", keep: { last: 2 } };
@@ -244,7 +244,7 @@ it("removes nothing while a snapshot cannot be read, and still refuses an empty 
 
 it("names the parent of each snapshot, so that restic need not load all of them", async () => {
   await createSchedule();
-  const first = backupsOf(boards.snapshots)[0]?.claims.map(({ snapshot }) => snapshot) ?? [];
+  const first = parseBackups(boards.snapshots)[0]?.claims.map(({ snapshot }) => snapshot) ?? [];
   await pass(dayMs);
   expect(jobsOf("saveClaim").map(({ job }) => job.type === "saveClaim" && job.parent)).toEqual([null, null, ...first]);
 });
@@ -327,7 +327,7 @@ describe("claims that pods use together", () => {
   it("are saved in one job", async () => {
     await createSchedule();
     expect(saves()).toEqual(["a+c+d", "b"]);
-    expect(backupsOf(boards.snapshots)[0]?.groups).toEqual([["default/a", "default/c", "default/d"]]);
+    expect(parseBackups(boards.snapshots)[0]?.groups).toEqual([["default/a", "default/c", "default/d"]]);
   });
 
   it("are saved one by one on a board of 0.6.0, which gets no path", async () => {
@@ -349,8 +349,9 @@ describe("claims that pods use together", () => {
     boards.files.set("a", 2).set("c", 0);
     await pass(dayMs);
     expect(backups()).toEqual(["a2 d1 b1", "c1 d1 b1", "a1 c1 d1 b1"]);
-    const all = backupsOf(boards.snapshots);
-    for (const claim of ["default/a", "default/c"]) expect(groupBackupAsOf(all, all[0]?.id ?? "", claim)).toBe(all[2]);
+    const all = parseBackups(boards.snapshots);
+    for (const claim of ["default/a", "default/c"])
+      expect(findLastGroupBackup(all, all[0]?.id ?? "", claim)).toBe(all[2]);
     boards.files.set("c", 3);
     await pass(60 * minuteMs);
     expect(backups()[0]).toBe("a2 c3 d1");
@@ -437,7 +438,7 @@ it("loses no backup while the disk is absent for weeks", async () => {
 
 describe("paths of boards", () => {
   const path = "/srv/my, 100%+x";
-  const keysOf = () => backupsOf(boards.snapshots).map(({ claims }) => claims.map(({ claim }) => claim));
+  const keysOf = () => parseBackups(boards.snapshots).map(({ claims }) => claims.map(({ claim }) => claim));
 
   beforeEach(async () => {
     const paths = [`${path}/`, "/media", "/srv/docker.sock"].map((each) => ({ hostPath: { path: each } }));
@@ -450,7 +451,7 @@ describe("paths of boards", () => {
     expect(keysOf()).toEqual([["default/a", "default/b"]]);
     await send("PATCH", schedulePath, { spec: { hostPaths: ["/srv"] } });
     await pass();
-    expect(backupsOf(boards.snapshots)[0]?.groups).toEqual([[`b2:${path}`, "default/a"]]);
+    expect(parseBackups(boards.snapshots)[0]?.groups).toEqual([[`b2:${path}`, "default/a"]]);
     expect((await status()).hostPaths).toMatchObject([{ board: "b2", path, bytes: 1_000 }]);
   });
 

@@ -6,13 +6,13 @@
 import type { PersistentVolumeClaim } from "../../../api/kinds/persistent-volume-claim.ts";
 import { parseTime } from "../../../api/meta/time.ts";
 import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
-import { type Backup, savedIn } from "../contract/backup-catalogue.ts";
+import { type Backup, findSavedClaim } from "../contract/backup-catalogue.ts";
 
 /** A claim that is recreated each day would otherwise keep every backup. */
 const formerBackupsMax = 7;
 
 /** A text that changes whenever the claim is recreated or starts empty. */
-export function originOf({ metadata: { uid = "", annotations } }: PersistentVolumeClaim): string {
+export function claimDataId({ metadata: { uid = "", annotations } }: PersistentVolumeClaim): string {
   return `${uid.slice(0, 8)}${annotations?.[startedEmptyAnnotation] ?? ""}`.replaceAll(/\W/g, "");
 }
 
@@ -20,20 +20,23 @@ export function originOf({ metadata: { uid = "", annotations } }: PersistentVolu
  * The last backup of each former content of a claim or path, newest first. `own` has the schedule's backups, newest
  * first. `claim` is undefined for a path, whose board reports its origin with each backup.
  */
-export function formerBackupsOf(
+export function findBackupsOfFormerData(
   own: readonly Backup[],
   key: string,
   claim: PersistentVolumeClaim | undefined,
 ): Backup[] {
-  const history = own.filter((backup) => savedIn(backup, key) !== undefined);
+  const history = own.filter((backup) => findSavedClaim(backup, key) !== undefined);
   const [newest] = history;
-  const present = claim === undefined ? newest && savedIn(newest, key)?.origin : originOf(claim);
+  const present = claim === undefined ? newest && findSavedClaim(newest, key)?.origin : claimDataId(claim);
   const { annotations, creationTimestamp } = claim?.metadata ?? {};
   const beganMs = parseTime(annotations?.[startedEmptyAnnotation] ?? creationTimestamp ?? "") ?? 0;
   // A backup of 0.6.0 records no origin.
-  const originIn = (backup: Backup) => savedIn(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
-  const former = history.filter((backup) => originIn(backup) !== present && savedIn(backup, key)?.files !== 0);
-  return Array.from(Map.groupBy(former, originIn).values())
+  const dataIdInBackup = (backup: Backup) =>
+    findSavedClaim(backup, key)?.origin ?? (backup.timeMs < beganMs ? "" : present);
+  const former = history.filter(
+    (backup) => dataIdInBackup(backup) !== present && findSavedClaim(backup, key)?.files !== 0,
+  );
+  return Array.from(Map.groupBy(former, dataIdInBackup).values())
     .flatMap((backups) => backups.slice(0, 1))
     .slice(0, formerBackupsMax);
 }

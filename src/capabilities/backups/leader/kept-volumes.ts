@@ -21,30 +21,30 @@ import { restorePathsAnnotation } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";
 
 /** The remaining volumes and their claims, as far as they need a change. */
-export function keptObjects(
+export function adjustKeptVolumesAndClaims(
   volumes: readonly PersistentVolume[],
   claims: readonly PersistentVolumeClaim[],
 ): ApiObject[] {
   const named = new Map(volumes.map((volume) => [volume.metadata.name, volume]));
   const bound = claims.filter((claim) => volumeOfClaim(claim, (name) => named.get(name)) !== undefined);
   return [
-    ...volumes.flatMap((volume) => keptVolume(volume) ?? []),
-    ...bound.flatMap((claim) => keptClaim(claim) ?? []),
+    ...volumes.flatMap((volume) => adjustKeptVolume(volume) ?? []),
+    ...bound.flatMap((claim) => releaseClaimHold(claim) ?? []),
   ];
 }
 
 /** Drops a restore of paths that was in progress, because it would replace newer data. */
-export function keptSchedule(schedule: BackupSchedule): BackupSchedule {
+export function withoutPathRestore(schedule: BackupSchedule): BackupSchedule {
   const { metadata } = schedule;
   if (metadata.annotations?.[restorePathsAnnotation] === undefined) return schedule;
   return {
     ...schedule,
-    metadata: { ...metadata, annotations: without(metadata.annotations, [restorePathsAnnotation]) },
+    metadata: { ...metadata, annotations: omitKeys(metadata.annotations, [restorePathsAnnotation]) },
   };
 }
 
-/** Undefined if the volume needs no change. */
-function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
+/** Returns the adjusted volume, or undefined if it needs no change. */
+function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   const { metadata, spec } = volume;
   // By now the volume's directory may have the data of another claim.
   if (boardsToReclaim(volume).length > 0)
@@ -52,7 +52,7 @@ function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
   if (metadata.labels?.[boardLabel] === undefined) return undefined;
   const plan = copyPlanOf(volume);
   const annotations = {
-    ...without(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
+    ...omitKeys(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
     // The volume may have got data since, which may have moved away. So a missing directory must not count as new.
     [createdAnnotation]: "true",
     ...(plan !== undefined && copyPlanOrder.entry(withoutRemovals(plan))),
@@ -61,10 +61,10 @@ function keptVolume(volume: PersistentVolume): PersistentVolume | undefined {
 }
 
 /** The command or the restore that held the claim is over. Undefined if the claim needs no change. */
-function keptClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
+function releaseClaimHold(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata } = claim;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
-  const annotations = without(metadata.annotations, [copyingAnnotation, restoreOrder.key, restoreFailureAnnotation]);
+  const annotations = omitKeys(metadata.annotations, [copyingAnnotation, restoreOrder.key, restoreFailureAnnotation]);
   return { ...claim, metadata: { ...metadata, annotations } };
 }
 
@@ -74,7 +74,7 @@ function withoutRemovals(plan: CopyPlan): CopyPlan {
   return { ...plan, former, dropped: [], stage: undefined, moveTo: undefined };
 }
 
-function without(
+function omitKeys(
   annotations: Readonly<Record<string, string>> | undefined,
   keys: readonly string[],
 ): Record<string, string> {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Loose } from "../../../apiserver/testing/test-api.ts";
 import { type NewFleet, planLostBoards } from "./lost-boards.ts";
-import { namespaceObjects } from "./namespace-objects.ts";
+import { namespaceManifests } from "./namespace-objects.ts";
 
 const objectOf = (kind: string, name: string, rest: object = {}, metadata: object = {}): Loose => ({
   apiVersion: "v1",
@@ -141,7 +141,7 @@ it("brings a namespace back without what controllers make, but with their Secret
     objectOf("ConfigMap", "other", {}, { namespace: "other" }),
     objectOf("Namespace", "shop", {}, { namespace: undefined, uid: "old" }),
   ];
-  const manifests = namespaceObjects(stored, "shop", { schedule: "nightly", backup: "0000000a" });
+  const manifests = namespaceManifests(stored, "shop", { schedule: "nightly", backup: "0000000a" });
   expect(namesOf(manifests)).toEqual(["Namespace shop", "Secret certificate", "Service web", "Pod alone"]);
   expect(JSON.stringify(manifests)).not.toMatch(/uid|ownerReferences|clusterIP|nodeName|status/);
 });

@@ -14,17 +14,17 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { copyPlanOf } from "../../volumes/contract/copy-plan.ts";
 import { copyReportsOf } from "../../volumes/contract/copy-report.ts";
-import { type Backup, groupBackupAsOf } from "../contract/backup-catalogue.ts";
+import { type Backup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
 import {
   type BackupSchedule,
   backedUpCondition,
   backupNowAnnotation,
-  placeOfRepository,
+  formatRepositoryLocation,
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
-import { listsOf } from "../contract/source-entries.ts";
-import { waitingClaim } from "../contract/waiting-claim.ts";
-import { keptObjects, keptSchedule } from "./kept-volumes.ts";
+import { toStatusLists } from "../contract/source-entries.ts";
+import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
+import { adjustKeptVolumesAndClaims, withoutPathRestore } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
   readonly nodes: readonly Node[];
@@ -71,8 +71,8 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   const nodes = objects.nodes.filter(({ metadata }) => isLost(metadata.name));
   const pods = objects.pods.filter((pod) => isLost(pod.spec.nodeName) && !isPodFinished(pod));
   // No controller would create these again.
-  const isAlone = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
-  const claimsOn = (volumes: readonly PersistentVolume[]) =>
+  const isUnmanagedPod = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
+  const claimsBoundTo = (volumes: readonly PersistentVolume[]) =>
     objects.claims.filter(
       (claim) => volumeOfClaim(claim, (name) => volumes.find(({ metadata }) => metadata.name === name)) !== undefined,
     );
@@ -84,28 +84,30 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
     ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
   );
   const kept = objects.volumes.filter((volume) => !volumes.includes(volume));
-  const waiting = claimsOn(volumes).filter((claim) => !isTemporaryClaim(claim));
-  const momentOf = (claim: PersistentVolumeClaim) =>
-    (groupBackupAsOf(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
+  const waiting = claimsBoundTo(volumes).filter((claim) => !isTemporaryClaim(claim));
+  const backupIdForClaim = (claim: PersistentVolumeClaim) =>
+    (findLastGroupBackup(fleet.backups, backup.id, objectKey(claim)) ?? backup).id;
   return {
     put: [
       ...pods
-        .filter(isAlone)
+        .filter(isUnmanagedPod)
         .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
-      ...waiting.map((claim) => waitingClaim(claim, { schedule: backup.schedule, backup: momentOf(claim) })),
-      ...keptObjects(kept, objects.claims),
-      ...objects.schedules.map((schedule) => restoredSchedule(keptSchedule(schedule), fleet)),
+      ...waiting.map((claim) =>
+        claimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
+      ),
+      ...adjustKeptVolumesAndClaims(kept, objects.claims),
+      ...objects.schedules.map((schedule) => restoredSchedule(withoutPathRestore(schedule), fleet)),
     ],
     remove: [
       ...nodes,
-      ...pods.filter((pod) => !isAlone(pod)),
+      ...pods.filter((pod) => !isUnmanagedPod(pod)),
       ...volumes,
-      ...claimsOn(volumes).filter(isTemporaryClaim),
+      ...claimsBoundTo(volumes).filter(isTemporaryClaim),
     ],
     lostBoards: nodes.map(({ metadata }) => metadata.name),
     waiting: waiting.map(objectKey),
-    copied: claimsOn(stranded.filter(isCopied)).map(objectKey),
-    byHand: claimsOn(byHand).map(objectKey),
+    copied: claimsBoundTo(stranded.filter(isCopied)).map(objectKey),
+    byHand: claimsBoundTo(byHand).map(objectKey),
   };
 }
 
@@ -137,10 +139,10 @@ function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSche
     status: {
       observedGeneration,
       request: schedule.metadata.annotations?.[backupNowAnnotation],
-      repository: placeOfRepository({ repository, board }),
+      repository: formatRepositoryLocation({ repository, board }),
       lastBackup: backup.id,
       lastBackupTime: time,
-      ...listsOf(new Map(backup.claims.map(({ claim, bytes }) => [claim, { time, bytes }]))),
+      ...toStatusLists(new Map(backup.claims.map(({ claim, bytes }) => [claim, { time, bytes }]))),
       conditions: [{ type: backedUpCondition, status: "True", reason: "Restored", message, lastTransitionTime: time }],
     },
   };

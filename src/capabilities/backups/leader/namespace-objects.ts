@@ -6,33 +6,34 @@ import { controllerOf } from "../../../api/meta/owner.ts";
 import { rankOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
-import { waitingClaim } from "../contract/waiting-claim.ts";
+import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
 
 /** Not restored: Jobs would run a second time, and the other kinds only record the fleet's activity. */
 const skippedKinds = ["Job", "Lease", "ImagePin", "RolloutState"];
 
 /** In the order of their creation, the Namespace first; none if the backup has no such namespace. */
-export function namespaceObjects(
+export function namespaceManifests(
   objects: readonly ApiObject[],
   namespace: string,
   request: RestoreRequest,
 ): ApiObject[] {
   return objects
     .filter((object) => (isNamespace(object) ? object.metadata.name : object.metadata.namespace) === namespace)
-    .filter(isRestored)
+    .filter(shouldRestore)
     .sort((one, other) => rankOf(one) - rankOf(other))
-    .map((object) => manifestOf(object, request));
+    .map((object) => toManifest(object, request));
 }
 
 /** Controllers create their objects again, but not the content of a Secret or a claim. */
-function isRestored(object: ApiObject): boolean {
+function shouldRestore(object: ApiObject): boolean {
   if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
   if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
   return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
 }
 
-function manifestOf(stored: ApiObject, request: RestoreRequest): ApiObject {
-  const object = isClaim(stored) && stored.spec.volumeName !== undefined ? waitingClaim(stored, request) : stored;
+function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
+  const object =
+    isClaim(stored) && stored.spec.volumeName !== undefined ? claimAwaitingRestore(stored, request) : stored;
   const { name, namespace, labels, annotations } = object.metadata;
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });

@@ -45,7 +45,7 @@ export function planRun(
   if (spec.suspend === true) return undefined;
   if (metadata.generation !== status.observedGeneration) return "all";
   const isDueSince = (ms: number) =>
-    ms > nowMs + hourMs || (timeAfter(spec, timeZone, ms) ?? Number.POSITIVE_INFINITY) <= nowMs;
+    ms > nowMs + hourMs || (nextScheduledMs(spec, timeZone, ms) ?? Number.POSITIVE_INFINITY) <= nowMs;
   if (failures !== undefined && !isDueSince(failures.lastMs)) {
     if (nowMs < failures.lastMs + Math.min(2 ** (failures.count - 1) * minuteMs, hourMs)) return undefined;
   }
@@ -56,7 +56,7 @@ export function planRun(
   if (condition?.reason === notPrunedReason) return "rest";
   if (condition?.reason !== claimsFailedReason) return "all";
   const sources = [...(status.claims ?? []), ...(status.hostPaths ?? [])];
-  return sources.some(({ reason }) => isRetried(reason)) ? "rest" : undefined;
+  return sources.some(({ reason }) => isRetriableFailure(reason)) ? "rest" : undefined;
 }
 
 export function isFailure(reason: string | undefined): boolean {
@@ -64,16 +64,16 @@ export function isFailure(reason: string | undefined): boolean {
 }
 
 /** Some failures are not retried before the next regular run, so that an application is not paused again and again. */
-export function isRetried(reason: string | undefined): boolean {
+export function isRetriableFailure(reason: string | undefined): boolean {
   return isFailure(reason) && reason !== "PauseTooLong";
 }
 
 /** A backup is too old when the next one is overdue by a whole interval, but by at least an hour and at most a day. */
-export function staleMs({ metadata, spec, status }: BackupSchedule, timeZone: TimeZone): number | undefined {
+export function backupStaleAtMs({ metadata, spec, status }: BackupSchedule, timeZone: TimeZone): number | undefined {
   const lastMs = parseTime(status.lastBackupTime ?? metadata.creationTimestamp ?? "");
-  const dueMs = lastMs === undefined ? undefined : timeAfter(spec, timeZone, lastMs);
+  const dueMs = lastMs === undefined ? undefined : nextScheduledMs(spec, timeZone, lastMs);
   if (dueMs === undefined || spec.suspend === true) return undefined;
-  const intervalMs = (timeAfter(spec, timeZone, dueMs) ?? dueMs) - dueMs;
+  const intervalMs = (nextScheduledMs(spec, timeZone, dueMs) ?? dueMs) - dueMs;
   return dueMs + Math.min(Math.max(intervalMs, hourMs), dayMs);
 }
 
@@ -84,7 +84,7 @@ export function isCheckDue({ spec, status }: BackupSchedule, scope: Scope, nowMs
   return scope === "all" && (hasFailed || Math.abs(nowMs - lastMs) >= spec.checkEveryDays * dayMs - hourMs);
 }
 
-function timeAfter({ schedule }: BackupScheduleSpec, timeZone: TimeZone, afterMs: number): number | undefined {
+function nextScheduledMs({ schedule }: BackupScheduleSpec, timeZone: TimeZone, afterMs: number): number | undefined {
   const parsed = parseCronSchedule(schedule);
   return typeof parsed === "string" ? undefined : nextTime(parsed, timeZone, afterMs);
 }

@@ -6,10 +6,10 @@ import { causesText } from "../../../api/validation/cause.ts";
 import type { OperationSources } from "../../../apiserver/api-plugin.ts";
 import { objectsOfNamespace } from "../../../apiserver/operations/snapshot-objects.ts";
 import { ApiClient } from "../../../client/api-client.ts";
-import { backupListRequestSchema, backupObjectsRequestSchema, backupsOf } from "../contract/backup-catalogue.ts";
+import { backupListRequestSchema, backupObjectsRequestSchema, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { namespaceObjects } from "./namespace-objects.ts";
+import { namespaceManifests } from "./namespace-objects.ts";
 import { RepositorySession } from "./repository-session.ts";
 
 /** The command waits 30 s for an answer. */
@@ -18,26 +18,26 @@ const answerMsMax = 28_000;
 
 /** Throws `ApiError`, as does `readBackupObjects`. */
 export function listBackups(sources: OperationSources, body: unknown) {
-  const { schedule } = parsed(backupListRequestSchema, body);
-  return inSession(sources, schedule, async (session) => {
+  const { schedule } = parseRequest(backupListRequestSchema, body);
+  return withRepositorySession(sources, schedule, async (session) => {
     const { snapshots, unreadable } = await session.list(listMsMax);
-    return { backups: backupsOf(snapshots), unreadable };
+    return { backups: parseBackups(snapshots), unreadable };
   });
 }
 
 export function readBackupObjects(sources: OperationSources, body: unknown) {
-  const request = parsed(backupObjectsRequestSchema, body);
+  const request = parseRequest(backupObjectsRequestSchema, body);
   const { schedule, backup, namespace } = request;
-  return inSession(sources, schedule, async (session) => {
+  return withRepositorySession(sources, schedule, async (session) => {
     const { result, output } = await session.runOnRepositoryBoard({ type: "readState", snapshot: backup });
     return {
       metadata: {},
-      items: namespaceObjects(objectsOfNamespace(Buffer.concat(output), result.keys, namespace), namespace, request),
+      items: namespaceManifests(objectsOfNamespace(Buffer.concat(output), result.keys, namespace), namespace, request),
     };
   });
 }
 
-async function inSession<T>(
+async function withRepositorySession<T>(
   { api, ...ports }: OperationSources,
   name: string,
   work: (session: RepositorySession) => Promise<T>,
@@ -59,7 +59,7 @@ async function inSession<T>(
   }
 }
 
-function parsed<T>(schema: z.ZodType<T>, body: unknown): T {
+function parseRequest<T>(schema: z.ZodType<T>, body: unknown): T {
   const result = parseBody(schema, body);
   if (!result.ok) throw ApiError.badRequest(`the request is malformed: ${causesText(result.causes)}`);
   return result.value;

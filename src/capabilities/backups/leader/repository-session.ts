@@ -9,8 +9,8 @@ import { destinationNamespace } from "../../monitoring/contract/destination.ts";
 import type { SnapshotList } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import { BackupError, type BackupJob, type JobOf, type JobResult, type Repository } from "../contract/backup-jobs.ts";
-import { type BackupSchedule, placeOfRepository } from "../contract/backup-schedule.ts";
-import { boardAway, runJob } from "./board-job.ts";
+import { type BackupSchedule, formatRepositoryLocation } from "../contract/backup-schedule.ts";
+import { boardOfflineError, runJob } from "./board-job.ts";
 import type { JobPorts } from "./ports.ts";
 
 type Order<Type extends BackupJob["type"]> = { readonly type: Type } & Omit<JobOf<Type>, "repository">;
@@ -43,7 +43,7 @@ export class RepositorySession implements Disposable {
     const bytesOf = (key: CredentialKey) =>
       Uint8Array.from(atob(ownValue(secret.data, key) ?? ""), (char) => char.charCodeAt(0));
     const credentials = readCredentials(address, bytesOf, (key) => `the key ${key} of ${where}`);
-    const repository = { address, place: placeOfRepository(schedule.spec), allowSystemDisk, credentials };
+    const repository = { address, place: formatRepositoryLocation(schedule.spec), allowSystemDisk, credentials };
     return new RepositorySession(
       await chooseRepositoryBoard(client, schedule, ports.node, signal),
       repository,
@@ -63,7 +63,7 @@ export class RepositorySession implements Disposable {
     order: Order<Type>,
     input: readonly Uint8Array[] = [],
   ) {
-    return (await this.#run(node, order, await this.#shared(), input)).result;
+    return (await this.#run(node, order, await this.#repositoryForOtherBoards(), input)).result;
   }
 
   async list(timeoutMs: number): Promise<SnapshotList> {
@@ -74,13 +74,13 @@ export class RepositorySession implements Disposable {
     this.#opened.dispose();
   }
 
-  async #shared(): Promise<Repository> {
+  async #repositoryForOtherBoards(): Promise<Repository> {
     const repository = this.#repository;
     if (!repository.address.startsWith("/")) return repository;
     if (this.#served === undefined) {
       const job = await runJob(this.#ports.boards, this.repositoryBoard, { type: "serve", repository }, this.#signal);
       this.#served = { ...repository, address: this.#opened.use(job).result.address };
-      void job.ended.then(() => this.#repositoryBoardLost.abort(boardAway(this.repositoryBoard)));
+      void job.ended.then(() => this.#repositoryBoardLost.abort(boardOfflineError(this.repositoryBoard)));
     }
     return this.#served;
   }

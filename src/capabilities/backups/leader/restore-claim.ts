@@ -5,7 +5,7 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { keepAside } from "../../volumes/contract/keep-aside.ts";
-import { backupsOf, claimAsOf, unreadableText } from "../contract/backup-catalogue.ts";
+import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
@@ -43,7 +43,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, 
     claim,
     volume: { metadata, spec },
   } = order;
-  const missing = (what: string) =>
+  const backupMissingError = (what: string) =>
     new BackupError(
       "BackupMissing",
       `${what}; to use the claim without that data, remove its annotation ${copyingAnnotation}`,
@@ -51,18 +51,19 @@ async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, 
   const board = metadata.labels?.[boardLabel];
   const path = spec.local?.path;
   if (board === undefined || path === undefined)
-    throw missing("its volume was created by hand, and cannot be restored");
+    throw backupMissingError("its volume was created by hand, and cannot be restored");
   const schedule = await client.find(backupScheduleResource, { name: order.schedule }, signal);
-  if (schedule === undefined) throw missing(`there is no BackupSchedule ${order.schedule}: create it`);
+  if (schedule === undefined) throw backupMissingError(`there is no BackupSchedule ${order.schedule}: create it`);
   using session = await RepositorySession.open(client, ports, schedule, signal);
   const list = await session.list(listMsMax);
-  const found = claimAsOf(backupsOf(list.snapshots), order.backup, claim);
+  const found = findLastClaimBackup(parseBackups(list.snapshots), order.backup, claim);
   // Does not fall back on an earlier backup if the requested one may only be unreadable.
-  const unreadable = found?.backup.id === order.backup ? undefined : unreadableText(list);
+  const unreadable = found?.backup.id === order.backup ? undefined : describeUnreadableSnapshots(list);
   if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
-  if (found === undefined) throw missing(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
+  if (found === undefined)
+    throw backupMissingError(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
   const { snapshot, bytes } = found.saved;
-  const aside = asideNumber(order.nowMs);
+  const aside = timestampNumber(order.nowMs);
   const { hadData } = await session.use(board, {
     type: "restoreClaim",
     volume: metadata.name,
@@ -77,6 +78,6 @@ async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, 
 }
 
 /** The time as a number that people can read: 20260102030405. */
-export function asideNumber(nowMs: number): number {
+export function timestampNumber(nowMs: number): number {
   return Number(formatTime(nowMs).replaceAll(/\D/g, ""));
 }

@@ -11,7 +11,12 @@ import { type Controller, done, type Outcome } from "../../../client/controller.
 import type { ControllerContext } from "../../../client/controller-context.ts";
 import { defineController, watch } from "../../../client/define-controller.ts";
 import { EventRecorder } from "../../../client/event-recorder.ts";
-import { restoredAnnotation, restoreFailureAnnotation, restoreOrder, restoreRequestOf } from "../contract/restoring.ts";
+import {
+  readRestoreRequest,
+  restoredAnnotation,
+  restoreFailureAnnotation,
+  restoreOrder,
+} from "../contract/restoring.ts";
 import { Cancellations } from "./cancellations.ts";
 import type { JobPorts } from "./ports.ts";
 
@@ -30,7 +35,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const claim = claims.cache.get(key);
     if (claim === undefined) return done;
-    const request = restoreRequestOf(claim);
+    const request = readRestoreRequest(claim);
     const volume = volumeOfClaim(claim, (name) => volumes.cache.get(name));
     if (request === undefined) {
       const hasLeftovers = Object.keys(noRequest).some((key) => claim.metadata.annotations?.[key] !== undefined);
@@ -70,7 +75,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
     await claims.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  function beginAgain(key: string): string[] {
+  function cancelAndRequeue(key: string): string[] {
     restores.cancel(key);
     return [key];
   }
@@ -80,7 +85,9 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
     concurrency: 2,
     watches: [
       watch(claims, (change) =>
-        change.type === "updated" && restoreKey(change.old) === restoreKey(change.object) ? [] : beginAgain(change.key),
+        change.type === "updated" && restoreKey(change.old) === restoreKey(change.object)
+          ? []
+          : cancelAndRequeue(change.key),
       ),
       watch(volumes, (change) => {
         const {
@@ -91,7 +98,7 @@ export function claimRestoreController(context: ControllerContext, ports: JobPor
           change.type === "updated" &&
           change.old.metadata.labels?.[boardLabel] === metadata.labels?.[boardLabel] &&
           change.old.spec.claimRef?.uid === claimRef?.uid;
-        return hasStayed || claimRef === undefined ? [] : beginAgain(`${claimRef.namespace}/${claimRef.name}`);
+        return hasStayed || claimRef === undefined ? [] : cancelAndRequeue(`${claimRef.namespace}/${claimRef.name}`);
       }),
     ],
     reconcile,

@@ -7,14 +7,14 @@ import { formatTime } from "../../../api/meta/time.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { isNotFound } from "../../../client/refusal.ts";
-import { backupsOf, savedIn, unreadableText } from "../contract/backup-catalogue.ts";
-import { BackupError, isBeforeGroupBackups } from "../contract/backup-jobs.ts";
+import { describeUnreadableSnapshots, findSavedClaim, parseBackups } from "../contract/backup-catalogue.ts";
+import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
-import { chosenRootOf, isWithin, pathKey, podsMounting } from "../contract/host-paths.ts";
+import { findBackupRoot, isWithin, pathKey, podsMounting } from "../contract/host-paths.ts";
 import type { PathRestoreRequest } from "../contract/path-restore.ts";
 import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
-import { asideNumber, type RestoreOutcome } from "./restore-claim.ts";
+import { type RestoreOutcome, timestampNumber } from "./restore-claim.ts";
 
 export interface PathRestore extends PathRestoreRequest {
   readonly schedule: BackupSchedule;
@@ -44,42 +44,43 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
   const { schedule, board, to } = order;
   const { spec } = schedule;
   const node = await client.find(nodeResource, { name: to }, signal);
-  if (node !== undefined && isBeforeGroupBackups(node))
+  if (node !== undefined && isTooOldForGroupBackups(node))
     throw new BackupError("BoardTooOld", `board ${to} has a release that restores no paths: run \`bramble upgrade\``);
   using session = await RepositorySession.open(client, ports, schedule, signal);
   const list = await session.list(listMsMax);
-  const backup = backupsOf(list.snapshots).find(({ id }) => id === order.backup);
-  const missing = (key: string) =>
+  const backup = parseBackups(list.snapshots).find(({ id }) => id === order.backup);
+  const backupMissingError = (key: string) =>
     new BackupError(
       "BackupMissing",
-      unreadableText(list) ?? `the backup ${order.backup} does not have ${key}: see \`bramble backup list\``,
+      describeUnreadableSnapshots(list) ??
+        `the backup ${order.backup} does not have ${key}: see \`bramble backup list\``,
     );
-  const users = await usersOn(client, to, signal);
+  const findPodsMounting = await loadPodFinder(client, to, signal);
   const paths = order.paths.map((path) => {
-    const saved = backup && savedIn(backup, pathKey({ board, path }));
-    if (saved === undefined) throw missing(pathKey({ board, path }));
+    const saved = backup && findSavedClaim(backup, pathKey({ board, path }));
+    if (saved === undefined) throw backupMissingError(pathKey({ board, path }));
     if (to === spec.board && isWithin(spec.repository, path))
       throw new BackupError("HasRepository", `the repository lies in ${path}: move it first`);
     // A pod that mounts a parent could swap in a symbolic link during the restore, and so redirect the data.
-    const [above] = users((mounted) => mounted !== path && isWithin(path, mounted));
+    const [above] = findPodsMounting((mounted) => mounted !== path && isWithin(path, mounted));
     if (above !== undefined)
       throw new BackupError(
         "PathInUse",
         `the pod ${objectKey(above)} mounts a directory above ${path}: stop its workload, or restore that directory`,
       );
-    const isUsed = users((mounted) => isWithin(mounted, path)).length > 0;
-    const root = chosenRootOf(spec, { board: to, path }) ?? chosenRootOf(spec, { board, path }) ?? "/";
+    const isUsed = findPodsMounting((mounted) => isWithin(mounted, path)).length > 0;
+    const root = findBackupRoot(spec, { board: to, path }) ?? findBackupRoot(spec, { board, path }) ?? "/";
     return { path, root, snapshot: saved.snapshot, bytes: saved.bytes, isUsed };
   });
-  const { asides } = await session.use(to, { type: "restorePaths", paths, aside: asideNumber(order.nowMs) });
+  const { asides } = await session.use(to, { type: "restorePaths", paths, aside: timestampNumber(order.nowMs) });
   const text = `${order.paths.join(", ")} on ${to} has the data of ${formatTime(backup?.timeMs ?? 0)}, from the backup ${order.backup}`;
   return asides.length === 0 ? text : `${text}; the former data is in ${asides.join(", ")}`;
 }
 
 /** The running containers still mount the former directories, which were renamed. */
 async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal: AbortSignal): Promise<void> {
-  const users = await usersOn(client, to, signal);
-  for (const { metadata } of users((mounted) => paths.some((path) => isWithin(mounted, path)))) {
+  const findPodsMounting = await loadPodFinder(client, to, signal);
+  for (const { metadata } of findPodsMounting((mounted) => paths.some((path) => isWithin(mounted, path)))) {
     await client.delete(podResource, metadata, {}, signal).catch((thrown: unknown) => {
       if (!isNotFound(thrown)) throw thrown;
     });
@@ -87,7 +88,7 @@ async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal
 }
 
 /** Returns a function that searches the board's current pods. */
-async function usersOn(client: ApiClient, board: string, signal: AbortSignal) {
+async function loadPodFinder(client: ApiClient, board: string, signal: AbortSignal) {
   const { items: pods } = await client.list(podResource, { fieldSelector: `spec.nodeName=${board}` }, signal);
   const { items: volumes } = await client.list(persistentVolumeResource, {}, signal);
   return (matches: (mounted: string) => boolean) => podsMounting(board, matches, pods, volumes);

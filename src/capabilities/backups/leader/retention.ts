@@ -4,11 +4,11 @@ import type { TimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import {
   type Backup,
   type BackupOwner,
-  backupsOf,
-  claimAsOf,
-  holdsAll,
+  containsAllClaims,
+  findLastClaimBackup,
   isOwnedBy,
   ownerTag,
+  parseBackups,
   type SnapshotList,
   shortId,
 } from "../contract/backup-catalogue.ts";
@@ -38,21 +38,21 @@ const dayMs = 86_400_000;
 export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, retention: Retention): string[] {
   if (unreadable !== undefined && unreadable.length > 0) return [];
   const { owner, claims, awaited, nowMs } = retention;
-  const all = backupsOf(snapshots);
+  const all = parseBackups(snapshots);
   const own = all.filter(isOwnedBy(owner));
   const doubted = backupsWithSuspectTime(own, nowMs);
   const past = own.filter((backup) => !doubted.includes(backup));
   const groups = new Map(own.flatMap(({ groups = [] }) => groups).map((group) => [group.join(), group]));
   const chosenGroups = Array.from(groups.values(), (group) => group.filter((key) => claims.includes(key)));
   const histories = [...claims.map((claim) => [claim]), ...chosenGroups].map((keys) =>
-    past.filter((backup) => holdsAll(backup, keys)),
+    past.filter((backup) => containsAllClaims(backup, keys)),
   );
   const kept = [
     ...doubted,
     ...own.filter(({ id }) => retention.pinned.includes(id)),
     ...[past, ...histories].flatMap((history) => backupsToKeep(history, retention)),
     ...own.filter(({ id }) => awaited.some(({ backup }) => backup === id)),
-    ...awaited.flatMap(({ backup, claim }) => claimAsOf(all, backup, claim)?.backup ?? []),
+    ...awaited.flatMap(({ backup, claim }) => findLastClaimBackup(all, backup, claim)?.backup ?? []),
   ];
   const needed = new Set(kept.flatMap(({ id, claims }) => [id, ...claims.map(({ snapshot }) => snapshot)]));
   // All snapshots of a run have the run's time. In a partial list, a run may only seem to have no backup.

@@ -2,24 +2,24 @@
 
 import { BackupError } from "../contract/backup-jobs.ts";
 import { parsePathKey } from "../contract/host-paths.ts";
-import { type Entries, sourceText } from "../contract/source-entries.ts";
+import { describeClaimOrPath, type Entries } from "../contract/source-entries.ts";
 import { claimsFailedReason, isFailure } from "./plan.ts";
 
-export function failedSources(entries: Entries): BackupError | undefined {
+export function summarizeSaveFailures(entries: Entries): BackupError | undefined {
   const [first, ...others] = Array.from(entries).filter(([, { reason }]) => isFailure(reason));
   if (first === undefined) return undefined;
   const [key, { message }] = first;
   const more = others.length === 0 ? "" : ` (the schedule's status has ${others.length} more)`;
-  return new BackupError(claimsFailedReason, `${sourceText(key)} was not saved${more}: ${message}`);
+  return new BackupError(claimsFailedReason, `${describeClaimOrPath(key)} was not saved${more}: ${message}`);
 }
 
-export function successText(entries: Entries): string {
+export function describeSuccessfulRun(entries: Entries): string {
   const left = Array.from(entries).filter(([, { reason }]) => reason !== undefined);
   const saved = Array.from(entries).filter(([, { reason }]) => reason === undefined);
   const paths = saved.filter(([key]) => parsePathKey(key) !== undefined).length;
-  const claims = counted(saved.length - paths, "claim");
+  const claims = formatCount(saved.length - paths, "claim");
   const parts = [
-    `the fleet's state${paths === 0 ? ` and ${claims}` : `, ${claims} and ${counted(paths, "path")}`} are saved`,
+    `the fleet's state${paths === 0 ? ` and ${claims}` : `, ${claims} and ${formatCount(paths, "path")}`} are saved`,
   ];
   const [first] = left;
   if (first !== undefined)
@@ -33,6 +33,6 @@ export function successText(entries: Entries): string {
   return parts.join("; ");
 }
 
-function counted(count: number, noun: string): string {
+function formatCount(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -6,11 +6,11 @@ import type { SavedClaim } from "../contract/backup-catalogue.ts";
 import { BackupError, type GroupMember, type JobResult, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { isWithin } from "../contract/host-paths.ts";
-import { restoreRequestOf } from "../contract/restoring.ts";
-import { originOf } from "./former-data.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
+import { claimDataId } from "./former-data.ts";
 import { byHandReason, restoringReason } from "./plan.ts";
 import type { RepositorySession } from "./repository-session.ts";
-import { type ClaimSource, nameOf, type PathSource, type Source } from "./sources.ts";
+import { type ClaimSource, namespacedClaimName, type PathSource, type Source } from "./sources.ts";
 
 export interface SourceSave {
   readonly source: Source;
@@ -39,7 +39,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
   const outcomes = new Map<string, SaveOutcome>();
   const ready: { readonly source: Source; readonly member: GroupMember }[] = [];
   for (const each of order.members) {
-    const member = memberOf(each, order);
+    const member = toGroupMember(each, order);
     if (member instanceof BackupError) outcomes.set(each.source.key, member);
     else ready.push({ source: each.source, member });
   }
@@ -48,13 +48,13 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
     const board = batch[0]?.source.board;
     if (board === undefined) continue;
     const members = batch.map(({ member }) => member);
-    const result = await runSave(session, board, members, order);
+    const result = await runSaveJob(session, board, members, order);
     for (const [index, { source }] of batch.entries()) {
       const outcome = result.members[index];
-      if (outcome?.type === "failed") outcomes.set(source.key, withRemedy(source, outcome));
+      if (outcome?.type === "failed") outcomes.set(source.key, errorWithAdvice(source, outcome));
       if (outcome?.type !== "saved") continue;
       const { snapshot, files, bytes } = outcome;
-      const origin = source.type === "claim" ? originOf(source.claim) : outcome.origin;
+      const origin = source.type === "claim" ? claimDataId(source.claim) : outcome.origin;
       outcomes.set(source.key, {
         saved: { claim: source.key, snapshot, files, bytes, origin },
         pausedMs: result.pausedMs,
@@ -65,7 +65,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
 }
 
 /** A single claim uses the job type that every release supports. */
-async function runSave(
+async function runSaveJob(
   session: RepositorySession,
   board: string,
   members: GroupMember[],
@@ -85,18 +85,18 @@ async function runSave(
   }
 }
 
-function memberOf({ source, parent, hadFiles, labels }: SourceSave, order: GroupSave): GroupMember | BackupError {
-  const target = source.type === "claim" ? claimTarget(source) : pathTarget(source, order);
+function toGroupMember({ source, parent, hadFiles, labels }: SourceSave, order: GroupSave): GroupMember | BackupError {
+  const target = source.type === "claim" ? claimJobFields(source) : pathJobFields(source, order);
   if (target instanceof BackupError) return target;
   const isEmptyAllowed =
     source.type === "claim" ? copySettingsOf(source.claim, undefined).mayBeEmpty : order.allowsEmptyPaths;
   return { ...target, labels, parent: parent ?? null, mayBeEmpty: !hadFiles || isEmptyAllowed };
 }
 
-function claimTarget(source: ClaimSource) {
+function claimJobFields(source: ClaimSource) {
   const { claim, volume, board } = source;
   const copying = claim.metadata.annotations?.[copyingAnnotation];
-  if (restoreRequestOf(claim) !== undefined)
+  if (readRestoreRequest(claim) !== undefined)
     return new BackupError(restoringReason, "it waits for its data from a backup");
   if (copying !== undefined)
     return new BackupError("ClaimBusy", `it is being copied (${copying}): wait for the end of that`);
@@ -111,10 +111,10 @@ function claimTarget(source: ClaimSource) {
       byHandReason,
       "its volume was created by hand: add its directory to the schedule's spec.hostPaths, or save its data yourself",
     );
-  return { type: "claim" as const, claim: nameOf(source), volume: volume.metadata.name, path };
+  return { type: "claim" as const, claim: namespacedClaimName(source), volume: volume.metadata.name, path };
 }
 
-function pathTarget({ board, path, root, claim }: PathSource, { spec, isOlderBoard }: GroupSave) {
+function pathJobFields({ board, path, root, claim }: PathSource, { spec, isOlderBoard }: GroupSave) {
   if (isOlderBoard)
     return new BackupError("BoardTooOld", `board ${board} has a release that saves no paths: run \`bramble upgrade\``);
   if (board === spec.board && isWithin(spec.repository, path))
@@ -122,10 +122,10 @@ function pathTarget({ board, path, root, claim }: PathSource, { spec, isOlderBoa
   return { type: "path" as const, path, root, claim };
 }
 
-function withRemedy(source: Source, { reason, message }: Pick<BackupError, "reason" | "message">): BackupError {
+function errorWithAdvice(source: Source, { reason, message }: Pick<BackupError, "reason" | "message">): BackupError {
   if (reason !== "VolumeEmpty" && reason !== "PathMissing") return new BackupError(reason, message);
   if (source.type === "claim") {
-    const { name, namespace } = nameOf(source);
+    const { name, namespace } = namespacedClaimName(source);
     const remedy = `restore it with \`bramble backup restore claim ${name} -n ${namespace}\`, or annotate it with ${copyEmptyAnnotation}=true`;
     return new BackupError(reason, `${message}: ${remedy}`);
   }

@@ -20,7 +20,7 @@ import {
   backupScheduleResource,
 } from "../contract/backup-schedule.ts";
 import { Cancellations } from "./cancellations.ts";
-import { type Failures, planRun, type Scope, staleMs } from "./plan.ts";
+import { backupStaleAtMs, type Failures, planRun, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
 
 type Status = BackupSchedule["status"];
@@ -43,21 +43,25 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   const failures = new Map<string, Failures>();
   const runs = new Cancellations();
   const ledSinceMs = clock.monotonicMs();
-  const zoneOf = ({ spec }: BackupSchedule) => ports.timeZones(spec.timeZone ?? "UTC");
+  const scheduleTimeZone = ({ spec }: BackupSchedule) => ports.timeZones(spec.timeZone ?? "UTC");
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const schedule = schedules.cache.get(name);
     if (schedule === undefined) return done;
     const shownMs = ports.timeMs();
     const nowMs = shownMs !== undefined && shownMs >= earliestMs ? shownMs : undefined;
-    const scope = nowMs === undefined ? undefined : planRun(schedule, failures.get(name), nowMs, zoneOf(schedule));
+    const scope =
+      nowMs === undefined ? undefined : planRun(schedule, failures.get(name), nowMs, scheduleTimeZone(schedule));
     if (nowMs !== undefined && scope !== undefined)
       await runs.run(name, signal, (ended) => run(schedule, scope, nowMs, ended));
     else {
       const lacksTime = nowMs === undefined && clock.monotonicMs() - ledSinceMs > clockMsMax;
-      await write(
+      await writeStatus(
         schedule,
-        { ...(lacksTime ? withoutClock(schedule.status, clock.nowMs()) : schedule.status), running: undefined },
+        {
+          ...(lacksTime ? withClockNotSetCondition(schedule.status, clock.nowMs()) : schedule.status),
+          running: undefined,
+        },
         signal,
       );
     }
@@ -67,14 +71,14 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   async function run(schedule: BackupSchedule, scope: Scope, nowMs: number, signal: AbortSignal): Promise<void> {
     const { name, generation, annotations } = schedule.metadata;
     const { BackupRun } = await import("./backup-run.ts");
-    const report = (status: Status) => write(schedule, status, signal);
+    const report = (status: Status) => writeStatus(schedule, status, signal);
     const caches = { claims: claims.cache, volumes: volumes.cache, pods: pods.cache, nodes: nodes.cache };
     const runContext = {
       ...caches,
       client,
       clock,
       ports,
-      timeZone: zoneOf(schedule),
+      timeZone: scheduleTimeZone(schedule),
       report,
       signal,
       current: () => schedules.cache.get(name),
@@ -90,9 +94,9 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     recorder.record(schedule, { type: isSaved === "True" ? "Normal" : "Warning", reason, message });
   }
 
-  async function write(schedule: BackupSchedule, wanted: Status, signal: AbortSignal): Promise<void> {
+  async function writeStatus(schedule: BackupSchedule, wanted: Status, signal: AbortSignal): Promise<void> {
     const { name, uid } = schedule.metadata;
-    const fromMs = staleMs({ ...schedule, status: wanted }, zoneOf(schedule));
+    const fromMs = backupStaleAtMs({ ...schedule, status: wanted }, scheduleTimeZone(schedule));
     const status = Object.entries({ ...wanted, staleTime: fromMs === undefined ? undefined : formatTime(fromMs) });
     const present = Object.fromEntries(status.filter(([, value]) => value !== undefined));
     if (sameJson(present, schedules.cache.get(name)?.status)) return;
@@ -148,7 +152,7 @@ function waitsForBoard({ status }: BackupSchedule): boolean {
   );
 }
 
-function withoutClock(status: Status, nowMs: number): Status {
+function withClockNotSetCondition(status: Status, nowMs: number): Status {
   const message =
     "no backup is made while the clock may be wrong: connect the boards to a time server, or set the clock with date -s";
   const condition = { type: backedUpCondition, status: "False" as const, reason: "ClockNotSet", message };

@@ -9,9 +9,15 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { type ClaimName, claimGroups } from "../../volumes/contract/claim-groups.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
-import { isChosen } from "../contract/claim-backup.ts";
-import { type BoardPath, chosenRootOf, manualVolumePathsOf, pathKey, writtenPathsOf } from "../contract/host-paths.ts";
-import { restoreRequestOf } from "../contract/restoring.ts";
+import { isSelectedForBackup } from "../contract/claim-backup.ts";
+import {
+  type BoardPath,
+  findBackupRoot,
+  manualVolumePathsOf,
+  pathKey,
+  writableHostPaths,
+} from "../contract/host-paths.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
 
 export interface ClaimSource {
   readonly type: "claim";
@@ -41,32 +47,32 @@ export interface FleetObjects {
 /** Each group is on one board. A board's groups follow each other, so that they share restic's cache. */
 export function groupsToSave(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
   const { pods } = objects;
-  const [claims, paths] = sourcesOf(spec, objects);
-  let groups: Source[][] = [...claimGroups(claims, nameOf, pods), ...paths.map((path) => [path])];
+  const [claims, paths] = selectClaimsAndPaths(spec, objects);
+  let groups: Source[][] = [...claimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
   // A path joins the groups of the pods that use it.
   for (const pod of paths.length === 0 ? [] : pods) {
     const uses = keysUsedBy(pod);
-    const used = groups.filter((group) => group.some((source) => namesOf(source).some((name) => uses.has(name))));
+    const used = groups.filter((group) => group.some((source) => sourceKeys(source).some((name) => uses.has(name))));
     if (used.length > 1) groups = [...groups.filter((group) => !used.includes(group)), used.flat()];
   }
-  const placeOf = ([first]: readonly Source[]) => `${first?.board ?? ""} ${first?.key}`;
+  const groupSortKey = ([first]: readonly Source[]) => `${first?.board ?? ""} ${first?.key}`;
   return groups
     .flatMap((group) => Array.from(Map.groupBy(group, ({ board }) => board).values()))
     .map((group) => group.toSorted((one, other) => (one.key < other.key ? -1 : 1)))
-    .sort((one, other) => (placeOf(one) < placeOf(other) ? -1 : 1));
+    .sort((one, other) => (groupSortKey(one) < groupSortKey(other) ? -1 : 1));
 }
 
-function sourcesOf(
+function selectClaimsAndPaths(
   spec: BackupScheduleSpec,
   { claims, volumeNamed, pods }: FleetObjects,
 ): [ClaimSource[], PathSource[]] {
   const chosen = (place: BoardPath): PathSource[] => {
-    const root = chosenRootOf(spec, place);
+    const root = findBackupRoot(spec, place);
     return root === undefined ? [] : [{ type: "path", key: pathKey(place), ...place, root }];
   };
   const paths = new Map(
     pods
-      .flatMap(writtenPathsOf)
+      .flatMap(writableHostPaths)
       .flatMap(chosen)
       .map((source) => [source.key, source]),
   );
@@ -74,29 +80,29 @@ function sourcesOf(
   for (const claim of claims) {
     const volume = volumeOfClaim(claim, volumeNamed);
     const handMade = volume === undefined ? [] : manualVolumePathsOf(volume, pods).flatMap(chosen);
-    for (const source of handMade) paths.set(source.key, { ...source, claim: nameOf({ claim }) });
-    if (handMade.length === 0 && isChosen(spec, claim)) own.push(...claimSources(claim, volumeNamed));
+    for (const source of handMade) paths.set(source.key, { ...source, claim: namespacedClaimName({ claim }) });
+    if (handMade.length === 0 && isSelectedForBackup(spec, claim)) own.push(...claimSources(claim, volumeNamed));
   }
   return [own, Array.from(paths.values())];
 }
 
-/** Empty for a claim that has never had data. */
+/** Returns the claim as a backup source, or nothing if it has never had data. */
 export function claimSources(claim: PersistentVolumeClaim, volumeNamed: FleetObjects["volumeNamed"]): ClaimSource[] {
-  if (claim.spec.volumeName === undefined && restoreRequestOf(claim) === undefined) return [];
+  if (claim.spec.volumeName === undefined && readRestoreRequest(claim) === undefined) return [];
   const volume = volumeOfClaim(claim, volumeNamed);
   return [{ type: "claim", key: objectKey(claim), board: volume?.metadata.labels?.[boardLabel], claim, volume }];
 }
 
-export function nameOf({ claim: { metadata } }: Pick<ClaimSource, "claim">): ClaimName {
+export function namespacedClaimName({ claim: { metadata } }: Pick<ClaimSource, "claim">): ClaimName {
   return { namespace: metadata.namespace ?? "", name: metadata.name };
 }
 
 function keysUsedBy(pod: Pod): ReadonlySet<string> {
   const claims = claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace}/${name}`);
-  return new Set([...claims, ...writtenPathsOf(pod).map(pathKey)]);
+  return new Set([...claims, ...writableHostPaths(pod).map(pathKey)]);
 }
 
-function namesOf(source: Source): string[] {
+function sourceKeys(source: Source): string[] {
   const claim = source.type === "path" ? source.claim : undefined;
   return claim === undefined ? [source.key] : [source.key, objectKey({ metadata: claim })];
 }

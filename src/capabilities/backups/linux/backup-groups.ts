@@ -6,9 +6,9 @@ import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { HeldData, VolumeAccess } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
-import { isWithin, writtenPathOf } from "../contract/host-paths.ts";
-import { existingDirectoryOf } from "./backup-volumes.ts";
-import { clearIncoming, findPath, incomingPlace, replacePath } from "./restic/board-paths.ts";
+import { isWithin, writableHostPath } from "../contract/host-paths.ts";
+import { requireVolumeDirectory } from "./backup-volumes.ts";
+import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";
 import type { Restic } from "./restic/restic.ts";
 import { saveVolumes } from "./restic/save-volume.ts";
@@ -28,20 +28,20 @@ export async function saveGroup(
   const ready = [];
   for (const [index, member] of job.members.entries()) {
     try {
-      ready.push({ ...member, ...(await locate(member, volumes)), index });
+      ready.push({ ...member, ...(await findMemberDirectory(member, volumes)), index });
     } catch (thrown) {
-      members[index] = failed(thrown);
+      members[index] = toFailedOutcome(thrown);
     }
   }
   if (job.needsAll && ready.length < members.length) return { members, pausedMs: 0 };
-  const held = ready.flatMap(dataToHold);
+  const held = ready.flatMap(writersToPause);
   const { outcomes, pausedMs } = await saveVolumes(restic, ready, {
     ...job,
     holdStill: (lastPass) => volumes.holdStill(held, lastPass),
   });
   for (const [volume, outcome] of outcomes)
     members[volume.index] =
-      outcome instanceof BackupError ? failed(outcome) : { type: "saved", ...outcome, origin: volume.origin };
+      outcome instanceof BackupError ? toFailedOutcome(outcome) : { type: "saved", ...outcome, origin: volume.origin };
   return { members, pausedMs };
 }
 
@@ -56,60 +56,60 @@ export function restorePaths(
     await using clearing = new AsyncDisposableStack();
     const arrived = [];
     for (const chosen of job.paths) {
-      const found = await findPath(chosen);
+      const found = await inspectPath(chosen);
       if (found.type === "mountPoint" && chosen.isUsed)
         throw new BackupError(
           "PathInUse",
           `${chosen.path} is a mount point, which cannot be exchanged under running pods: stop the workloads that use it, then run this again`,
         );
-      const place = incomingPlace(found);
+      const place = stagingDirectory(found);
       // The path may belong on a disk that is not mounted.
       if (!(await isThere(dirname(place))))
         throw new BackupError(
           "DiskMissing",
           `${dirname(place)} does not exist on the board: mount the disk, or create it`,
         );
-      await clearIncoming(found);
+      await removeStagingDirectory(found);
       const shortage = await directories.makeSpace(dirname(place), chosen.bytes);
       if (shortage !== undefined) throw new BackupError("DiskFull", shortage);
       await mkdir(place, 0o700);
-      clearing.defer(() => clearIncoming(found));
+      clearing.defer(() => removeStagingDirectory(found));
       arrived.push({ chosen, fetched: await fetchVolume(restic, chosen.snapshot, place, { mayBeFile: true }) });
     }
     signal.throwIfAborted();
     const asides: string[] = [];
     for (const { chosen, fetched } of arrived) {
       // Again, because a pod may have created the path meanwhile.
-      const aside = await replacePath(await findPath(chosen), fetched, job.aside);
+      const aside = await replacePath(await inspectPath(chosen), fetched, job.aside);
       if (aside !== undefined) asides.push(aside);
     }
     return { asides };
   });
 }
 
-async function locate(
+async function findMemberDirectory(
   member: GroupMember,
   volumes: VolumeAccess,
 ): Promise<{ directory: string; origin?: string | undefined }> {
-  if (member.type === "claim") return { directory: await existingDirectoryOf(member, volumes) };
-  const { real, type, origin } = await findPath(member);
+  if (member.type === "claim") return { directory: await requireVolumeDirectory(member, volumes) };
+  const { real, type, origin } = await inspectPath(member);
   if (type === "missing") throw new BackupError("PathMissing", "it does not exist");
   return { directory: real, origin };
 }
 
-function dataToHold({ type, path, claim }: GroupMember): HeldData[] {
+function writersToPause({ type, path, claim }: GroupMember): HeldData[] {
   return [...(type === "path" ? [hostPathsOverlapping(path)] : []), ...(claim === undefined ? [] : [claim])];
 }
 
 /** Selects the `hostPath` volumes through which a pod may write to the path. */
 function hostPathsOverlapping(path: string): HeldData {
   return (pod, volume) => {
-    const written = writtenPathOf(pod, volume);
+    const written = writableHostPath(pod, volume);
     return written !== undefined && (isWithin(written, path) || isWithin(path, written));
   };
 }
 
-function failed(thrown: unknown): MemberOutcome {
+function toFailedOutcome(thrown: unknown): MemberOutcome {
   if (thrown instanceof BackupError) return { type: "failed", reason: thrown.reason, message: thrown.message };
   return { type: "failed", reason: "BoardFailed", message: withDiskRemedy(thrown) };
 }

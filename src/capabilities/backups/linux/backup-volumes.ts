@@ -25,16 +25,16 @@ export async function saveClaim(
   job: JobOf<"saveClaim">,
   volumes: VolumeAccess,
 ): Promise<JobResult<"saveClaim">> {
-  const directory = await existingDirectoryOf(job, volumes);
+  const directory = await requireVolumeDirectory(job, volumes);
   return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
 }
 
 /** Throws `BackupError`. */
-export async function existingDirectoryOf(
+export async function requireVolumeDirectory(
   job: Pick<JobOf<"saveClaim">, "claim" | "volume" | "path">,
   volumes: VolumeAccess,
 ): Promise<string> {
-  const directory = await directoryOf(job, volumes);
+  const directory = await resolveVolumeDirectory(job, volumes);
   if (!(await isThere(directory)))
     throw new BackupError(
       "VolumeMissing",
@@ -50,7 +50,7 @@ export async function restoreClaim(
   { node, volumes }: { readonly node: string; readonly volumes: VolumeAccess },
   signal: AbortSignal,
 ): Promise<JobResult<"restoreClaim">> {
-  const directory = await directoryOf(job, volumes);
+  const directory = await resolveVolumeDirectory(job, volumes);
   const { directories } = volumes;
   const place = besides(directory, incomingPrefix);
   return restores.run(directory, async () => {
@@ -61,7 +61,7 @@ export async function restoreClaim(
     try {
       const fetched = await fetchVolume(restic, job.snapshot, place);
       // A volume without a directory is mounted nowhere, although pods may wait for it.
-      if (await isThere(directory)) await untilUnused(job.volume, volumes, signal);
+      if (await isThere(directory)) await waitUntilUnused(job.volume, volumes, signal);
       signal.throwIfAborted();
       const hadData = (await isThere(directory)) && (await readdir(directory)).length > 0;
       const aside = asideName(directory, { board: node, epoch: job.aside });
@@ -73,7 +73,7 @@ export async function restoreClaim(
   });
 }
 
-async function directoryOf(place: VolumePlace, { directories }: VolumeAccess): Promise<string> {
+async function resolveVolumeDirectory(place: VolumePlace, { directories }: VolumeAccess): Promise<string> {
   const directory = directories.directoryOf(place);
   if (directory === undefined)
     throw new BackupError("CreatedByHand", "its volume was created by hand: copy its data yourself");
@@ -82,7 +82,7 @@ async function directoryOf(place: VolumePlace, { directories }: VolumeAccess): P
   return directory;
 }
 
-async function untilUnused(volume: string, volumes: VolumeAccess, signal: AbortSignal): Promise<void> {
+async function waitUntilUnused(volume: string, volumes: VolumeAccess, signal: AbortSignal): Promise<void> {
   for (let waitedMs = 0; volumes.isUsed(volume); waitedMs += checkMs) {
     if (waitedMs >= endingMsMax) throw new BackupError("VolumeInUse", "a pod still uses its volume: delete the pod");
     await pause(checkMs, undefined, { signal });

@@ -6,7 +6,7 @@ import type { Leader } from "../../../platform/board/leader.ts";
 import { bramble } from "../../../platform/host/release.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
-import { restoreRequestOf } from "../contract/restoring.ts";
+import { readRestoreRequest } from "../contract/restoring.ts";
 import { pathRestoreController } from "../leader/path-restore-controller.ts";
 import type { BackupPorts } from "../leader/ports.ts";
 import { claimRestoreController } from "../leader/restore-controller.ts";
@@ -20,7 +20,7 @@ export function backupsLeader(leader: Leader): ControllerExtension & SchedulerEx
       claimRestoreController(leader, ports),
       pathRestoreController(leader, ports),
     ],
-    scheduling: { isFilledOnBoard: (claim) => restoreRequestOf(claim) !== undefined },
+    scheduling: { isFilledOnBoard: (claim) => readRestoreRequest(claim) !== undefined },
   };
 }
 

@@ -4,7 +4,7 @@ import type { RestoreFleet } from "../../../platform/host/state-source.ts";
 import type { ClaimOperations } from "../../volumes/contract/claim-operations.ts";
 import type { BackupActions } from "../cli/backup-actions.ts";
 import { addBackupCommands } from "../cli/backup-commands.ts";
-import { warnOfPaths } from "../cli/warn-of-paths.ts";
+import { warnOfHostPaths } from "../cli/warn-of-paths.ts";
 
 export function backupCommands(
   claimsOf: (session: ObjectSession) => ClaimOperations,
@@ -18,7 +18,7 @@ export function backupCommands(
     },
     extend: (actions, io) => ({
       commands: { afterSnapshot: (program) => addBackupCommands(program, actions, io, claimsOf) },
-      beforeDrain: { run: warnOfPaths },
+      beforeDrain: { run: warnOfHostPaths },
     }),
   };
 }

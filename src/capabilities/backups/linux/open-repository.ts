@@ -3,7 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { RepositoryOptions } from "../cli/backup-actions.ts";
-import { type BackupList, backupsOf } from "../contract/backup-catalogue.ts";
+import { type BackupList, parseBackups } from "../contract/backup-catalogue.ts";
 import { type CredentialKey, readCredentials } from "../contract/backup-credentials.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
 import { Restic } from "./restic/restic.ts";
@@ -19,10 +19,10 @@ const variables: Partial<Record<CredentialKey, string>> = {
 export async function openRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Restic> {
   const { repository: address, passwordFile, sshKey, knownHosts, caFile } = options;
   const files: Partial<Record<CredentialKey, { flag: string; bytes: Uint8Array | undefined }>> = {
-    password: await fileOf("--password-file", passwordFile),
-    "ssh-privatekey": await fileOf("--ssh-key", sshKey),
-    known_hosts: await fileOf("--known-hosts", knownHosts),
-    "ca.crt": await fileOf("--ca-file", caFile),
+    password: await readCredentialFile("--password-file", passwordFile),
+    "ssh-privatekey": await readCredentialFile("--ssh-key", sshKey),
+    known_hosts: await readCredentialFile("--known-hosts", knownHosts),
+    "ca.crt": await readCredentialFile("--ca-file", caFile),
   };
   const credentials = readCredentials(
     address,
@@ -35,10 +35,10 @@ export async function openRepository(options: RepositoryOptions, signal: AbortSi
 export async function listRepository(options: RepositoryOptions, signal: AbortSignal): Promise<BackupList> {
   await using restic = await openRepository(options, signal);
   const { snapshots, unreadable } = await listSnapshots(restic);
-  return { backups: backupsOf(snapshots), unreadable };
+  return { backups: parseBackups(snapshots), unreadable };
 }
 
-async function fileOf(flag: string, path: string | undefined) {
+async function readCredentialFile(flag: string, path: string | undefined) {
   try {
     return { flag, bytes: path === undefined ? undefined : await readFile(path) };
   } catch (cause) {

@@ -17,14 +17,19 @@ import type { RestoreFleet } from "../../../platform/host/state-source.ts";
 import type { Mutation, StoreReader } from "../../../store/types.ts";
 import { destinationNamespace } from "../../monitoring/contract/destination.ts";
 import type { BackupRestoreOptions, FleetFromBackup } from "../cli/backup-actions.ts";
-import { backupsOf, chooseBackup, groupBackupAsOf, unreadableText } from "../contract/backup-catalogue.ts";
+import {
+  chooseBackup,
+  describeUnreadableSnapshots,
+  findLastGroupBackup,
+  parseBackups,
+} from "../contract/backup-catalogue.ts";
 import type { Repository } from "../contract/backup-jobs.ts";
 import { type FleetChanges, planLostBoards } from "../leader/lost-boards.ts";
 import { openRepository } from "./open-repository.ts";
 import { fetchState } from "./restic/fleet-state.ts";
 import { isOnSystemDisk } from "./restic/repository-disk.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
-import { deleting, putting, readObjects } from "./restored-objects.ts";
+import { deleteMutation, putMutation, readObjects } from "./restored-objects.ts";
 
 /** Throws `UsageError` and `BackupError`; no fleet is created then. */
 export async function restoreFleetFromBackup(
@@ -37,10 +42,10 @@ export async function restoreFleetFromBackup(
   await new FleetDirectory(dataDir).requireEmpty();
   await using restic = await openRepository(options, signal);
   const list = await listSnapshots(restic);
-  const unreadable = unreadableText(list);
+  const unreadable = describeUnreadableSnapshots(list);
   if (unreadable !== undefined && options.backup === undefined)
     throw new UsageError(`the newest backup is not known, because ${unreadable}; or choose a backup with --backup`);
-  const backups = backupsOf(list.snapshots);
+  const backups = parseBackups(list.snapshots);
   const backup = chooseBackup(backups, options.backup);
   const { path } = await fetchState(restic, backup.id);
   const allowSystemDisk = repository.startsWith("/") && (await isOnSystemDisk(repository, dataDir));
@@ -68,8 +73,8 @@ export async function restoreFleetFromBackup(
         objects.schedules.find(({ metadata }) => metadata.name === backup.schedule)?.spec ?? {};
       const own = options.cordon ? [cordonedNode(node, backup.timeMs)] : [];
       const mutations: Mutation[] = [
-        ...changes.remove.map(deleting),
-        ...[...changes.put, ...own].map(putting),
+        ...changes.remove.map(deleteMutation),
+        ...[...changes.put, ...own].map(putMutation),
         ...(await renewSecret(reader, secretName, restic.repository, keys)),
       ];
       // This board may have the name of a lost one.
@@ -78,7 +83,7 @@ export async function restoreFleetFromBackup(
   });
   assert(changes !== undefined, "a restored state has been amended");
   const { lostBoards, waiting, copied, byHand } = changes;
-  const claims = waiting.map((claim) => ({ claim, timeMs: groupBackupAsOf(backups, backup.id, claim)?.timeMs }));
+  const claims = waiting.map((claim) => ({ claim, timeMs: findLastGroupBackup(backups, backup.id, claim)?.timeMs }));
   return { ...restored, backup, lostBoards, claims, copied, byHand };
 }
 

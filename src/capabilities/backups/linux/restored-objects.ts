@@ -12,7 +12,7 @@ import { collectionPrefix, objectKey } from "../../../apiserver/storage/object-k
 import { assert } from "../../../lib/assert.ts";
 import type { Mutation, StoreReader } from "../../../store/types.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { keptObjects, keptSchedule } from "../leader/kept-volumes.ts";
+import { adjustKeptVolumesAndClaims, withoutPathRestore } from "../leader/kept-volumes.ts";
 import type { RestoredObjects } from "../leader/lost-boards.ts";
 
 const amendedKinds = kubernetesKindsWith([backupScheduleResource]);
@@ -27,20 +27,20 @@ export async function readObjects(reader: StoreReader): Promise<RestoredObjects>
   };
 }
 
-/** For a snapshot, whose boards are all kept. */
+/** Returns the changes for restoring a snapshot, where all boards keep their data. */
 export async function amendForKeptBoards(reader: StoreReader): Promise<Mutation[]> {
   const volumes = await readAll(reader, persistentVolumeResource);
   const claims = await readAll(reader, persistentVolumeClaimResource);
   const schedules = await readAll(reader, backupScheduleResource);
-  return [...keptObjects(volumes, claims), ...schedules.map(keptSchedule)].map(putting);
+  return [...adjustKeptVolumesAndClaims(volumes, claims), ...schedules.map(withoutPathRestore)].map(putMutation);
 }
 
-export function putting(object: ApiObject): Mutation {
-  return { type: "put", key: keyOf(object), value: encodeObject(object) };
+export function putMutation(object: ApiObject): Mutation {
+  return { type: "put", key: storeKey(object), value: encodeObject(object) };
 }
 
-export function deleting(object: ApiObject): Mutation {
-  return { type: "delete", key: keyOf(object) };
+export function deleteMutation(object: ApiObject): Mutation {
+  return { type: "delete", key: storeKey(object) };
 }
 
 async function readAll<T extends ApiObject>(reader: StoreReader, resource: Resource<T>): Promise<T[]> {
@@ -48,7 +48,7 @@ async function readAll<T extends ApiObject>(reader: StoreReader, resource: Resou
   return items.map(({ value, modRevision }) => decodeObject(value, modRevision) as T);
 }
 
-function keyOf({ apiVersion, kind, metadata }: ApiObject): string {
+function storeKey({ apiVersion, kind, metadata }: ApiObject): string {
   const resource = amendedKinds.findKind(apiVersion, kind);
   assert(resource !== undefined, "only built-in kinds are amended");
   return objectKey(resource, metadata);

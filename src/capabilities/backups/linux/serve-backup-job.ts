@@ -8,14 +8,14 @@ import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
 import type { VolumeAccess } from "../../volumes/contract/volume-access.ts";
-import { unreadableText } from "../contract/backup-catalogue.ts";
+import { describeUnreadableSnapshots } from "../contract/backup-catalogue.ts";
 import {
   BackupError,
   type BackupJob,
   backupJobSchema,
+  encodeJobLine,
   type JobOutcome,
   type JobResult,
-  jobLine,
   readJobLine,
 } from "../contract/backup-jobs.ts";
 import { restorePaths, saveGroup } from "./backup-groups.ts";
@@ -23,7 +23,7 @@ import { restoreClaim, saveClaim } from "./backup-volumes.ts";
 import { fetchState, saveState } from "./restic/fleet-state.ts";
 import { requireRepositoryDisk } from "./restic/repository-disk.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./restic/repository-work.ts";
-import { Restic, removeScratch } from "./restic/restic.ts";
+import { Restic, removeScratchDirectories } from "./restic/restic.ts";
 import { serveRepository } from "./restic/serve-repository.ts";
 import { SharedCache } from "./restic/shared-cache.ts";
 
@@ -58,7 +58,7 @@ export async function openBackupJobs(
       return podCidr === undefined ? undefined : gatewayOf(podCidr).address;
     },
   };
-  await removeScratch(self.id);
+  await removeScratchDirectories(self.id);
   return (stream, signal) => serveBackupJob(self, stream, signal);
 }
 
@@ -66,7 +66,7 @@ export async function openBackupJobs(
 async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
   const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
   using served = new DisposableStack();
-  const outcome = await carryOut(board, job, { stream, served, signal }).then(
+  const outcome = await executeJob(board, job, { stream, served, signal }).then(
     (result): JobOutcome => ({ type: "done", result }),
     (thrown: unknown): JobOutcome =>
       thrown instanceof BackupError
@@ -74,13 +74,13 @@ async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: Abo
         : { type: "failed", reason: "BoardFailed", message: `on board ${board.node}: ${withDiskRemedy(thrown)}` },
   );
   stream.finish(2);
-  await stream.write(1, jobLine(outcome));
+  await stream.write(1, encodeJobLine(outcome));
   stream.finish(1);
   if (job.type === "serve" && !signal.aborted)
     await new Promise((resolve) => signal.addEventListener("abort", resolve));
 }
 
-async function carryOut(
+async function executeJob(
   board: BackupBoard,
   job: BackupJob,
   { stream, served, signal }: { stream: JobStream; served: DisposableStack; signal: AbortSignal },
@@ -104,7 +104,7 @@ async function carryOut(
       return await openRepository(restic, job.mayCreate);
     case "list": {
       const list = await listSnapshots(restic, job.timeoutMs);
-      const problem = job.mayBePartial === true ? undefined : unreadableText(list);
+      const problem = job.mayBePartial === true ? undefined : describeUnreadableSnapshots(list);
       if (problem !== undefined) throw new BackupError("SnapshotUnreadable", problem);
       return list;
     }

@@ -5,30 +5,31 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { copyAnnotation, fillAnnotation, userAnnotation } from "../contract/annotations.ts";
-import { imageVolumesAnnotation, imageVolumesKeptCondition, unkeptCondition } from "../contract/image-volumes.ts";
+import { dataLossCondition, imageVolumesAnnotation, imageVolumesKeptCondition } from "../contract/image-volumes.ts";
 import { UnkeptVolumes } from "./unkept-volumes.ts";
 
-const has = ({ metadata }: Pod, annotation: string): boolean => metadata.annotations?.[annotation] !== undefined;
+const hasAnnotation = ({ metadata }: Pod, annotation: string): boolean =>
+  metadata.annotations?.[annotation] !== undefined;
 
 export function composeExtension({ context: { runtime, events } }: ExtensionHost): AgentExtension {
-  /** By the pod's uid. */
+  /** The VOLUMEs without claims, keyed by pod uid. */
   const unkept = new Map<string, UnkeptVolumes>();
   return {
     async changeMounts({ pod, container, role, image, context, signal }) {
-      if (role !== "app" || !has(pod, imageVolumesAnnotation)) return undefined;
+      if (role !== "app" || !hasAnnotation(pod, imageVolumesAnnotation)) return undefined;
       const { withoutFormerVolumes, imageVolumeMounts } = await import("./image-volume-mounts.ts");
       const changed = withoutFormerVolumes(container, image);
       return { container: changed, mounts: await imageVolumeMounts(pod, changed, image, context, signal) };
     },
     async prepareContainer({ pod, container, image, context, signal }) {
-      if (has(pod, fillAnnotation) || has(pod, copyAnnotation)) {
+      if (hasAnnotation(pod, fillAnnotation) || hasAnnotation(pod, copyAnnotation)) {
         const { addClaimContents } = await import("./claim-contents.ts");
         await addClaimContents(pod, container, image.id, context, signal);
       }
       return { user: ownValue(pod.metadata.annotations, userAnnotation(container.name)) };
     },
     async podObserved(pod, observed) {
-      if (!has(pod, imageVolumesAnnotation)) return;
+      if (!hasAnnotation(pod, imageVolumesAnnotation)) return;
       const volumes = unkept.get(observed.uid) ?? new UnkeptVolumes();
       unkept.set(observed.uid, volumes);
       await volumes.update(pod, observed, runtime);
@@ -36,7 +37,7 @@ export function composeExtension({ context: { runtime, events } }: ExtensionHost
     condition: {
       type: imageVolumesKeptCondition,
       isLasting: true,
-      of: (pod) => unkeptCondition(pod, unkept.get(pod.metadata.uid ?? "")?.all ?? []),
+      of: (pod) => dataLossCondition(pod, unkept.get(pod.metadata.uid ?? "")?.all ?? []),
     },
     statusChanged(pod, status, before) {
       const message = findCondition(status.conditions, imageVolumesKeptCondition)?.message;

@@ -15,11 +15,11 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 /** A directory with one symlink per file, whose target is the digest last copied. Reading a link needs no `open`. */
 const recordsName = ".bramble-copied";
 /** Several pods may share the claim. */
-const copyings = new KeyedMutex();
+const claimLocks = new KeyedMutex();
 
 /** Never follows a link inside the claim, because containers may change it meanwhile. Throws `StepError`. */
 export function copyFiles(source: string, claim: string): Promise<void> {
-  return copyings.run(claim, async () => {
+  return claimLocks.run(claim, async () => {
     const root = join(source, "..data/");
     try {
       await using records = await openSubPath(claim, recordsName);
@@ -33,12 +33,12 @@ export function copyFiles(source: string, claim: string): Promise<void> {
 
 async function copyFile(root: string, path: string, claim: string, records: FileHandle): Promise<void> {
   const bytes = await readFile(join(root, path));
-  const record = `${placeOf(records)}/${digestOf(path)}`;
-  if ((await readlink(record).catch(() => "")) === digestOf(bytes)) return;
+  const record = `${placeOf(records)}/${shortSha256(path)}`;
+  if ((await readlink(record).catch(() => "")) === shortSha256(bytes)) return;
   await using folder = await openSubPath(claim, dirname(path));
-  const named = (name: string) => `${placeOf(folder)}/${name}`;
-  const target = named(basename(path));
-  const incoming = named(".bramble-incoming");
+  const pathInFolder = (name: string) => `${placeOf(folder)}/${name}`;
+  const target = pathInFolder(basename(path));
+  const incoming = pathInFolder(".bramble-incoming");
   await rm(incoming, { force: true });
   {
     await using file = await open(incoming, "wx");
@@ -47,12 +47,12 @@ async function copyFile(root: string, path: string, claim: string, records: File
     await file.chmod(((await stat(join(root, path))).mode & 0o111) | 0o666);
     await file.sync();
   }
-  await rename(target, named(`.${basename(path)}.before`)).catch(ignoreMissing);
+  await rename(target, pathInFolder(`.${basename(path)}.before`)).catch(ignoreMissing);
   await rename(incoming, target);
   await rm(record, { force: true });
-  await symlink(digestOf(bytes), record);
+  await symlink(shortSha256(bytes), record);
 }
 
-function digestOf(content: string | Uint8Array): string {
+function shortSha256(content: string | Uint8Array): string {
   return createHash("sha256").update(content).digest("hex").slice(0, 32);
 }

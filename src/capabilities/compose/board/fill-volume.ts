@@ -12,7 +12,7 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 
 /** Several pods may share the volume. */
-const fillings = new KeyedMutex();
+const volumeLocks = new KeyedMutex();
 
 /**
  * The files are unpacked beside the volume, and moved into it when they are complete. The directory itself stays, because
@@ -26,7 +26,7 @@ export function fillVolume(
 ): Promise<void> {
   const incoming = besides(directory, incomingPrefix);
   const complete = besides(directory, ".filling-");
-  return fillings.run(directory, async () => {
+  return volumeLocks.run(directory, async () => {
     try {
       if (!(await isThere(complete))) {
         if ((await readdir(directory)).length > 0) return;
@@ -37,7 +37,7 @@ export function fillVolume(
       }
       for (const entry of await readdir(complete, { withFileTypes: true })) {
         const source = join(complete, entry.name);
-        await moveUnlessTaken(source, join(directory, entry.name), entry.isDirectory());
+        await moveUnlessTargetExists(source, join(directory, entry.name), entry.isDirectory());
         await rm(source, { recursive: true, force: true });
       }
       const { uid, gid, mode } = await lstat(complete);
@@ -56,7 +56,7 @@ export function fillVolume(
 }
 
 /** Moves files by hard link, which fails if another container has created the target. A rename would overwrite it. */
-async function moveUnlessTaken(source: string, target: string, isDirectory: boolean): Promise<void> {
+async function moveUnlessTargetExists(source: string, target: string, isDirectory: boolean): Promise<void> {
   const isTaken = (thrown: unknown) => ["EEXIST", "ENOTEMPTY", "ENOTDIR"].some((code) => hasErrorCode(thrown, code));
   if (await lstat(target).catch(() => undefined)) return;
   try {

@@ -19,7 +19,7 @@ import {
   imageVolumesMax,
   needsClaimsMessage,
   needsClaimsReason,
-  uncoveredPaths,
+  unmountedVolumePaths,
 } from "../contract/image-volumes.ts";
 import { fillVolume } from "./fill-volume.ts";
 
@@ -45,23 +45,25 @@ export async function imageVolumeMounts(
 ): Promise<RuntimeMount[]> {
   const { runtime, archiver } = context;
   const { uid = "", annotations } = pod.metadata;
-  const paths = uncoveredPaths(container, image.volumes);
+  const paths = unmountedVolumePaths(container, image.volumes);
   if (paths.length === 0) return [];
   const previous = latest(observePod(uid, await runtime.list(`${label.uid}=${uid}`)), "app", container.name);
-  const nameOf = (path: string) => `${imageVolumePrefix}${contentVersion(`${container.name} ${path}`).slice(0, 12)}`;
-  const sourceOf = (path: string) => join(podDirectory(uid, context), "volumes", nameOf(path));
-  const hasRun = previous !== undefined || (await Promise.all(paths.map(sourceOf).map(isThere))).includes(true);
+  const volumeNameForPath = (path: string) =>
+    `${imageVolumePrefix}${contentVersion(`${container.name} ${path}`).slice(0, 12)}`;
+  const hostDirectoryForPath = (path: string) => join(podDirectory(uid, context), "volumes", volumeNameForPath(path));
+  const hasRun =
+    previous !== undefined || (await Promise.all(paths.map(hostDirectoryForPath).map(isThere))).includes(true);
   // A stand-in is unknown to the leader.
   const isStandIn = context.keptImage !== undefined;
   if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims")
     throw new StepError(needsClaimsReason, needsClaimsMessage(paths.slice(0, imageVolumesMax)), { isPassing: true });
   const mounts: RuntimeMount[] = [];
   for (const path of paths) {
-    const source = sourceOf(path);
+    const source = hostDirectoryForPath(path);
     // A container started by an earlier release has its data in an engine volume, which is removed with it.
     const files = () =>
       previous === undefined
-        ? podImages(pod, context, signal).files(image.id, nameOf(path), path)
+        ? podImages(pod, context, signal).files(image.id, volumeNameForPath(path), path)
         : runtime.files(previous.id, signal, path);
     await makeDirectory(source, 0o777);
     if (archiver !== undefined) await fillVolume(source, files, archiver, signal);

@@ -3,7 +3,7 @@
 import { latest, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
 import type { Runtime } from "../../../agent/ports/runtime.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { type ImageVolume, imageVolumesAnnotation, uncoveredPaths } from "../contract/image-volumes.ts";
+import { type ImageVolume, imageVolumesAnnotation, unmountedVolumePaths } from "../contract/image-volumes.ts";
 
 export class UnkeptVolumes {
   /** Cache by container name, so that the engine is asked only once per image. */
@@ -19,7 +19,7 @@ export class UnkeptVolumes {
       const imageId = latest(observed, "app", container.name)?.imageId;
       if (imageId === undefined || imageId === this.#known.get(container.name)?.imageId) continue;
       const image = await runtime.image(imageId);
-      this.#known.set(container.name, { imageId, paths: uncoveredPaths(container, image?.volumes) });
+      this.#known.set(container.name, { imageId, paths: unmountedVolumePaths(container, image?.volumes) });
     }
   }
 }

@@ -2,13 +2,13 @@
 import type { CliActions } from "../../../cli/cli-actions.ts";
 import type { Batch, BatchFlags, InputFormat } from "../../../cli/objects/input-format.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type ComposeActions, composeOptions } from "./compose-options.ts";
+import { addComposeOptions, type ComposeActions } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
 
 export function composeFormat(actions: CliActions & ComposeActions): InputFormat {
   return {
     files: "manifests or Compose files",
-    addOptions: composeOptions,
+    addOptions: addComposeOptions,
     /** One batch for the manifests, then one per project, because each project prunes its own objects. */
     async batches(session, flags: BatchFlags & { readonly build?: boolean }) {
       const { manifests, projects } = readInput(flags.filename, flags);

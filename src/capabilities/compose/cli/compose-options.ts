@@ -13,7 +13,7 @@ export interface ComposeFlags extends PlaceFlags {
   readonly board?: string;
 }
 
-export function composeOptions(command: Command): Command {
+export function addComposeOptions(command: Command): Command {
   const repeated = (text: string, earlier: readonly string[] = []) => [...earlier, text];
   return command
     .option("-p, --project-name <name>", "Compose: the project's name; by default the file's, or its folder's")

@@ -5,7 +5,7 @@ import { yamlText } from "../../../api-machinery/yaml/yaml-text.ts";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type ComposeFlags, composeOptions } from "./compose-options.ts";
+import { addComposeOptions, type ComposeFlags } from "./compose-options.ts";
 import { readInput } from "./read-input.ts";
 
 export function addConvertCommand(program: Command, actions: CliActions, io: CliContext): void {
@@ -18,7 +18,7 @@ export function addConvertCommand(program: Command, actions: CliActions, io: Cli
       "a Compose file and its overrides, a folder, or - for standard input; by default this folder",
     )
     .option("-n, --namespace <namespace>", "an existing namespace; by default one with the project's name");
-  administratorOptions(composeOptions(command)).action(
+  administratorOptions(addComposeOptions(command)).action(
     async (words: string[], flags: ComposeFlags & { readonly filename?: string[] }) => {
       const named = [...(flags.filename ?? []), ...words];
       const { projects } = readInput(named.length > 0 ? named : ["."], { onlyCompose: true });

@@ -7,20 +7,25 @@ import type { Converted } from "../contract/convert/convert-project.ts";
 import { possibleClaimNames } from "../contract/separate-project.ts";
 import { isClaimObject, workloadKinds } from "../contract/workload-data.ts";
 
-export async function liveObjects(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
+export async function listClaimsAndWorkloads(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
   const list = async (kind: string, apiVersion: string) => {
     const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, project.namespace);
     return plainList(await session.ask({ method: "GET", path })).items;
   };
   const lists = await Promise.all([
-    unlessForbidden(list("PersistentVolumeClaim", "v1")).then((claims) => claims ?? claimsByName(session, project)),
-    ...Array.from(workloadKinds, ([kind, apiVersion]) => unlessForbidden(list(kind, apiVersion))),
+    ignoreForbidden(list("PersistentVolumeClaim", "v1")).then(
+      (claims) => claims ?? fetchClaimsByName(session, project),
+    ),
+    ...Array.from(workloadKinds, ([kind, apiVersion]) => ignoreForbidden(list(kind, apiVersion))),
   ]);
   return lists.flatMap((items) => items ?? []);
 }
 
 /** For an account that may get claims but not list them. Without either right, their owners are unknown. */
-async function claimsByName(session: ObjectSession, { namespace, key, objects }: Converted): Promise<PlainObject[]> {
+async function fetchClaimsByName(
+  session: ObjectSession,
+  { namespace, key, objects }: Converted,
+): Promise<PlainObject[]> {
   const kind = session.kinds.ofObject("v1", "PersistentVolumeClaim");
   const names = objects
     .filter(({ object }) => isClaimObject(object))
@@ -33,7 +38,7 @@ async function claimsByName(session: ObjectSession, { namespace, key, objects }:
   return replies.filter(({ status }) => status !== 404).map((reply) => plainObject(successBody(reply)));
 }
 
-export function unlessForbidden<T>(request: Promise<T>): Promise<T | undefined> {
+export function ignoreForbidden<T>(request: Promise<T>): Promise<T | undefined> {
   return request.catch((thrown: unknown) => {
     if (thrown instanceof ApiError && thrown.reason === "Forbidden") return undefined;
     throw thrown;

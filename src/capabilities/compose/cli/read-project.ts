@@ -6,9 +6,9 @@ import { cwd, env } from "node:process";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { type Converted, convertProject } from "../contract/convert/convert-project.ts";
-import { type Build, buildOf } from "../contract/convert/image.ts";
+import { type Build, readBuildSettings } from "../contract/convert/image.ts";
 import { loadProject } from "../contract/load/load-project.ts";
-import { noteText } from "../contract/notes.ts";
+import { formatNote } from "../contract/notes.ts";
 import type { ProjectFiles } from "../contract/project-files.ts";
 import type { ComposeFlags } from "./compose-options.ts";
 import { projectPath, systemPath } from "./project-paths.ts";
@@ -49,7 +49,7 @@ export async function readProject(
       "only root can read this board's name, which the project's folders need: use sudo, or name this board with --board",
     );
   return {
-    builds: project.services.flatMap((service) => buildOf(service, project) ?? []).map(withSystemPaths),
+    builds: project.services.flatMap((service) => readBuildSettings(service, project) ?? []).map(withSystemPaths),
     convert: (builds) => convertProject(load(), { namespace: flags.namespace, board, isOnBoard, builds }),
   };
 }
@@ -61,7 +61,7 @@ function withSystemPaths(build: Build): Build {
 }
 
 export function printNotes({ notes }: Converted, io: CliContext): void {
-  for (const note of notes) io.err(`Warning: ${noteText(note)}\n`);
+  for (const note of notes) io.err(`Warning: ${formatNote(note)}\n`);
 }
 
 function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectFiles {

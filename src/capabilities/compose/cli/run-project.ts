@@ -9,15 +9,15 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
-import { fitProject } from "../contract/convert/fit-project.ts";
+import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
 import type { Build } from "../contract/convert/image.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { ComposeError } from "../contract/notes.ts";
 import type { ComposeActions, ComposeFlags } from "./compose-options.ts";
-import { liveObjects } from "./live-objects.ts";
+import { listClaimsAndWorkloads } from "./live-objects.ts";
 import type { ProjectPaths } from "./read-input.ts";
 import { printNotes, readProject } from "./read-project.ts";
-import { refuseLosingData, warnOfOlderBoards } from "./unkept-data.ts";
+import { refuseDataLoss, warnOfOlderBoards } from "./unkept-data.ts";
 
 interface ProjectFlags extends ComposeFlags {
   readonly forceConflicts: boolean;
@@ -46,17 +46,17 @@ export async function prepareProject(
   let converted = project.convert();
   if (flags.board !== undefined && (await client.find(nodeResource, { name: flags.board })) === undefined)
     throw new UsageError(`there is no board ${flags.board}: see \`bramble get nodes\``);
-  const live = await liveObjects(session, converted);
+  const live = await listClaimsAndWorkloads(session, converted);
   const options = { live, earlier, isForced: flags.forceConflicts, force: "--force-conflicts" };
-  converted = fitProject(converted, options);
+  converted = adaptProjectToNamespace(converted, options);
   const versions = new Map<string, string>();
   for (const build of project.builds) {
     if (flags.builds) await buildAndLoad(session, build, flags, actions);
     const loaded = await client.find(loadedImageResource, { name: loadedImageName(build.image) });
     if (loaded !== undefined) versions.set(build.service, contentVersion(loaded.spec.platforms));
   }
-  if (versions.size > 0) converted = fitProject(project.convert(versions), options);
-  await refuseLosingData(session, converted, flags);
+  if (versions.size > 0) converted = adaptProjectToNamespace(project.convert(versions), options);
+  await refuseDataLoss(session, converted, flags);
   await warnOfOlderBoards(session);
   printNotes(converted, session.io);
   const objects = converted.objects.map(({ object }) => object);

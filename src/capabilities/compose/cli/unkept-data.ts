@@ -13,12 +13,12 @@ import type { Converted } from "../contract/convert/convert-project.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
 import { ComposeError } from "../contract/notes.ts";
 import { type DataWorkload, workloadsAmong } from "../contract/workload-data.ts";
-import { unlessForbidden } from "./live-objects.ts";
+import { ignoreForbidden } from "./live-objects.ts";
 
 const keepsVolumesSince = "0.7.0";
 
 export async function warnOfOlderBoards({ api, io }: ObjectSession): Promise<void> {
-  const nodes = await unlessForbidden(new ApiClient(api).list(nodeResource));
+  const nodes = await ignoreForbidden(new ApiClient(api).list(nodeResource));
   const older = (nodes?.items ?? []).filter(({ status }) => {
     const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
     return version !== undefined && compareVersions(version, keepsVolumesSince) < 0;
@@ -31,12 +31,12 @@ export async function warnOfOlderBoards({ api, io }: ObjectSession): Promise<voi
 }
 
 /** Throws `ComposeError` if the apply would replace a pod that has started without claims. Warns of other unkept data. */
-export async function refuseLosingData(
+export async function refuseDataLoss(
   session: ObjectSession,
   { namespace, objects }: Converted,
   flags: { readonly fieldManager: string; readonly forceConflicts: boolean },
 ): Promise<void> {
-  const pods = await unlessForbidden(
+  const pods = await ignoreForbidden(
     new ApiClient(session.api).list(podResource, { namespace, labelSelector: appNameLabel }),
   );
   for (const { object, at } of objects) {
@@ -47,7 +47,7 @@ export async function refuseLosingData(
       .flatMap(({ status }) => findCondition(status.conditions, imageVolumesKeptCondition) ?? []);
     if (workload === undefined || unkept === undefined) continue;
     const isAsked = unkept.reason === startedWithoutClaims && !flags.forceConflicts;
-    if (isAsked && (await replacesPods(session, workload, flags.fieldManager)))
+    if (isAsked && (await wouldReplacePods(session, workload, flags.fieldManager)))
       throw new ComposeError(
         at,
         `${workload.service} would be restarted, but ${unkept.message}. To give it up, use --force-conflicts`,
@@ -56,7 +56,11 @@ export async function refuseLosingData(
   }
 }
 
-async function replacesPods(session: ObjectSession, { object }: DataWorkload, fieldManager: string): Promise<boolean> {
+async function wouldReplacePods(
+  session: ObjectSession,
+  { object }: DataWorkload,
+  fieldManager: string,
+): Promise<boolean> {
   const { before, after } = await applyObject(session, object, [], {
     fieldManager,
     dryRun: true,

@@ -25,14 +25,14 @@ export const imageVolumesKeptCondition = "bramble.io/ImageVolumesKept";
 export const startedWithoutClaims = "StartedWithoutClaims";
 
 const keptSchema = z.object({ container: z.string(), path: z.string(), replica: z.string() });
-export type Kept = z.infer<typeof keptSchema>;
+export type ImageVolumeRecord = z.infer<typeof keptSchema>;
 
 /** On a claim: the container, path and replica whose data the claim holds. */
-export const keptRecord = defineJsonAnnotation("bramble.io/image-volume", keptSchema);
+export const imageVolumeRecord = defineJsonAnnotation("bramble.io/image-volume", keptSchema);
 
-/** Undefined for other claims. */
-export function keptIn(claim: AnnotatedObject): Kept | undefined {
-  return keptRecord.read(claim).value;
+/** Returns the claim's record, or undefined if the claim backs no image VOLUME. */
+export function readImageVolumeRecord(claim: AnnotatedObject): ImageVolumeRecord | undefined {
+  return imageVolumeRecord.read(claim).value;
 }
 
 /** An image with more VOLUMEs gets claims only for the first ones. */
@@ -49,7 +49,10 @@ export function cleanPath(path: string): string {
 }
 
 /** A mount above a VOLUME does not cover it: the engine would put a volume of its own on top. */
-export function uncoveredPaths({ volumeMounts = [] }: Container, volumes: readonly string[] = []): readonly string[] {
+export function unmountedVolumePaths(
+  { volumeMounts = [] }: Container,
+  volumes: readonly string[] = [],
+): readonly string[] {
   const covered = new Set(["/", ...volumeMounts.map(({ mountPath }) => cleanPath(mountPath))]);
   return [...new Set(volumes.map(cleanPath))].filter((path) => !covered.has(path)).sort();
 }
@@ -68,23 +71,23 @@ export interface ImageVolume {
 }
 
 /** The VOLUMEs for which the pod's containers wait. */
-export function awaitedVolumes({ spec, status }: Pod): readonly ImageVolume[] {
+export function volumesAwaitingClaims({ spec, status }: Pod): readonly ImageVolume[] {
   return spec.containers.flatMap((container) => {
     const waiting = status.containerStatuses?.find(({ name }) => name === container.name)?.state.waiting;
     if (waiting?.reason !== needsClaimsReason) return [];
-    return uncoveredPaths(container, pathsIn(waiting.message ?? "")).map((path) => ({
+    return unmountedVolumePaths(container, parsePathsFromMessage(waiting.message ?? "")).map((path) => ({
       container: container.name,
       path,
     }));
   });
 }
 
-function pathsIn(message: string): readonly string[] {
+function parsePathsFromMessage(message: string): readonly string[] {
   return jsonAs(pathsSchema, message.slice(message.indexOf("["))) ?? [];
 }
 
 /** The condition of a pod that has written to `unkept` without claims; undefined if there are none. */
-export function unkeptCondition({ metadata }: Pod, unkept: readonly ImageVolume[]) {
+export function dataLossCondition({ metadata }: Pod, unkept: readonly ImageVolume[]) {
   const [first] = unkept;
   if (first === undefined) return undefined;
   const paths = oneLine(unkept.map(({ path }) => path).join(", "), 300);

@@ -15,7 +15,7 @@ export const projectKinds: ReadonlyMap<string, string> = new Map([
 
 /** Whether the file has `apiVersion` and `kind` among its top-level keys. */
 export function hasManifestKeys(bytes: Uint8Array): boolean {
-  const text = textOf(bytes);
+  const text = decodeLeniently(bytes);
   const start = /^(---)?\s*\{/.test(text) ? "(?:^|[{,]) *" : "^";
   return ["apiVersion", "kind"].every((key) => new RegExp(`${start}["']?${key}["']? *:`, "m").test(text));
 }
@@ -23,7 +23,7 @@ export function hasManifestKeys(bytes: Uint8Array): boolean {
 /** Decides by file name or top-level keys. Version 1 files count, so that they get a specific error. */
 export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   if (hasManifestKeys(bytes)) return false;
-  const text = textOf(bytes);
+  const text = decodeLeniently(bytes);
   if (/(^|[/._-])compose([._-][^/]{0,100})?\.ya?ml$/i.test(path)) return true;
   if (/^["']?(services|include)["']? *:/m.test(text)) return true;
   if (/\b(apiVersion|kind|metadata)\b/.test(text)) return false;
@@ -31,7 +31,7 @@ export function isComposeFile(path: string, bytes: Uint8Array): boolean {
 }
 
 /** Ignores a wrong encoding, which the file's parser reports later. */
-function textOf(bytes: Uint8Array): string {
+function decodeLeniently(bytes: Uint8Array): string {
   try {
     return textOfBytes(bytes);
   } catch {

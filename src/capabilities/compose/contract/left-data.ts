@@ -1,8 +1,8 @@
 /** Finds data that a Compose project's services no longer mount after an apply. The data stays, but is unused. */
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel } from "./annotations.ts";
-import { cleanPath, keptIn } from "./image-volumes.ts";
-import { type DataWorkload, isClaimObject, projectOf, workloadsAmong } from "./workload-data.ts";
+import { cleanPath, readImageVolumeRecord } from "./image-volumes.ts";
+import { type DataWorkload, isClaimObject, readProjectLabel, workloadsAmong } from "./workload-data.ts";
 
 interface Change {
   readonly key: string;
@@ -26,13 +26,13 @@ export function findAbandonedData({
     const { service } = before;
     const after = next.find((each) => each.service === service);
     if (after === undefined && (before.project !== key || inactive.includes(service))) return [];
-    const texts = after === undefined ? [] : changedMounts(before, after);
-    return [...texts, ...leftImageVolumes(before, after, live)].map((text) => ({ service, text }));
+    const texts = after === undefined ? [] : describeChangedMounts(before, after);
+    return [...texts, ...describeAbandonedImageVolumes(before, after, live)].map((text) => ({ service, text }));
   });
 }
 
-/** By container and path. */
-function mountsOf({ containers, volumes }: DataWorkload) {
+/** Returns the workload's mounts, keyed by container and path. */
+function mountsByPath({ containers, volumes }: DataWorkload) {
   const mounts = containers.flatMap(({ name: container, volumeMounts = [] }) =>
     volumeMounts.map(({ name, mountPath, subPath, readOnly }) => {
       const { persistentVolumeClaim: claim, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
@@ -44,10 +44,10 @@ function mountsOf({ containers, volumes }: DataWorkload) {
   return new Map<string, (typeof mounts)[number][1]>(mounts);
 }
 
-function changedMounts(before: DataWorkload, after: DataWorkload): readonly string[] {
-  const next = mountsOf(after);
+function describeChangedMounts(before: DataWorkload, after: DataWorkload): readonly string[] {
+  const next = mountsByPath(after);
   const isStillMounted = (place: string) => next.values().some((mount) => mount.place === place);
-  return [...mountsOf(before)].flatMap(([path, { place, isWritten }]) => {
+  return [...mountsByPath(before)].flatMap(([path, { place, isWritten }]) => {
     if (place === undefined || !isWritten || isStillMounted(place)) return [];
     const now = next.get(path)?.place;
     const change = now === undefined ? "is no longer kept" : `is now ${now}`;
@@ -55,14 +55,18 @@ function changedMounts(before: DataWorkload, after: DataWorkload): readonly stri
   });
 }
 
-function leftImageVolumes(before: DataWorkload, after: DataWorkload | undefined, live: readonly PlainObject[]) {
+function describeAbandonedImageVolumes(
+  before: DataWorkload,
+  after: DataWorkload | undefined,
+  live: readonly PlainObject[],
+) {
   return live.filter(isClaimObject).flatMap((claim) => {
-    const kept = keptIn(claim);
+    const kept = readImageVolumeRecord(claim);
     const { name, labels } = claim.metadata;
-    if (kept === undefined || projectOf(claim) !== before.project || labels?.[appNameLabel] !== before.service)
+    if (kept === undefined || readProjectLabel(claim) !== before.project || labels?.[appNameLabel] !== before.service)
       return [];
     const path = `${kept.path} of ${kept.container}`;
-    if (mountsOf(before).has(path) || (after !== undefined && !mountsOf(after).has(path))) return [];
+    if (mountsByPath(before).has(path) || (after !== undefined && !mountsByPath(after).has(path))) return [];
     const change = after === undefined ? "has left the project" : "has a mount now";
     return `${path} ${change}. Its data stays in the claim ${name}: copy it with \`bramble volume backup\` and \`bramble volume restore\`, or delete that claim`;
   });

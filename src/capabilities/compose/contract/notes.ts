@@ -13,7 +13,7 @@ export interface Note extends Place {
   readonly text: string;
 }
 
-export function noteText({ file, line, text }: Note): string {
+export function formatNote({ file, line, text }: Note): string {
   return oneLine(`${file}:${line}: ${text}`, 1_000);
 }
 
@@ -22,7 +22,7 @@ export class ComposeError extends UsageError {
   readonly note: Note;
 
   constructor(at: Place, text: string) {
-    super(noteText({ ...at, text }));
+    super(formatNote({ ...at, text }));
     this.note = { ...at, text };
   }
 }
@@ -32,7 +32,7 @@ export class Notes {
 
   add(at: Place, text: string): void {
     const note = { file: at.file, line: at.line, text };
-    this.#notes.set(noteText(note), note);
+    this.#notes.set(formatNote(note), note);
   }
 
   /** The notes without duplicates, sorted by file and line. */

@@ -36,11 +36,11 @@ export function resolvePath(folder: string, path: string): string {
   return `/${names.join("/")}`;
 }
 
-export function folderOf(path: string): string {
+export function parentFolder(path: string): string {
   return resolvePath(path, "..");
 }
 
-export function lastName(path: string): string {
+export function baseName(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
@@ -51,5 +51,5 @@ export function isWithin(folder: string, path: string): boolean {
 /** `data/db`, `../shared`, or `.` for the folder itself. */
 export function relativePath(folder: string, path: string): string {
   if (isWithin(folder, path)) return path.slice(folder.length).replace(/^\//, "") || ".";
-  return `../${relativePath(folderOf(folder), path)}`.replace(/\/\.$/, "");
+  return `../${relativePath(parentFolder(folder), path)}`.replace(/\/\.$/, "");
 }

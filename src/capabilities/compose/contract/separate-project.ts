@@ -6,7 +6,7 @@
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import { annotationItems, eachBoardFolder } from "./annotations.ts";
-import { type DataWorkload, isClaimObject, projectOf, withVolumes, workloadsAmong } from "./workload-data.ts";
+import { type DataWorkload, isClaimObject, readProjectLabel, withVolumes, workloadsAmong } from "./workload-data.ts";
 
 /** On a renamed claim: the name that the converter gave it. */
 const convertedNameAnnotation = "bramble.io/compose-claim";
@@ -55,23 +55,29 @@ export interface Separated {
 }
 
 /** Why the project must not be applied: its services would replace, or connect to, those of another project. */
-export function clashOf(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
-  const named = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
-  const taken = new Map(earlier.map((object) => [named(object), projectOf(object)]));
+export function findProjectConflict(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
+  const kindAndName = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
+  const taken = new Map(earlier.map((object) => [kindAndName(object), readProjectLabel(object)]));
   const remedy = "rename it in one of them, or give each project a namespace of its own";
   for (const object of project.objects) {
-    const other = taken.get(named(object));
+    const other = taken.get(kindAndName(object));
     if (other === undefined || object.kind === "Namespace" || project.shared.has(object.metadata.name ?? "")) continue;
     if (other === project.key)
-      return { object, text: `another project is also called ${nameOf(other)}: give each file a \`name:\` of its own` };
+      return {
+        object,
+        text: `another project is also called ${projectNameFromKey(other)}: give each file a \`name:\` of its own`,
+      };
     if (!isClaimObject(object))
-      return { object, text: `the project ${nameOf(other)} has the ${named(object)}, too: ${remedy}` };
+      return {
+        object,
+        text: `the project ${projectNameFromKey(other)} has the ${kindAndName(object)}, too: ${remedy}`,
+      };
   }
   const staying = [...workloadsAmong(earlier), ...workloadsAmong(live).filter((each) => !mayTakeOver(each))];
   for (const { object, service } of workloadsAmong(project.objects)) {
     const other = staying.find((each) => each.service === service && each.project !== project.key)?.project;
     if (other !== undefined)
-      return { object, text: `the project ${nameOf(other)} has a service ${service}, too: ${remedy}` };
+      return { object, text: `the project ${projectNameFromKey(other)} has a service ${service}, too: ${remedy}` };
   }
   return undefined;
 }
@@ -84,29 +90,30 @@ interface SeparationContext {
   readonly others: readonly DataWorkload[];
 }
 
-/** Call this only for a project for which `clashOf` found nothing. */
+/** Call this only for a project for which `findProjectConflict` found nothing. */
 export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
-  const scene = separationContext(project, neighbours);
+  const context = separationContext(project, neighbours);
   const objects = new Map(project.objects.map((object) => [object, object]));
   const renamed = new Map<string, string>();
   const findings: Finding[] = [];
   for (const object of project.objects.filter(isClaimObject)) {
     const { name = "" } = object.metadata;
     const shared = project.shared.get(name);
-    const found = existingClaim(name, scene);
-    const chosen = found?.metadata.name ?? freeName(name, scene);
-    const finding = found === undefined ? renamingNote(name, chosen) : sharingOf(found, shared, scene);
+    const found = findExistingClaim(name, context);
+    const chosen = found?.metadata.name ?? chooseUnusedClaimName(name, context);
+    const finding = found === undefined ? renamingNote(name, chosen) : findAccidentalSharing(found, shared, context);
     if (finding !== undefined) findings.push({ object, ...finding });
     if (chosen !== name) renamed.set(name, chosen);
-    const isForeign = found !== undefined && (projectOf(found) ?? project.key) !== project.key;
-    if (isForeign && (shared !== undefined || usersOf(chosen, scene.others).length > 0)) objects.delete(object);
+    const isForeign = found !== undefined && (readProjectLabel(found) ?? project.key) !== project.key;
+    if (isForeign && (shared !== undefined || workloadsUsing(chosen, context.others).length > 0))
+      objects.delete(object);
     else objects.set(object, claimWithName(object, chosen, shared));
   }
   for (const workload of workloadsAmong(project.objects)) {
-    const folders = boardFoldersOf(workload, scene);
+    const folders = chooseBoardFolders(workload, context);
     findings.push(...folders.flatMap(({ finding }) => (finding ? { object: workload.object, ...finding } : [])));
     const places = new Map([...renamed, ...folders.map(({ path, chosen }) => [path, chosen] as const)]);
-    objects.set(workload.object, withPlaces(workload, places, project));
+    objects.set(workload.object, withRenamedVolumes(workload, places, project));
   }
   return { objects, renamed, findings };
 }
@@ -122,18 +129,18 @@ function separationContext(project: ProjectObjects, { live, earlier }: Neighbour
 }
 
 /** `place`: the name of a claim, or a path. */
-function usersOf(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
-  return workloads.filter((workload) => placesOf(workload).some((each) => each === place));
+function workloadsUsing(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
+  return workloads.filter((workload) => claimsAndHostPaths(workload).some((each) => each === place));
 }
 
-function placesOf({ volumes }: DataWorkload): readonly string[] {
+function claimsAndHostPaths({ volumes }: DataWorkload): readonly string[] {
   return volumes.flatMap(
     ({ persistentVolumeClaim, hostPath }) => persistentVolumeClaim?.claimName ?? hostPath?.path ?? [],
   );
 }
 
 /** The claim that has the data of the converter's claim `name`, or that was made for it. */
-function existingClaim(name: string, { project, claims, own, others }: SeparationContext): PlainObject | undefined {
+function findExistingClaim(name: string, { project, claims, own, others }: SeparationContext): PlainObject | undefined {
   const shared = project.shared.get(name);
   // An external volume refers to the claim with exactly that name, not to the project's renamed claim.
   const isNamed = ({ metadata }: PlainObject) =>
@@ -145,22 +152,26 @@ function existingClaim(name: string, { project, claims, own, others }: Separatio
     (metadata.annotations?.[sharedNameAnnotation] === shared.name || (shared.isExternal && metadata.name === name));
   // A claim that a user has created or restored.
   const isUnclaimed = (claim: PlainObject, called: string) =>
-    claim.metadata.name === called && projectOf(claim) === undefined && usersOf(called, others).length === 0;
-  const isOwn = (claim: PlainObject) => isNamed(claim) && projectOf(claim) === project.key;
+    claim.metadata.name === called &&
+    readProjectLabel(claim) === undefined &&
+    workloadsUsing(called, others).length === 0;
+  const isOwn = (claim: PlainObject) => isNamed(claim) && readProjectLabel(claim) === project.key;
   return (
     // Prefer the renamed claim, even if a leader of an earlier release has reverted to the shared name.
     claims.find((claim) => isOwn(claim) && claim.metadata.name !== name) ??
-    claims.find((claim) => (isNamed(claim) || isShared(claim)) && usersOf(claim.metadata.name, own).length > 0) ??
+    claims.find(
+      (claim) => (isNamed(claim) || isShared(claim)) && workloadsUsing(claim.metadata.name, own).length > 0,
+    ) ??
     claims.find(isOwn) ??
     claims.find(isShared) ??
-    claims.find((claim) => isUnclaimed(claim, `${nameOf(project.key)}-${name}`)) ??
+    claims.find((claim) => isUnclaimed(claim, `${projectNameFromKey(project.key)}-${name}`)) ??
     claims.find((claim) => isUnclaimed(claim, name))
   );
 }
 
-function freeName(name: string, { project, claims, others }: SeparationContext): string {
+function chooseUnusedClaimName(name: string, { project, claims, others }: SeparationContext): string {
   const isFree = (each: string) =>
-    !claims.some(({ metadata }) => metadata.name === each) && usersOf(each, others).length === 0;
+    !claims.some(({ metadata }) => metadata.name === each) && workloadsUsing(each, others).length === 0;
   if (isFree(name) || project.shared.get(name)?.isExternal === true) return name;
   const [, prefixed, hashed] = possibleClaimNames(name, project.key);
   const isConverted = project.objects.some((object) => isClaimObject(object) && object.metadata.name === prefixed);
@@ -169,7 +180,7 @@ function freeName(name: string, { project, claims, others }: SeparationContext):
 
 /** The names that a project's claim may have, if the converter calls it `name`. */
 export function possibleClaimNames(name: string, key: string): readonly [string, string, string] {
-  const prefixed = `${nameOf(key)}-${name}`;
+  const prefixed = `${projectNameFromKey(key)}-${name}`;
   return [name, prefixed, `${prefixed}-${hashName(key)}`];
 }
 
@@ -179,35 +190,35 @@ function renamingNote(name: string, chosen: string): Omit<Finding, "object"> | u
   return { type: "note", text };
 }
 
-function sharingOf(claim: PlainObject, shared: SharedVolume | undefined, scene: SeparationContext) {
+function findAccidentalSharing(claim: PlainObject, shared: SharedVolume | undefined, context: SeparationContext) {
   const { name = "", annotations } = claim.metadata;
-  const isOwn = (projectOf(claim) ?? scene.project.key) === scene.project.key;
+  const isOwn = (readProjectLabel(claim) ?? context.project.key) === context.project.key;
   if (shared !== undefined && (isOwn || shared.isExternal || annotations?.[sharedNameAnnotation] === shared.name))
     return undefined;
-  const [other] = isOwn ? accidentalUsers(name, scene) : usersOf(name, scene.others);
+  const [other] = isOwn ? accidentalUsers(name, context) : workloadsUsing(name, context.others);
   if (other === undefined) return undefined;
-  const text = `this project and ${userName(other)} both keep their data in the claim ${name}. To part them, rename the folder or volume in one of them, and fill its new claim with \`bramble volume backup\` and \`bramble volume restore\`. To share it, declare it as external in one`;
+  const text = `this project and ${describeWorkloadOwner(other)} both keep their data in the claim ${name}. To part them, rename the folder or volume in one of them, and fill its new claim with \`bramble volume backup\` and \`bramble volume restore\`. To share it, declare it as external in one`;
   return { type: isOwn ? "lends" : "borrows", text } as const;
 }
 
 function accidentalUsers(place: string, { others }: SeparationContext): readonly DataWorkload[] {
-  return usersOf(place, others).filter(
+  return workloadsUsing(place, others).filter(
     ({ project, object }) =>
       project !== undefined && !annotationItems(object.metadata, externalAnnotation).includes(place),
   );
 }
 
 /** A global service has folders on each board instead of claims. */
-function boardFoldersOf(workload: DataWorkload, scene: SeparationContext) {
-  const { project, own, others } = scene;
+function chooseBoardFolders(workload: DataWorkload, context: SeparationContext) {
+  const { project, own, others } = context;
   const parent = eachBoardFolder(project.namespace, "");
-  const paths = placesOf(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
+  const paths = claimsAndHostPaths(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
   return paths.map((path) => {
-    const apart = `${parent}${nameOf(project.key)}.${path.slice(parent.length)}`;
-    const isUsed = usersOf(path, own).length > 0;
-    const isApart = usersOf(apart, own).length > 0 || (!isUsed && usersOf(path, others).length > 0);
-    const [other] = isApart ? [] : accidentalUsers(path, scene);
-    const text = `this project and ${other && userName(other)} both keep their data in ${path} of each board: rename the folder or volume in one of them, and copy its files`;
+    const apart = `${parent}${projectNameFromKey(project.key)}.${path.slice(parent.length)}`;
+    const isUsed = workloadsUsing(path, own).length > 0;
+    const isApart = workloadsUsing(apart, own).length > 0 || (!isUsed && workloadsUsing(path, others).length > 0);
+    const [other] = isApart ? [] : accidentalUsers(path, context);
+    const text = `this project and ${other && describeWorkloadOwner(other)} both keep their data in ${path} of each board: rename the folder or volume in one of them, and copy its files`;
     return { path, chosen: isApart ? apart : path, finding: other && ({ type: "borrows", text } as const) };
   });
 }
@@ -226,29 +237,35 @@ function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | 
     : { ...claim, metadata: { ...claim.metadata, name, annotations } };
 }
 
-function withPlaces(workload: DataWorkload, places: ReadonlyMap<string, string>, project: ProjectObjects): PlainObject {
-  const placeFor = (converted: string) => places.get(converted) ?? converted;
+function withRenamedVolumes(
+  workload: DataWorkload,
+  places: ReadonlyMap<string, string>,
+  project: ProjectObjects,
+): PlainObject {
+  const finalName = (converted: string) => places.get(converted) ?? converted;
   const volumes = workload.volumes.map((volume) => {
     const { persistentVolumeClaim: claim, hostPath } = volume;
     if (claim !== undefined)
-      return { ...volume, persistentVolumeClaim: { ...claim, claimName: placeFor(claim.claimName) } };
-    return hostPath === undefined ? volume : { ...volume, hostPath: { ...hostPath, path: placeFor(hostPath.path) } };
+      return { ...volume, persistentVolumeClaim: { ...claim, claimName: finalName(claim.claimName) } };
+    return hostPath === undefined ? volume : { ...volume, hostPath: { ...hostPath, path: finalName(hostPath.path) } };
   });
-  const isMoved = placesOf(workload).some((place) => placeFor(place) !== place);
+  const isMoved = claimsAndHostPaths(workload).some((place) => finalName(place) !== place);
   const object = isMoved ? withVolumes(workload.object, volumes) : workload.object;
-  const external = placesOf(workload).filter((place) => isExternal(place, project) && !place.startsWith("same-board"));
+  const external = claimsAndHostPaths(workload).filter(
+    (place) => isExternal(place, project) && !place.startsWith("same-board"),
+  );
   if (external.length === 0) return object;
-  const annotations = { ...object.metadata.annotations, [externalAnnotation]: external.map(placeFor).join(",") };
+  const annotations = { ...object.metadata.annotations, [externalAnnotation]: external.map(finalName).join(",") };
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
 /** The project name in a key. A key begins with the namespace, unless that equals the project name. */
-function nameOf(key: string): string {
+function projectNameFromKey(key: string): string {
   return key.slice(key.indexOf(".") + 1);
 }
 
-function userName({ project, service }: DataWorkload): string {
-  return project === undefined ? `the ${service}` : `the project ${nameOf(project)}`;
+function describeWorkloadOwner({ project, service }: DataWorkload): string {
+  return project === undefined ? `the ${service}` : `the project ${projectNameFromKey(project)}`;
 }
 
 /** Rewrites a converter's note so that its command names the project's actual claim. */

@@ -2,7 +2,7 @@
 import type { Value } from "./value.ts";
 
 /** `512m` and `1.5GB` count in powers of 1024. */
-export function bytesOf(value: Value, text = value.text()): number {
+export function parseByteSize(value: Value, text = value.text()): number {
   const [, digits, unit = ""] = /^(-1|\d+(?:\.\d+)?) ?(?:([kmgtp])i?)?b?$/i.exec(text) ?? [];
   if (digits === undefined) throw value.error(`${value.key} is ${value.quoted()}: write a size such as 512m or 2g`);
   return Math.floor(Number(digits) * 1024 ** (unit === "" ? 0 : "kmgtp".indexOf(unit.toLowerCase()) + 1));
@@ -21,7 +21,7 @@ const secondsOfUnit: Readonly<Record<string, number>> = {
 };
 
 /** Parses a duration such as `1m30s` into seconds, rounded up. */
-export function secondsOf(value: Value): number {
+export function parseDurationSeconds(value: Value): number {
   let seconds = 0;
   const rest = value.text().replaceAll(/(\d+(?:\.\d+)?)([nuµm]s|[smhdw])/gy, (_, digits: string, unit: string) => {
     seconds += Number(digits) * (secondsOfUnit[unit] ?? 0);

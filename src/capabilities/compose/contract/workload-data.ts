@@ -38,7 +38,7 @@ export interface DataWorkload {
   readonly volumes: readonly DataVolume[];
 }
 
-export function projectOf({ metadata }: PlainObject): string | undefined {
+export function readProjectLabel({ metadata }: PlainObject): string | undefined {
   return metadata.labels?.[projectLabel];
 }
 
@@ -52,7 +52,7 @@ export function workloadsAmong(objects: readonly PlainObject[]): readonly DataWo
     const pod = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template.spec : undefined;
     if (pod === undefined) return [];
     const { name = "", labels } = object.metadata;
-    const project = projectOf(object);
+    const project = readProjectLabel(object);
     const service = project === undefined ? `${object.kind} ${name}` : (labels?.[appNameLabel] ?? name);
     return { object, project, service, containers: pod.containers, volumes: pod.volumes ?? [] };
   });

@@ -17,7 +17,7 @@ export const composeDashboard: DashboardExtension = {
     async convert(api, text, beside, namespace) {
       const { isComposeFile } = await import("../contract/is-compose.ts");
       if (!isComposeFile("", new TextEncoder().encode(text))) return undefined;
-      return (await import("./compose-project.ts")).convertPasted(api, text, beside, namespace);
+      return (await import("./compose-project.ts")).convertPastedProject(api, text, beside, namespace);
     },
   },
 };

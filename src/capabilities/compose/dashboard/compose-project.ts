@@ -8,10 +8,10 @@ import { type KubeApi, RefusedError } from "../../../dashboard/link/kube-api.ts"
 import { type Manifest, ManifestError } from "../../../dashboard/link/read-manifests.ts";
 import { ServedKinds } from "../../../dashboard/link/served-kinds.ts";
 import { convertProject } from "../contract/convert/convert-project.ts";
-import { fitProject } from "../contract/convert/fit-project.ts";
+import { adaptProjectToNamespace } from "../contract/convert/fit-project.ts";
 import { projectKinds } from "../contract/is-compose.ts";
 import { loadProject } from "../contract/load/load-project.ts";
-import { ComposeError, type Note, noteText } from "../contract/notes.ts";
+import { ComposeError, formatNote, type Note } from "../contract/notes.ts";
 import { filesInMemory } from "../contract/project-files.ts";
 import { workloadKinds } from "../contract/workload-data.ts";
 
@@ -24,11 +24,16 @@ const forbidden = 403;
 const folder = "/.project";
 const file = "compose.yaml";
 
-const faultOf = (note: Note) =>
-  note.file === file ? { line: note.line, message: note.text } : { line: 1, message: noteText(note) };
+const toLineMessage = (note: Note) =>
+  note.file === file ? { line: note.line, message: note.text } : { line: 1, message: formatNote(note) };
 
 /** `beside`: other files of its folder, such as `.env`, by their names. Throws `ManifestError`. */
-export async function convertPasted(api: KubeApi, text: string, beside: Files, defaultName: string): Promise<Project> {
+export async function convertPastedProject(
+  api: KubeApi,
+  text: string,
+  beside: Files,
+  defaultName: string,
+): Promise<Project> {
   const contents = [...beside, [file, new TextEncoder().encode(text)] as const];
   const files = filesInMemory(new Map(contents.map(([name, bytes]) => [`${folder}/${name}`, bytes])));
   try {
@@ -43,7 +48,12 @@ export async function convertPasted(api: KubeApi, text: string, beside: Files, d
     const { namespace, selector } = converted;
     const found = await listObjects(api, new Map([["PersistentVolumeClaim", "v1"], ...workloadKinds]), namespace, {});
     const live = found.map((each) => each.live);
-    const { objects, notes } = fitProject(converted, { live, earlier: [], isForced: false, force: undefined });
+    const { objects, notes } = adaptProjectToNamespace(converted, {
+      live,
+      earlier: [],
+      isForced: false,
+      force: undefined,
+    });
     const manifests = objects.map(({ object, at }) => {
       const line = at.file === file ? at.line : 1;
       const { apiVersion, kind, metadata } = object;
@@ -53,10 +63,10 @@ export async function convertPasted(api: KubeApi, text: string, beside: Files, d
       const own = await listObjects(api, projectKinds, namespace, { labelSelector: selector });
       return (isDryRun: boolean) => pruneRemovedServices(api, manifests, own, isDryRun);
     };
-    return { manifests, notes: notes.map(faultOf), planRemoval };
+    return { manifests, notes: notes.map(toLineMessage), planRemoval };
   } catch (error) {
     if (!(error instanceof ComposeError)) throw error;
-    const { line, message } = faultOf(error.note);
+    const { line, message } = toLineMessage(error.note);
     throw new ManifestError(
       message.replace(/does not exist: .*/, "is not here: open it together with the Compose file"),
       line,
@@ -90,7 +100,7 @@ async function listObjects(
   return (await Promise.all(lists)).flat();
 }
 
-const manifestOf = (manifests: readonly Manifest[], { kind, metadata }: PlainObject) =>
+const findManifest = (manifests: readonly Manifest[], { kind, metadata }: PlainObject) =>
   manifests.find((each) => each.kind === kind && each.name === metadata.name);
 
 /** Deletes and returns the objects of services that were removed from the file. Never deletes a claim. */
@@ -101,7 +111,7 @@ async function pruneRemovedServices(
   isDryRun: boolean,
 ): Promise<readonly Manifest[]> {
   const left = objects.filter(
-    ({ live }) => !manifestOf(manifests, live) && !live.metadata.annotations?.[sourceAnnotation],
+    ({ live }) => !findManifest(manifests, live) && !live.metadata.annotations?.[sourceAnnotation],
   );
   const { remove } = planPrune(left, new Set());
   for (const { live, path } of isDryRun ? [] : remove) {

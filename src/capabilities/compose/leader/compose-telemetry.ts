@@ -10,14 +10,14 @@ import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/ima
 
 export const composeTelemetry: TelemetryExtension = () => ({
   findInPod(found, pod) {
-    const trouble = unkeptDataTrouble(pod);
+    const trouble = findDataLossRisk(pod);
     // All pods of a service share one entry.
     if (trouble !== undefined) found.note(`unkept.${trouble.namespace}.${podOwner(pod)?.name}`, trouble);
   },
 });
 
 /** The problem names no workload, because it does not explain a workload's failure. */
-function unkeptDataTrouble(pod: Pod): Trouble | undefined {
+function findDataLossRisk(pod: Pod): Trouble | undefined {
   const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
   if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;
   const { name, namespace = "" } = pod.metadata;

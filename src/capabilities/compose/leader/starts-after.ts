@@ -13,20 +13,20 @@ import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contrac
 
 export function startsAfter({ informers }: ControllerContext): SchedulerPlugin {
   const pods = informers.for(podResource);
-  const podsByApp = pods.cache.indexBy(ownApp);
-  const waitingByApp = pods.cache.indexBy((pod) => (isPending(pod) ? awaitedApps(pod) : []));
-  const waitingFor = (pod: Pod) => ownApp(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
+  const podsByApp = pods.cache.indexBy(appKeys);
+  const waitingByApp = pods.cache.indexBy((pod) => (isPending(pod) ? dependencyKeys(pod) : []));
+  const dependentPodKeys = (pod: Pod) => appKeys(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
   return {
     whyWaits: (pod) => whyPodWaits(pod, (app) => podsByApp.get(app)),
     watches: [
       watch(pods, ({ type, object }) =>
-        type === "deleted" || object.spec.nodeName !== undefined ? waitingFor(object) : [],
+        type === "deleted" || object.spec.nodeName !== undefined ? dependentPodKeys(object) : [],
       ),
     ],
   };
 }
 
-function dependenciesOf({ metadata }: Pod) {
+function parseDependencies({ metadata }: Pod) {
   return annotationItems(metadata, startsAfterAnnotation).map((item) => {
     const [name = "", state = "started"] = item.split("=");
     return { name, state, key: `${metadata.namespace}/${name}` };
@@ -34,23 +34,23 @@ function dependenciesOf({ metadata }: Pod) {
 }
 
 /** `<namespace>/<name>` of the applications that the pod waits for. */
-function awaitedApps(pod: Pod): readonly string[] {
-  return dependenciesOf(pod).map(({ key }) => key);
+function dependencyKeys(pod: Pod): readonly string[] {
+  return parseDependencies(pod).map(({ key }) => key);
 }
 
 /** `<namespace>/<name>` of the pod's own application. */
-function ownApp({ metadata }: Pod): readonly string[] {
+function appKeys({ metadata }: Pod): readonly string[] {
   const name = metadata.labels?.[appNameLabel];
   return name === undefined ? [] : [`${metadata.namespace}/${name}`];
 }
 
-/** Undefined if the pod need not wait. */
+/** Returns a message about the first unmet dependency, or undefined if all are met. */
 export function whyPodWaits(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
-  for (const { name, state, key } of dependenciesOf(pod)) {
+  for (const { name, state, key } of parseDependencies(pod)) {
     const pods = podsOfApp(key).filter((other) => !isTerminating(other));
-    const madeAt = (other: Pod) => other.metadata.creationTimestamp ?? "";
+    const creationTime = (other: Pod) => other.metadata.creationTimestamp ?? "";
     // An earlier run may have had another version.
-    const isLatest = (one: Pod) => pods.every((other) => madeAt(other) <= madeAt(one));
+    const isLatest = (one: Pod) => pods.every((other) => creationTime(other) <= creationTime(one));
     const hasState = (other: Pod) => {
       const { phase, conditions } = other.status;
       if (state === "healthy") return isConditionTrue(conditions, "Ready");

@@ -46,16 +46,16 @@ export const manifestSourceSpecSchema = define(
 type Spec = z.infer<typeof manifestSourceSpecSchema>;
 
 /** The full name of the branch or tag. */
-export function refOf({ branch = "main", tag }: GitManifests): string {
+export function fullRefName({ branch = "main", tag }: GitManifests): string {
   return tag === undefined ? `refs/heads/${branch}` : `refs/tags/${tag}`;
 }
 
-export function placeOfRepository({ url, branch = "main", tag }: GitManifests): string {
+export function formatGitLocation({ url, branch = "main", tag }: GitManifests): string {
   return `${url} ${tag ?? branch}`;
 }
 
-export function placeOfSource({ git, folder = "" }: Spec): string {
-  return git === undefined ? folder : placeOfRepository(git);
+export function formatSourceLocation({ git, folder = "" }: Spec): string {
+  return git === undefined ? folder : formatGitLocation(git);
 }
 
 const intervalSeconds = { min: 5, max: 86_400 };
@@ -68,7 +68,7 @@ export function validateSourceSpec(spec: Spec): Cause[] {
     ...(git === undefined && folder === undefined ? [required("spec.git", "or `folder`")] : []),
     ...(git !== undefined && folder !== undefined ? [forbidden("spec.folder", "give either `git` or `folder`")] : []),
     ...(git === undefined ? [] : validateGit(git)),
-    ...validateText(folder, boardFolder, "spec.folder"),
+    ...validateText(folder, checkFolderPath, "spec.folder"),
     ...validateText(spec.serviceAccountName, dnsSubdomain, "spec.serviceAccountName"),
     ...(seconds < min || seconds > max ? [invalid("spec.intervalSeconds", seconds, `must be ${min} to ${max}`)] : []),
   ];
@@ -79,13 +79,13 @@ function validateGit({ url, branch, tag, path, secretName }: GitManifests): Caus
     // The error message must not repeat a password.
     ...(/^https?:\/\/[^/]*@|^ssh:\/\/[^/]*:[^/]*@/i.test(url)
       ? [forbidden("spec.git.url", "must not contain a user or password: put them into the Secret of `secretName`")]
-      : validateText(url, gitUrl, "spec.git.url")),
+      : validateText(url, checkGitUrl, "spec.git.url")),
     ...(branch !== undefined && tag !== undefined ? [forbidden("spec.git.tag", "give either `branch` or `tag`")] : []),
-    ...validateText(branch, refName, "spec.git.branch"),
-    ...validateText(tag, refName, "spec.git.tag"),
-    ...validateText(path, (each) => plainText(each) ?? innerPath(each), "spec.git.path"),
+    ...validateText(branch, checkRefName, "spec.git.branch"),
+    ...validateText(tag, checkRefName, "spec.git.tag"),
+    ...validateText(path, (each) => checkPlainText(each) ?? innerPath(each), "spec.git.path"),
     ...validateText(secretName, dnsSubdomain, "spec.git.secretName"),
-    ...(secretName === undefined && gitUrl(url) === undefined && !isHttps(url)
+    ...(secretName === undefined && checkGitUrl(url) === undefined && !isHttps(url)
       ? [required("spec.git.secretName", "SSH needs a Secret with `ssh-privatekey` and `known_hosts`")]
       : []),
   ];
@@ -102,23 +102,23 @@ const urlPattern = new RegExp(
   String.raw`^(?:(?:https://|ssh://(?:${user})?)${host}(?::[1-9]\d{0,4})?/|${user}${host}:)${repository}$`,
 );
 
-const gitUrl: TextRule = (url) =>
-  plainText(url) ??
+const checkGitUrl: TextRule = (url) =>
+  checkPlainText(url) ??
   (urlPattern.test(url) && (!url.includes("://") || URL.canParse(url))
     ? undefined
     : "must be like https://host/repository.git, ssh://user@host/repository.git or user@host:repository.git");
 
 /** The rules of `git check-ref-format`. */
-const refName: TextRule = (name) =>
-  plainText(name) ??
+const checkRefName: TextRule = (name) =>
+  checkPlainText(name) ??
   (/[\s~^:?*[\\]|\.\.|@\{|\/\/|^[-./]|\/\.|[./]$|\.lock(\/|$)/.test(name)
     ? "must be a name that git allows, such as main or release/1.2"
     : undefined);
 
-const boardFolder: TextRule = (path) =>
-  plainText(path) ?? (path.startsWith("/") ? innerPath(path.replace(/^\/+/, "")) : "must be an absolute path");
+const checkFolderPath: TextRule = (path) =>
+  checkPlainText(path) ?? (path.startsWith("/") ? innerPath(path.replace(/^\/+/, "")) : "must be an absolute path");
 
-const plainText: TextRule = (value) => {
+const checkPlainText: TextRule = (value) => {
   if (value.length > lengthMax) return `must be no more than ${lengthMax} characters`;
   return /\p{Cc}/u.test(value) ? "must not contain control characters" : undefined;
 };

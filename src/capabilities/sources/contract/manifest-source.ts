@@ -8,7 +8,7 @@ import { typeMeta } from "../../../api/meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { manifestSourceSpecSchema, placeOfSource, validateSourceSpec } from "./manifest-source-spec.ts";
+import { formatSourceLocation, manifestSourceSpecSchema, validateSourceSpec } from "./manifest-source-spec.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -62,7 +62,7 @@ export function shortRevision(revision: string): string {
   return revision.slice(0, 10);
 }
 
-const synced = ({ status }: ManifestSource) => findCondition(status.conditions, syncedCondition);
+const findSyncedCondition = ({ status }: ManifestSource) => findCondition(status.conditions, syncedCondition);
 
 export const manifestSourceResource: Resource<ManifestSource> = defineResource<ManifestSource>({
   ...brambleGroup,
@@ -73,15 +73,24 @@ export const manifestSourceResource: Resource<ManifestSource> = defineResource<M
   schema: manifestSourceSchema,
   columns: [
     nameColumn,
-    { name: "From", description: "The repository or folder.", wide: true, cell: ({ spec }) => placeOfSource(spec) },
+    {
+      name: "From",
+      description: "The repository or folder.",
+      wide: true,
+      cell: ({ spec }) => formatSourceLocation(spec),
+    },
     {
       name: "Revision",
       description: "The commit that was applied last.",
       cell: ({ status }) => shortRevision(status.revision ?? "<none>"),
     },
-    { name: "State", description: "In one word.", cell: (source) => synced(source)?.reason ?? "Pending" },
+    { name: "State", description: "In one word.", cell: (source) => findSyncedCondition(source)?.reason ?? "Pending" },
     ageColumn,
-    { name: "Message", description: "What was done, or what to do.", cell: (source) => synced(source)?.message ?? "" },
+    {
+      name: "Message",
+      description: "What was done, or what to do.",
+      cell: (source) => findSyncedCondition(source)?.message ?? "",
+    },
   ],
   desired: ({ spec }) => spec,
   initialStatus: () => ({}),

@@ -10,7 +10,7 @@ import { isConflict } from "../../../client/refusal.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { AppliedObject, ManifestSource } from "../contract/manifest-source.ts";
-import { configurationOf, type Round, rollbackReason } from "./plan.ts";
+import { type Round, rollbackReason, toApplyConfiguration } from "./plan.ts";
 import type { Located, SourceObjects } from "./source-objects.ts";
 
 export interface RoundOptions {
@@ -47,25 +47,29 @@ export async function applyRound(
   for (const manifest of manifests.toSorted((one, other) => rankOf(one.object) - rankOf(other.object))) {
     await options.pause();
     try {
-      const located = await locate(options, manifest);
+      const located = await locateManifest(options, manifest);
       const twin = places.get(located.path);
       if (twin !== undefined) throw new UsageError(`${twin.placeOf()} has it, too: remove one of them`);
       places.set(located.path, manifest);
       await applyObject(options, manifest, located, progress);
     } catch (thrown) {
-      const shown = shownName({ kind: manifest.object.kind, name: manifest.name });
-      progress.failures.push(`${manifest.placeOf(fieldOf(thrown))}: ${shown}: ${refusalOf(thrown, source)}`);
+      const shown = kindAndName({ kind: manifest.object.kind, name: manifest.name });
+      progress.failures.push(
+        `${manifest.placeOf(findInvalidField(thrown))}: ${shown}: ${describeRefusal(thrown, source)}`,
+      );
     }
   }
   for (const path of settled.keys()) if (!places.has(path)) settled.delete(path);
-  const earlier = (source.status.objects ?? []).filter((ref) => !progress.kept.has(keyOf(ref)));
+  const earlier = (source.status.objects ?? []).filter((ref) => !progress.kept.has(appliedObjectKey(ref)));
   // Prune nothing after a failure: a refused object may be the replacement of a removed one.
   const remaining = progress.failures.length > 0 ? earlier : await prune(options, earlier, progress);
-  const objects = [...progress.kept.values(), ...remaining].sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
+  const objects = [...progress.kept.values(), ...remaining].sort((one, other) =>
+    appliedObjectKey(one) < appliedObjectKey(other) ? -1 : 1,
+  );
   return { objects, failures: progress.failures, undone: progress.undone };
 }
 
-async function locate({ source, objects }: RoundOptions, { object, name }: PlacedObject): Promise<Located> {
+async function locateManifest({ source, objects }: RoundOptions, { object, name }: PlacedObject): Promise<Located> {
   const { apiVersion, kind, metadata } = object;
   const namespace = metadata.namespace || source.metadata.namespace;
   const located = await objects.locate({ apiVersion, kind, namespace, name });
@@ -75,15 +79,15 @@ async function locate({ source, objects }: RoundOptions, { object, name }: Place
 
 async function applyObject(options: RoundOptions, manifest: PlacedObject, located: Located, progress: Progress) {
   const { ref } = located;
-  const configuration = configurationOf(manifest.object, ref.namespace, objectKey(options.source));
+  const configuration = toApplyConfiguration(manifest.object, ref.namespace, objectKey(options.source));
   for (let attempts = 1; ; attempts += 1) {
     const live = await options.objects.find(located);
-    refuseForeign(options, ref, live);
+    refuseIfOwnedByOtherSource(options, ref, live);
     const why = rollbackReason(configuration, live);
     try {
-      const object = why === undefined ? await write(options, manifest, located, configuration, live) : live;
-      if (why !== undefined) progress.undone.push(`${shownName(ref)}: ${why.replace(/\.$/, "")}`);
-      progress.kept.set(keyOf(ref), ref);
+      const object = why === undefined ? await applyIfChanged(options, manifest, located, configuration, live) : live;
+      if (why !== undefined) progress.undone.push(`${kindAndName(ref)}: ${why.replace(/\.$/, "")}`);
+      progress.kept.set(appliedObjectKey(ref), ref);
       progress.uids.add(object?.metadata.uid);
       return;
     } catch (thrown) {
@@ -92,7 +96,7 @@ async function applyObject(options: RoundOptions, manifest: PlacedObject, locate
   }
 }
 
-async function write(
+async function applyIfChanged(
   { objects, settled, isRepair, record }: RoundOptions,
   manifest: PlacedObject,
   located: Located,
@@ -100,13 +104,13 @@ async function write(
   live: PlainObject | undefined,
 ): Promise<PlainObject> {
   const version = contentVersion(configuration);
-  const stateOf = ({ metadata }: PlainObject) => `${version} ${metadata.resourceVersion}`;
-  if (live !== undefined && settled.get(located.path) === stateOf(live)) return live;
+  const versionFingerprint = ({ metadata }: PlainObject) => `${version} ${metadata.resourceVersion}`;
+  if (live !== undefined && settled.get(located.path) === versionFingerprint(live)) return live;
   const { object, warnings } = await objects.apply(located, configuration, live);
   const wasApplied = settled.has(located.path);
-  settled.set(located.path, stateOf(object));
+  settled.set(located.path, versionFingerprint(object));
   if (object.metadata.resourceVersion === live?.metadata.resourceVersion) return object;
-  const shown = shownName(located.ref);
+  const shown = kindAndName(located.ref);
   if (isRepair && wasApplied) {
     const message = `${shown} was ${live === undefined ? "deleted" : "changed"}, and is again as ${manifest.placeOf()} says`;
     record({ type: "Normal", reason: "Repaired", message });
@@ -118,10 +122,14 @@ async function write(
 }
 
 /** Two sources would overwrite each other in every interval. */
-function refuseForeign({ source, sourceAt }: RoundOptions, ref: AppliedObject, live: PlainObject | undefined): void {
+function refuseIfOwnedByOtherSource(
+  { source, sourceAt }: RoundOptions,
+  ref: AppliedObject,
+  live: PlainObject | undefined,
+): void {
   const owner = live?.metadata.annotations?.[sourceAnnotation];
   if (owner === undefined || owner === objectKey(source)) return;
-  if (sourceAt(owner)?.status.objects?.some((each) => keyOf(each) === keyOf(ref)) === true)
+  if (sourceAt(owner)?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true)
     throw new UsageError(`the source ${owner} keeps it: remove it from one of the two`);
 }
 
@@ -133,7 +141,7 @@ async function prune(options: RoundOptions, earlier: readonly AppliedObject[], p
     try {
       await action();
     } catch (thrown) {
-      progress.failures.push(`${shownName(ref)} cannot be pruned: ${refusalOf(thrown, source)}`);
+      progress.failures.push(`${kindAndName(ref)} cannot be pruned: ${describeRefusal(thrown, source)}`);
       remaining.push(ref);
     }
   };
@@ -147,19 +155,19 @@ async function prune(options: RoundOptions, earlier: readonly AppliedObject[], p
     });
   const plan = planPrune(own, progress.uids);
   for (const { ref } of source.spec.prune ? plan.spare : [...plan.remove, ...plan.spare]) {
-    const message = `${shownName(ref)} has left the manifests, and is not pruned: delete it when it is no longer needed`;
+    const message = `${kindAndName(ref)} has left the manifests, and is not pruned: delete it when it is no longer needed`;
     record({ type: "Normal", reason: "NotPruned", message });
   }
   for (const each of source.spec.prune ? plan.remove : [])
     await attempt(each.ref, async () => {
       await objects.remove(each, each.live);
-      record({ type: "Normal", reason: "Pruned", message: `${shownName(each.ref)} has left the manifests` });
+      record({ type: "Normal", reason: "Pruned", message: `${kindAndName(each.ref)} has left the manifests` });
     });
   return remaining;
 }
 
 /** Describes a refusal of the object. Rethrows other errors, which are retried and are not the manifests' fault. */
-function refusalOf(thrown: unknown, { spec }: ManifestSource): string {
+function describeRefusal(thrown: unknown, { spec }: ManifestSource): string {
   if (thrown instanceof UsageError) return thrown.message;
   if (!(thrown instanceof ApiError) || ["ServerTimeout", "Timeout"].includes(thrown.reason)) throw thrown;
   const message = thrown.message.replace(/^.* strict decoding error: |^\S+ "[^"]*" is invalid: /, "");
@@ -169,17 +177,17 @@ function refusalOf(thrown: unknown, { spec }: ManifestSource): string {
     : message;
 }
 
-function fieldOf(thrown: unknown): string | undefined {
+function findInvalidField(thrown: unknown): string | undefined {
   if (!(thrown instanceof ApiError)) return undefined;
   const [{ field = undefined, message = "" } = {}] = thrown.details?.causes ?? [];
   if (field !== undefined) return exactCause({ field, message }).field;
   return /unknown field "([^"]+)"/.exec(thrown.message)?.[1];
 }
 
-function keyOf({ apiVersion, kind, namespace = "", name }: AppliedObject): string {
+function appliedObjectKey({ apiVersion, kind, namespace = "", name }: AppliedObject): string {
   return `${namespace} ${kind} ${name} ${apiVersion}`;
 }
 
-function shownName({ kind, name }: Pick<AppliedObject, "kind" | "name">): string {
+function kindAndName({ kind, name }: Pick<AppliedObject, "kind" | "name">): string {
   return `${kind} ${name}`;
 }

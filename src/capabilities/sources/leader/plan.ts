@@ -68,7 +68,11 @@ export function isWorkload({ apiVersion, kind }: PlainObject): boolean {
 }
 
 /** The configuration to apply for a manifest, without the server-set fields that exported manifests contain. */
-export function configurationOf(manifest: PlainObject, namespace: string | undefined, sourceKey: string): PlainObject {
+export function toApplyConfiguration(
+  manifest: PlainObject,
+  namespace: string | undefined,
+  sourceKey: string,
+): PlainObject {
   const { uid: _uid, resourceVersion: _version, managedFields: _managers, namespace: _, ...own } = manifest.metadata;
   const { [undoneAnnotation]: _undone, ...given } = own.annotations ?? {};
   const { spec } = manifest;
@@ -114,32 +118,37 @@ export interface Round {
   readonly notes?: readonly string[];
 }
 
-export interface Verdict {
+export interface SyncCondition {
   readonly status: "True" | "False" | "Unknown";
   readonly reason: string;
   readonly message: string;
 }
 
-export function verdictOf(shown: string, { objects, failures, undone, notes = [] }: Round): Verdict {
-  const firstOf = ([first, ...more]: readonly string[]) =>
+export function roundToCondition(shown: string, { objects, failures, undone, notes = [] }: Round): SyncCondition {
+  const summarizeMessages = ([first, ...more]: readonly string[]) =>
     oneLine(first ?? "", 700) + (more.length > 0 ? ` (and ${more.length} more: see the source's events)` : "");
   if (failures.length > 0)
-    return { status: "False", reason: "Refused", message: `${shown} is applied in part: ${firstOf(failures)}` };
+    return {
+      status: "False",
+      reason: "Refused",
+      message: `${shown} is applied in part: ${summarizeMessages(failures)}`,
+    };
   if (undone.length > 0)
     return {
       status: "False",
       reason: undoneReason,
-      message: `${shown} is applied, except for ${firstOf(undone)}. Push a fix: the workload is left alone until its pod template changes`,
+      message: `${shown} is applied, except for ${summarizeMessages(undone)}. Push a fix: the workload is left alone until its pod template changes`,
     };
   const count = `${objects.length} ${objects.length === 1 ? "object" : "objects"}`;
-  const noted = notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${firstOf(notes)}`;
+  const noted =
+    notes.length === 0 ? "" : `. \`bramble convert\` shows all notes on Compose files: ${summarizeMessages(notes)}`;
   return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
 }
 
 /** The status omits the time of the last check, so that an unchanged source causes no write. */
-export function statusOf(
+export function buildSourceStatus(
   { metadata, status }: ManifestSource,
-  verdict: Verdict,
+  verdict: SyncCondition,
   applied: { readonly snapshot: Snapshot; readonly round: Round } | undefined,
   nowMs: number,
 ): ManifestSource["status"] {

@@ -7,7 +7,7 @@ import type { ResourceAttributes } from "../../../apiserver/authorization/reques
 import { sameJson } from "../../../lib/same-json.ts";
 import { acceptAnnotation, type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 
-interface Need extends Pick<ResourceAttributes, "verb" | "group" | "resource" | "namespace" | "name"> {
+interface RequiredRight extends Pick<ResourceAttributes, "verb" | "group" | "resource" | "namespace" | "name"> {
   readonly why: string;
 }
 
@@ -16,9 +16,13 @@ const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource,
 /** Checks every change: a new URL would receive the Secret, and a new path would use the account's rights. */
 export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {
   const { identity, resource, name, namespace = "", oldObject } = request;
-  if (oldObject !== undefined && isManifestSource(oldObject) && sameJson(orders(oldObject), orders(source)))
+  if (
+    oldObject !== undefined &&
+    isManifestSource(oldObject) &&
+    sameJson(fieldsNeedingRights(oldObject), fieldsNeedingRights(source))
+  )
     return undefined;
-  for (const { why, ...need } of needsOf(source, namespace)) {
+  for (const { why, ...need } of requiredRights(source, namespace)) {
     const asked = { ...need, type: "resource", version: "v1", subresource: "", fields: new Map() } as const;
     if ((await access.authorizer.authorize(identity, asked)).type === "allowed") continue;
     const right = `${need.verb} ${need.resource}${need.group && `.${need.group}`} ${JSON.stringify(need.name)}`;
@@ -28,13 +32,16 @@ export const requireSourceRights = ofKind(isManifestSource, async ({ access }, r
   return undefined;
 });
 
-function orders({ spec, metadata }: ManifestSource) {
+function fieldsNeedingRights({ spec, metadata }: ManifestSource) {
   return { spec, accepted: metadata.annotations?.[acceptAnnotation] };
 }
 
-function needsOf({ spec: { serviceAccountName, git, folder } }: ManifestSource, namespace: string): Need[] {
+function requiredRights(
+  { spec: { serviceAccountName, git, folder } }: ManifestSource,
+  namespace: string,
+): RequiredRight[] {
   const core = { group: "", namespace };
-  const needs: Need[] = [
+  const needs: RequiredRight[] = [
     {
       ...core,
       verb: "impersonate",

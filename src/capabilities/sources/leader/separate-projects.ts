@@ -5,7 +5,7 @@ import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts
 import { sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
 import { findAbandonedData } from "../../compose/contract/left-data.ts";
 import {
-  clashOf,
+  findProjectConflict,
   type ProjectObjects,
   separateProject,
   withClaimNames,
@@ -39,14 +39,14 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
     .map(({ object }) => object)
     .filter(({ metadata }) => (metadata.namespace ?? namespace.name) === namespace.name);
   const plain = workloadsAmong(beside).map(({ object }) => object);
-  const servicesOf = ({ objects }: SourceProject) =>
+  const serviceNames = ({ objects }: SourceProject) =>
     workloadsAmong(objects.map(({ object }) => object)).map(({ service }) => service);
   // A workload is taken over if its project was renamed, or its service has moved to another project.
   const mayTakeOver = ({ object, project, service }: DataWorkload) =>
     namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
-    !projects.some((each) => each.key === project && servicesOf(each).includes(service));
+    !projects.some((each) => each.key === project && serviceNames(each).includes(service));
   const running = new Set(workloadsAmong(live).map(({ service }) => service));
-  const isNew = (project: SourceProject) => !servicesOf(project).some((service) => running.has(service));
+  const isNew = (project: SourceProject) => !serviceNames(project).some((service) => running.has(service));
   const objects: PlacedObject[] = [];
   const failures: string[] = [];
   const notes: string[] = [];
@@ -58,12 +58,12 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
       namespace: namespace.name,
       objects: project.objects.map(({ object }) => object),
     };
-    const placed = (object: PlainObject | undefined, text: string) =>
+    const prefixWithLocation = (object: PlainObject | undefined, text: string) =>
       `${(project.objects.find((each) => each.object === object) ?? project.objects[0])?.placeOf()}: ${text}`;
     const neighbours = { live, earlier: [...plain, ...objects.map(({ object }) => object)], mayTakeOver };
-    const clash = clashOf(given, neighbours);
+    const clash = findProjectConflict(given, neighbours);
     if (clash !== undefined) {
-      failures.push(placed(clash.object, `this project is not applied, because ${clash.text}`));
+      failures.push(prefixWithLocation(clash.object, `this project is not applied, because ${clash.text}`));
       continue;
     }
     const separated = separateProject(given, neighbours);
@@ -73,9 +73,9 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
     }
     notes.push(...project.notes.map((note) => withClaimNames(note, separated.renamed)));
     for (const { object, type, text } of separated.findings)
-      if (type !== "lends") (type === "note" ? warnings : failures).push(placed(object, text));
+      if (type !== "lends") (type === "note" ? warnings : failures).push(prefixWithLocation(object, text));
     const left = findAbandonedData({ key: project.key, objects: [...separated.objects.values()], inactive: [], live });
-    warnings.push(...left.map(({ text }) => placed(undefined, text)));
+    warnings.push(...left.map(({ text }) => prefixWithLocation(undefined, text)));
   }
   return { objects: [...objects, ...manifests], failures, notes, warnings };
 }

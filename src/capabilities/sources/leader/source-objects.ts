@@ -37,7 +37,7 @@ export class SourceObjects {
 
   async find({ path }: Located): Promise<PlainObject | undefined> {
     const reply = await this.#request({ method: "GET", path });
-    return reply.status === 404 ? undefined : objectIn(reply);
+    return reply.status === 404 ? undefined : parseReplyObject(reply);
   }
 
   /** Fails with a conflict if a workload no longer equals `live`: the fleet may have rolled it back meanwhile. */
@@ -46,7 +46,8 @@ export class SourceObjects {
     configuration: PlainObject,
     live: PlainObject | undefined,
   ): Promise<{ readonly object: PlainObject; readonly warnings: readonly string[] }> {
-    const pinned = live !== undefined && isWorkload(live) && { resourceVersion: await this.#takeOver(path, live) };
+    const pinned = live !== undefined &&
+      isWorkload(live) && { resourceVersion: await this.#takeOverFields(path, live) };
     const reply = await this.#request({
       method: "PATCH",
       path,
@@ -54,7 +55,7 @@ export class SourceObjects {
       query: { fieldManager: sourceManager, fieldValidation: "Strict", force: "true" },
       body: { ...configuration, metadata: { ...configuration.metadata, ...pinned } },
     });
-    return { object: objectIn(reply), warnings: reply.warnings ?? [] };
+    return { object: parseReplyObject(reply), warnings: reply.warnings ?? [] };
   }
 
   async remove({ path }: Located, { metadata: { uid } }: PlainObject): Promise<void> {
@@ -64,7 +65,7 @@ export class SourceObjects {
   }
 
   /** Returns the object's version afterwards. */
-  async #takeOver(path: string, live: PlainObject): Promise<string | undefined> {
+  async #takeOverFields(path: string, live: PlainObject): Promise<string | undefined> {
     const { resourceVersion } = live.metadata;
     const managedFields = managersAfterTakeOver(live);
     if (managedFields === undefined) return resourceVersion;
@@ -75,7 +76,7 @@ export class SourceObjects {
       query: { fieldManager: sourceManager },
       body: { metadata: { resourceVersion, managedFields } },
     });
-    return objectIn(reply).metadata.resourceVersion;
+    return parseReplyObject(reply).metadata.resourceVersion;
   }
 
   #request(request: ApiRequest): Promise<ApiReply> {
@@ -83,6 +84,6 @@ export class SourceObjects {
   }
 }
 
-function objectIn(reply: ApiReply): PlainObject {
+function parseReplyObject(reply: ApiReply): PlainObject {
   return plainObjectSchema.parse(successBody(reply));
 }

@@ -17,14 +17,14 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
-import { placeOfSource } from "../contract/manifest-source-spec.ts";
+import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound } from "./apply-round.ts";
 import {
+  buildSourceStatus,
   type Round,
   revisionName,
-  statusOf,
-  type Verdict,
-  verdictOf,
+  roundToCondition,
+  type SyncCondition,
   whyApprovalNeeded,
   withoutApproval,
 } from "./plan.ts";
@@ -32,7 +32,7 @@ import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from 
 import { separateProjects } from "./separate-projects.ts";
 import { SourceObjects } from "./source-objects.ts";
 
-const suspended: Verdict = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
+const suspended: SyncCondition = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
 /** A new failure is retried soon: a Secret, a binding or a kind may be created just after the object needing it. */
 const firstRetryMs = 5_000;
 const workMsMax = 50;
@@ -74,43 +74,44 @@ export class SourceSync {
   }
 
   async run(source: ManifestSource, signal: AbortSignal): Promise<Outcome> {
-    if (source.spec.suspend === true) return this.#report(source, suspended, undefined, signal);
+    if (source.spec.suspend === true) return this.#writeStatus(source, suspended, undefined, signal);
     let snapshot: Snapshot;
     try {
-      snapshot = await this.#read(source, signal);
+      snapshot = await this.#readSnapshot(source, signal);
     } catch (thrown) {
       if (!(thrown instanceof SourceError)) throw thrown;
       const { reason, message } = thrown;
-      return this.#report(source, { status: "False", reason, message }, undefined, signal);
+      return this.#writeStatus(source, { status: "False", reason, message }, undefined, signal);
     }
     // A fetch may take minutes. A source that was deleted, suspended or changed meanwhile is already in the queue again.
-    const current = this.#current(source);
+    const current = this.#cachedSource(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
     const round = await this.#apply(source, snapshot, signal);
-    const verdict = verdictOf(revisionName(source, snapshot.revision), round);
-    return this.#report(source, verdict, { snapshot, round }, signal);
+    const verdict = roundToCondition(revisionName(source, snapshot.revision), round);
+    return this.#writeStatus(source, verdict, { snapshot, round }, signal);
   }
 
-  #current(source: ManifestSource): ManifestSource | undefined {
+  #cachedSource(source: ManifestSource): ManifestSource | undefined {
     const current = this.#context.informers.for(manifestSourceResource).cache.get(objectKey(source));
     return current?.metadata.uid === this.uid ? current : undefined;
   }
 
   /** Throws `SourceError`. */
-  async #read(source: ManifestSource, signal: AbortSignal): Promise<Snapshot> {
+  async #readSnapshot(source: ManifestSource, signal: AbortSignal): Promise<Snapshot> {
     const { client } = this.#context;
     const { spec, status } = source;
     const { namespace } = source.metadata;
     const { git, folder = "", serviceAccountName } = spec;
-    const missing = (kind: string, name: string) =>
+    const notFoundError = (kind: string, name: string) =>
       new SourceError("NotFound", `the ${kind} ${name} does not exist: create it in the namespace ${namespace}`);
     if (!(await client.find(serviceAccountResource, { namespace, name: serviceAccountName }, signal)))
-      throw missing("ServiceAccount", serviceAccountName);
+      throw notFoundError("ServiceAccount", serviceAccountName);
     const name = git?.secretName;
     const secret = name === undefined ? undefined : await client.find(secretResource, { namespace, name }, signal);
-    if (name !== undefined && secret === undefined) throw missing("Secret", name);
+    if (name !== undefined && secret === undefined) throw notFoundError("Secret", name);
     // Switching to another repository or branch is deliberate, and does not count as a rewritten history.
-    const after = status.origin === placeOfSource(spec) && git?.allowRewrites !== true ? status.revision : undefined;
+    const after =
+      status.origin === formatSourceLocation(spec) && git?.allowRewrites !== true ? status.revision : undefined;
     const snapshot = await (git === undefined
       ? this.#reader.readFolder(folder, signal)
       : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after }, signal));
@@ -129,7 +130,7 @@ export class SourceSync {
       sourceAt: (key: string) => informers.for(manifestSourceResource).cache.get(key),
       settled: this.#settled,
       isRepair: snapshot.revision === source.status.revision,
-      record: (event: EventDetails) => this.#record(source, event),
+      record: (event: EventDetails) => this.#recordEvent(source, event),
       async pause() {
         if (clock.monotonicMs() - pausedMs < workMsMax) return;
         await delay(clock, 0, signal);
@@ -138,17 +139,17 @@ export class SourceSync {
     };
     if (snapshot.projects === undefined) return applyRound(options, snapshot.objects);
     return projectRounds.run(namespace, async () => {
-      const live = await this.#claimsAndWorkloads(namespace, signal);
+      const live = await this.#listClaimsAndWorkloads(namespace, signal);
       const isOwnSource = (key: string) => key === objectKey(source) || (key !== "" && !options.sourceAt(key));
       const { objects, failures, notes, warnings } = separateProjects(snapshot, { name: namespace, live, isOwnSource });
       for (const message of warnings.slice(0, notesMax))
-        this.#record(source, { type: "Warning", reason: "ComposeNote", message });
+        this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message });
       return { ...(await applyRound(options, objects, failures)), notes };
     });
   }
 
   /** Uses the leader's rights: the source's account may lack the right to list. Bypasses the cache, which may lag. */
-  async #claimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
+  async #listClaimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
     const { client } = this.#context;
     const lists = await Promise.all([
       client.list(persistentVolumeClaimResource, { namespace }, signal),
@@ -160,16 +161,16 @@ export class SourceSync {
     return lists.flatMap(({ items }) => items.map((item) => plainObjectSchema.parse(item)));
   }
 
-  async #report(
+  async #writeStatus(
     source: ManifestSource,
-    verdict: Verdict,
-    applied: Parameters<typeof statusOf>[2],
+    verdict: SyncCondition,
+    applied: Parameters<typeof buildSourceStatus>[2],
     signal: AbortSignal,
   ): Promise<Outcome> {
     const { client, clock, informers } = this.#context;
-    const status = statusOf(source, verdict, applied, clock.nowMs());
+    const status = buildSourceStatus(source, verdict, applied, clock.nowMs());
     const isChanged = !sameJson(status, source.status);
-    const current = this.#current(source);
+    const current = this.#cachedSource(source);
     if (current === undefined) return done;
     const metadata =
       applied?.round.failures.length === 0 ? withoutApproval(current, applied.snapshot.revision) : undefined;
@@ -181,20 +182,21 @@ export class SourceSync {
       const type = verdict.status === "False" ? "Warning" : "Normal";
       const { failures = [], undone = [] } = applied?.round ?? {};
       const further = (failures.length > 0 ? failures : undone).slice(1, eventsMax);
-      for (const text of [message, ...further]) this.#record(source, { type, reason, message: text });
+      for (const text of [message, ...further]) this.#recordEvent(source, { type, reason, message: text });
       for (const note of applied?.round.notes?.slice(0, notesMax) ?? [])
-        this.#record(source, { type: "Warning", reason: "ComposeNote", message: note });
+        this.#recordEvent(source, { type: "Warning", reason: "ComposeNote", message: note });
     }
     if (verdict === suspended) return done;
-    const isNewFailure = verdict.status === "False" && !sameJson(reasonsOf(status), reasonsOf(source.status));
+    const isNewFailure =
+      verdict.status === "False" && !sameJson(conditionReasons(status), conditionReasons(source.status));
     return { kind: "after", delayMs: isNewFailure ? firstRetryMs : source.spec.intervalSeconds * 1_000 };
   }
 
-  #record(source: ManifestSource, event: EventDetails): void {
+  #recordEvent(source: ManifestSource, event: EventDetails): void {
     this.#events.record(source, { ...event, message: oneLine(event.message, 1_000) });
   }
 }
 
-function reasonsOf({ conditions = [] }: ManifestSource["status"]): unknown {
+function conditionReasons({ conditions = [] }: ManifestSource["status"]): unknown {
   return conditions.map(({ reason }) => reason);
 }

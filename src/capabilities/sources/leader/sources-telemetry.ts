@@ -15,12 +15,12 @@ export const sourcesTelemetry: TelemetryExtension = ({ follow }) => {
   return {
     findInFleet(found) {
       for (const source of sources.values())
-        found.note(`source.${source.metadata.namespace}.${source.metadata.name}`, sourceTrouble(source));
+        found.note(`source.${source.metadata.namespace}.${source.metadata.name}`, findSourceProblem(source));
     },
   };
 };
 
-function sourceTrouble({ kind, metadata: { namespace, name }, status }: ManifestSource): Trouble | undefined {
+function findSourceProblem({ kind, metadata: { namespace, name }, status }: ManifestSource): Trouble | undefined {
   const condition = findCondition(status.conditions, syncedCondition);
   if (condition?.status !== "False") return undefined;
   const what = condition.reason === undoneReason ? "have a version that was undone" : "cannot be applied";

@@ -28,22 +28,28 @@ export function managersAfterTakeOver({ apiVersion, metadata }: PlainObject): Ma
   const others = managedFields
     .filter((entry) => entry !== own)
     .map((entry) => {
-      const fields = fieldsOf(entry);
+      const fields = managedFieldTree(entry);
       const inTemplate = overruled.test(entry.manager ?? "") ? subtreeAt(fields, template) : {};
-      const part = union(without(inTemplate, subtreeAt(fields, restartMark)), subtreeAt(fields, undoneMark));
-      taken = union(taken, part);
-      return { ...entry, fieldsV1: without(fields, part) };
+      const part = mergeFields(
+        subtractFields(inTemplate, subtreeAt(fields, restartMark)),
+        subtreeAt(fields, undoneMark),
+      );
+      taken = mergeFields(taken, part);
+      return { ...entry, fieldsV1: subtractFields(fields, part) };
     });
   if (isEmpty(taken)) return undefined;
   const base = own ?? { manager: sourceManager, operation: "Apply", apiVersion, fieldsType: "FieldsV1" };
-  return [{ ...base, fieldsV1: union(fieldsOf(base), taken) }, ...others.filter(({ fieldsV1 }) => !isEmpty(fieldsV1))];
+  return [
+    { ...base, fieldsV1: mergeFields(managedFieldTree(base), taken) },
+    ...others.filter(({ fieldsV1 }) => !isEmpty(fieldsV1)),
+  ];
 }
 
-function fieldsOf(entry: Managers[number]): Fields {
-  return below(entry, "fieldsV1");
+function managedFieldTree(entry: Managers[number]): Fields {
+  return childFields(entry, "fieldsV1");
 }
 
-function below(fields: Fields, key: string): Fields {
+function childFields(fields: Fields, key: string): Fields {
   const value = fields[key];
   return isPlainObject(value) ? value : {};
 }
@@ -55,27 +61,27 @@ function isEmpty(fields: Fields): boolean {
 /** Keeps only the subtree at `path` and its ancestors. */
 function subtreeAt(fields: Fields, [key, ...rest]: readonly string[]): Fields {
   if (key === undefined) return fields;
-  const inner = subtreeAt(below(fields, key), rest);
+  const inner = subtreeAt(childFields(fields, key), rest);
   return Object.hasOwn(fields, key) && (rest.length === 0 || !isEmpty(inner)) ? { [key]: inner } : {};
 }
 
-function without(fields: Fields, removed: Fields): Fields {
+function subtractFields(fields: Fields, removed: Fields): Fields {
   return Object.fromEntries(
     Object.entries(fields).flatMap(([key, value]) => {
       if (!Object.hasOwn(removed, key)) return [[key, value]];
-      const rest = without(below(fields, key), below(removed, key));
+      const rest = subtractFields(childFields(fields, key), childFields(removed, key));
       return isEmpty(rest) ? [] : [[key, rest]];
     }),
   );
 }
 
 /** A leaf that gains child fields stays owned itself, which the key `.` marks. */
-function union(one: Fields, other: Fields): Fields {
+function mergeFields(one: Fields, other: Fields): Fields {
   const merged = Object.keys(other).map((key) => {
-    const first = below(one, key);
-    const second = below(other, key);
+    const first = childFields(one, key);
+    const second = childFields(other, key);
     const losesLeaf = Object.hasOwn(one, key) && isEmpty(first) !== isEmpty(second);
-    return [key, { ...(losesLeaf && { ".": {} }), ...union(first, second) }];
+    return [key, { ...(losesLeaf && { ".": {} }), ...mergeFields(first, second) }];
   });
   return { ...one, ...Object.fromEntries(merged) };
 }

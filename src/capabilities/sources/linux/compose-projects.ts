@@ -4,7 +4,7 @@ import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-f
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
-import { ComposeError, noteText } from "../../compose/contract/notes.ts";
+import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
 import { isWithin, type ProjectFiles } from "../../compose/contract/project-files.ts";
 import { SourceError, type SourceProject } from "../leader/ports.ts";
 import {
@@ -12,9 +12,9 @@ import {
   type FileTree,
   limits,
   type Resolved,
-  resolve,
+  resolveInTree,
   type SourceContent,
-  tooLarge,
+  tooLargeError,
 } from "./manifest-tree.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
@@ -22,7 +22,7 @@ const root = "/.source";
 /** Maximum number of tries. Each try stops at the first unread file. */
 const roundsMax = 100;
 
-export async function withProjects(
+export async function convertComposeProjects(
   tree: FileTree,
   files: readonly ManifestFile[],
   namespace: string,
@@ -53,7 +53,7 @@ export async function withProjects(
       name: object.metadata.name ?? "",
       placeOf: () => `${at.file}:${at.line}`,
     }));
-    projects.push({ key: converted.key, shared: converted.shared, objects, notes: converted.notes.map(noteText) });
+    projects.push({ key: converted.key, shared: converted.shared, objects, notes: converted.notes.map(formatNote) });
   }
   const isManifest = ({ path, bytes }: ManifestFile) =>
     !lazy.used.has(`${root}/${path}`) && (hasManifestKeys(bytes) || !isOfProject(`${root}/${path}`));
@@ -109,12 +109,12 @@ class LazyFiles {
       }
       await this.#load([...missedEntries], [...missedContents]);
     }
-    throw tooLarge("a Compose file names files that are nested too deep");
+    throw tooLargeError("a Compose file names files that are nested too deep");
   }
 
   async #load(paths: readonly string[], contents: readonly string[]): Promise<void> {
     const found = new Map<string, Resolved | undefined>();
-    const find = (path: string) => resolve(this.#tree, ".", posix.relative(root, path));
+    const find = (path: string) => resolveInTree(this.#tree, ".", posix.relative(root, path));
     for (const path of paths) found.set(path, await find(path));
     const files = [...found.values()].flatMap((each) => (each?.type === "file" ? each.path : []));
     const sizes = await this.#tree.sizesOf(files);
@@ -122,7 +122,8 @@ class LazyFiles {
       const names = entry?.type === "folder" ? await this.#tree.namesIn(entry.path) : [];
       this.#entries.set(path, entry && { ...entry, names, size: sizes[files.indexOf(entry.path)] ?? 0 });
     }
-    if (this.#entries.size > limits.entries) throw tooLarge(`Compose files name more than ${limits.entries} files`);
+    if (this.#entries.size > limits.entries)
+      throw tooLargeError(`Compose files name more than ${limits.entries} files`);
     const small = files.filter((path, index) => (sizes[index] ?? 0) <= smallBytes && !this.#contents.has(path));
     for (const { path, bytes } of await this.#tree.read([...new Set([...contents, ...small])]))
       this.#contents.set(path, bytes);

@@ -17,20 +17,21 @@ const credentialHelper = String.raw`!f() { test "$1" != get || printf 'username=
 
 /** The files go into `directory`. Throws `SourceError` if the Secret cannot be used. */
 export function gitAccess({ git, secret }: RepositoryRequest, directory: string): GitAccess {
-  const fault = (why: string) => new SourceError("AccessDenied", `the Secret ${git.secretName} ${why}`);
-  const textOf = (key: string) => {
+  const secretError = (why: string) => new SourceError("AccessDenied", `the Secret ${git.secretName} ${why}`);
+  const readSecretKey = (key: string) => {
     try {
       const bytes = Buffer.from(secret[key] ?? "", "base64");
       return textOfBytes(bytes).replaceAll(/\r\n?/g, "\n").replace(/\n+$/, "") || undefined;
     } catch {
-      throw fault(`has no text in its key ${key}: save the file as UTF-8`);
+      throw secretError(`has no text in its key ${key}: save the file as UTF-8`);
     }
   };
   if (!isHttps(git.url)) {
-    const key = textOf("ssh-privatekey");
-    const hosts = textOf("known_hosts");
-    if (key === undefined) throw fault("lacks the key ssh-privatekey: add the private key, without a passphrase");
-    if (hosts === undefined) throw fault("lacks the key known_hosts: add what `ssh-keyscan` prints for the server");
+    const key = readSecretKey("ssh-privatekey");
+    const hosts = readSecretKey("known_hosts");
+    if (key === undefined) throw secretError("lacks the key ssh-privatekey: add the private key, without a passphrase");
+    if (hosts === undefined)
+      throw secretError("lacks the key known_hosts: add what `ssh-keyscan` prints for the server");
     const { command, files } = isolatedSsh(key, hosts, directory);
     return {
       config: { "ssh.variant": "ssh" },
@@ -38,12 +39,13 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
       files,
     };
   }
-  const user = textOf("username") ?? "git";
-  const password = textOf("token") ?? textOf("password");
-  const ca = textOf("ca.crt");
+  const user = readSecretKey("username") ?? "git";
+  const password = readSecretKey("token") ?? readSecretKey("password");
+  const ca = readSecretKey("ca.crt");
   if (git.secretName !== undefined && password === undefined && ca === undefined)
-    throw fault("has nothing for HTTPS: give it the key token, password or ca.crt");
-  if (/\p{Cc}/u.test(`${user}${password}`)) throw fault("has several lines in its user, token or password: keep one");
+    throw secretError("has nothing for HTTPS: give it the key token, password or ca.crt");
+  if (/\p{Cc}/u.test(`${user}${password}`))
+    throw secretError("has several lines in its user, token or password: keep one");
   const caFile = join(directory, "ca.crt");
   return {
     config: {

@@ -36,16 +36,16 @@ const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], wo
   ],
 ];
 
-export function gitFailure(url: string, stderr: string): SourceError {
+export function explainGitFailure(url: string, stderr: string): SourceError {
   const [, reason, words] = known.find(([said]) => said.test(stderr)) ?? [];
   if (reason !== undefined) return new SourceError(reason, `${url} ${words}`);
   const [, line = "git failed"] = /^(?:ssh|fatal|error): (?!remote error)(.*)/m.exec(stderr) ?? [];
   // Strip the attempt's duration, because each new message causes a write.
   const cause = line.replace(/^unable to access '[^']*': /, "").replace(/ after \d+ (ms|milliseconds)/, "");
-  return unreachable(url, oneLine(cause.trim(), 200));
+  return unreachableError(url, oneLine(cause.trim(), 200));
 }
 
-export function unreachable(url: string, cause: string): SourceError {
+export function unreachableError(url: string, cause: string): SourceError {
   return new SourceError(
     "Unreachable",
     `${url} cannot be reached (${cause}): check the address and the leader's uplink. The fleet keeps trying`,

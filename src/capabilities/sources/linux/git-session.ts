@@ -9,13 +9,13 @@ import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-f
 import { messageOf } from "../../../lib/errors.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
-import { isHttps, refOf } from "../contract/manifest-source-spec.ts";
+import { fullRefName, isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 import { type GitAccess, gitAccess } from "./git-access.ts";
-import { gitFailure, unreachable } from "./git-failure.ts";
+import { explainGitFailure, unreachableError } from "./git-failure.ts";
 import { checkSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
 import { gitUser, runGit } from "./run-git.ts";
-import { sourceContent } from "./source-content.ts";
+import { readSourceContent } from "./source-content.ts";
 
 const askTimeoutMs = 60_000;
 const fetchTimeoutMs = 600_000;
@@ -53,7 +53,7 @@ export class GitSession {
     const session = new GitSession(directory, request, signal);
     const files = Object.entries(session.#access.files);
     try {
-      await prepare(directory, request.git.url, files);
+      await prepareGitDirectory(directory, request.git.url, files);
       return await use(session);
     } finally {
       for (const [path] of files) await rm(path, { force: true });
@@ -63,9 +63,9 @@ export class GitSession {
   /** The commit that the branch or tag points to. This is the only request made to an unchanged repository. */
   async tip(): Promise<string> {
     const { git } = this.#request;
-    const ref = refOf(git);
+    const ref = fullRefName(git);
     const noun = git.tag === undefined ? "branch" : "tag";
-    const listed = await this.#text([
+    const listed = await this.#runForText([
       "ls-remote",
       git.tag === undefined ? "--heads" : "--tags",
       "--refs",
@@ -75,24 +75,24 @@ export class GitSession {
     const tips = new Map(Array.from(listed.matchAll(/^([\da-f]+)\t(.+)$/gm), ([, id, name = ""]) => [name, id]));
     const tip = tips.get(ref);
     if (tip !== undefined) return tip;
-    const short = (name: string) => name.split("/").slice(2).join("/");
-    const others = [...tips.keys()].slice(0, 5).map(short).join(", ");
+    const shortRefName = (name: string) => name.split("/").slice(2).join("/");
+    const others = [...tips.keys()].slice(0, 5).map(shortRefName).join(", ");
     const remedy = others === "" ? "push it" : `push it, or set spec.git.${noun} to another one, such as ${others}`;
-    throw new SourceError("NotFound", `${git.url} has no ${noun} ${short(ref)}: ${remedy}`);
+    throw new SourceError("NotFound", `${git.url} has no ${noun} ${shortRefName(ref)}: ${remedy}`);
   }
 
   /** Fetches the newest commit, and returns it. */
   async fetch(): Promise<string> {
     if ((await this.#packedBytes()) > limits.downloadBytes / 4) await this.discard();
-    await this.#text(["init", "--quiet", "--bare", "--template="]);
-    await this.#text(["config", "--", "remote.origin.url", this.#request.git.url]);
+    await this.#runForText(["init", "--quiet", "--bare", "--template="]);
+    await this.#runForText(["config", "--", "remote.origin.url", this.#request.git.url]);
     await this.#fetchCommits(1);
-    return (await this.#text(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
+    return (await this.#runForText(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
   }
 
   /** The manifests of a fetched commit, with their paths in the repository. */
   async content(commit: string, namespace: string): Promise<SourceContent> {
-    const listed = await this.#text(["ls-tree", "-r", "-t", "-z", commit]);
+    const listed = await this.#runForText(["ls-tree", "-r", "-t", "-z", commit]);
     const entries = new Map(
       Array.from(listed.matchAll(/(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g), ([, mode = "", id = "", path = ""]) => [
         path,
@@ -100,28 +100,30 @@ export class GitSession {
       ]),
     );
     const folders = Map.groupBy(entries.keys(), (path) => posix.dirname(path));
-    const missing = new Set((await this.#text(["rev-list", "--objects", "--missing=print", "-1", commit])).split("\n"));
+    const missing = new Set(
+      (await this.#runForText(["rev-list", "--objects", "--missing=print", "-1", commit])).split("\n"),
+    );
     const withIds = (paths: readonly string[]) => paths.map((path) => ({ path, id: entries.get(path)?.id ?? "" }));
-    const read = (paths: readonly string[]) => this.#read(withIds(paths), missing);
+    const read = (paths: readonly string[]) => this.#readFiles(withIds(paths), missing);
     const tree: FileTree = {
       name: "the repository",
       typeOf: async (path) => (path === "." ? "folder" : entries.get(path)?.type),
       namesIn: async (folder) => (folders.get(folder) ?? []).map((path) => posix.basename(path)),
       targetOf: async (link) => new TextDecoder().decode((await read([link]))[0]?.bytes),
-      sizesOf: (paths) => this.#sizes(withIds(paths), missing),
+      sizesOf: (paths) => this.#fetchFileSizes(withIds(paths), missing),
       read,
     };
-    return sourceContent(tree, this.#request.git.path ?? ".", namespace);
+    return readSourceContent(tree, this.#request.git.path ?? ".", namespace);
   }
 
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
   async descends(commit: string, ancestor: string): Promise<boolean> {
     // A commit names its parents, also where they have not been fetched.
-    const [header = ""] = (await this.#text(["cat-file", "commit", commit])).split("\n\n", 1);
+    const [header = ""] = (await this.#runForText(["cat-file", "commit", commit])).split("\n\n", 1);
     if (commit === ancestor || header.split("\n").includes(`parent ${ancestor}`)) return true;
     for (const depth of depths) {
       await this.#fetchCommits(depth);
-      const history = (await this.#text(["rev-list", commit])).trim().split("\n");
+      const history = (await this.#runForText(["rev-list", commit])).trim().split("\n");
       if (history.includes(ancestor)) return true;
       if (history.length < depth) break;
     }
@@ -133,7 +135,7 @@ export class GitSession {
   }
 
   async #fetchCommits(depth: number): Promise<void> {
-    await this.#fetch([`--depth=${depth}`, "origin", `+${refOf(this.#request.git)}:${localRef}`]);
+    await this.#fetch([`--depth=${depth}`, "origin", `+${fullRefName(this.#request.git)}:${localRef}`]);
   }
 
   /** A server that does not support the filter sends all files of the commit. */
@@ -142,23 +144,25 @@ export class GitSession {
     // Otherwise the server would conclude from our commits that we have their files.
     const negotiation = input === undefined ? [] : ["-c", "fetch.negotiationAlgorithm=noop"];
     await this.#run([...negotiation, "fetch", ...options, ...args], input, fetchTimeoutMs);
-    if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLarge();
+    if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLargeError();
   }
 
   /** `missing` has `?ID` for each file that has not been fetched. */
-  async #sizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
+  async #fetchFileSizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
     const wanted = files.filter(({ id }) => missing.delete(`?${id}`));
-    if (wanted.length > 0) await this.#fetch(["--stdin", "origin"], lines(wanted));
-    const sizes = (await this.#run(["cat-file", "--batch-check=%(objectsize)"], lines(files))).toString().split("\n");
+    if (wanted.length > 0) await this.#fetch(["--stdin", "origin"], formatIdLines(wanted));
+    const sizes = (await this.#run(["cat-file", "--batch-check=%(objectsize)"], formatIdLines(files)))
+      .toString()
+      .split("\n");
     return files.map((_, index) => Number(sizes[index]));
   }
 
-  async #read(files: readonly Blob[], missing: Set<string>): Promise<ManifestFile[]> {
-    const sizes = await this.#sizes(files, missing);
+  async #readFiles(files: readonly Blob[], missing: Set<string>): Promise<ManifestFile[]> {
+    const sizes = await this.#fetchFileSizes(files, missing);
     const sized = files.map(({ path }, index) => ({ path, size: sizes[index] ?? 0 }));
     checkSizes(sized);
     // Each file comes between two line ends.
-    const output = await this.#run(["cat-file", "--batch="], lines(files));
+    const output = await this.#run(["cat-file", "--batch="], formatIdLines(files));
     let end = -1;
     return sized.map(({ path, size }) => {
       const start = end + 2;
@@ -167,7 +171,7 @@ export class GitSession {
     });
   }
 
-  async #text(args: readonly string[]): Promise<string> {
+  async #runForText(args: readonly string[]): Promise<string> {
     return (await this.#run(args)).toString();
   }
 
@@ -176,14 +180,14 @@ export class GitSession {
     const run = { directory: this.#directory, access: this.#access, signal: this.#signal, timeoutMs, input };
     const result = await runGit(args, run);
     if (result.type === "done") return result.output;
-    if (result.type === "late") throw unreachable(url, `no complete answer within ${timeoutMs / 1_000} s`);
+    if (result.type === "late") throw unreachableError(url, `no complete answer within ${timeoutMs / 1_000} s`);
     const isFull = (await this.#packSizes()).some((size) => size >= limits.downloadBytes);
     if (result.type === "tooLarge" || isFull || /out of memory|No space left/i.test(result.stderr))
-      throw this.#tooLarge();
-    throw gitFailure(url, result.stderr);
+      throw this.#tooLargeError();
+    throw explainGitFailure(url, result.stderr);
   }
 
-  #tooLarge(): SourceError {
+  #tooLargeError(): SourceError {
     return new SourceError(
       "TooLarge",
       `${this.#request.git.url} needs a download of more than 16 MB, or more memory than the leader has: keep the manifests in a smaller repository, or set uploadpack.allowFilter on its server`,
@@ -201,19 +205,23 @@ export class GitSession {
   }
 }
 
-async function prepare(directory: string, url: string, files: readonly [path: string, text: string][]): Promise<void> {
-  const own = (path: string) => gitUser && lchown(path, gitUser.uid, gitUser.gid);
+async function prepareGitDirectory(
+  directory: string,
+  url: string,
+  files: readonly [path: string, text: string][],
+): Promise<void> {
+  const chownToGitUser = (path: string) => gitUser && lchown(path, gitUser.uid, gitUser.gid);
   try {
     if (!isInstalled("git")) await installProgram("git", "git ca-certificates");
     if (!isHttps(url) && !isInstalled("ssh")) await installProgram("openssh-client");
     await mkdir(directory, { recursive: true, mode: 0o700 });
     await chmod(dirname(directory), 0o711);
-    await own(directory);
+    await chownToGitUser(directory);
     for (const [path, text] of files) {
       // The directory belongs to git's user, so a link may be in the file's place.
       await rm(path, { force: true });
       await writeFile(path, text, { mode: 0o600, flag: "wx" });
-      await own(path);
+      await chownToGitUser(path);
     }
   } catch (thrown) {
     throw new SourceError("Unreachable", `the leader cannot run git: ${messageOf(thrown)}`);
@@ -225,6 +233,6 @@ interface Blob {
   readonly id: string;
 }
 
-function lines(files: readonly Blob[]): string {
+function formatIdLines(files: readonly Blob[]): string {
   return files.map(({ id }) => `${id}\n`).join("");
 }

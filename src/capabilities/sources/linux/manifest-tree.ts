@@ -38,28 +38,28 @@ export const limits = {
 const linksMax = 20;
 
 /** The real paths of the manifests in `folder` and below, in order. Hidden names are skipped. Throws `SourceError`. */
-export async function manifestPaths(tree: FileTree, folder: string): Promise<string[]> {
+export async function findManifestPaths(tree: FileTree, folder: string): Promise<string[]> {
   const found: string[] = [];
   const seen = new Set<string>();
   let entries = 0;
   const visit = async (shown: string, { path, type }: Resolved): Promise<void> => {
     if (type === "submodule")
-      throw invalid(`${shown} is a submodule, which is not fetched: give it a source of its own`);
+      throw invalidManifestError(`${shown} is a submodule, which is not fetched: give it a source of its own`);
     const isWanted = type === "folder" || isManifestName(shown);
     if (!isWanted || seen.has(path)) return;
     seen.add(path);
-    if (type === "other") throw invalid(`${shown} is not a regular file: remove it`);
+    if (type === "other") throw invalidManifestError(`${shown} is not a regular file: remove it`);
     if (type === "file") found.push(path);
     for (const name of type === "folder" ? (await tree.namesIn(path)).toSorted() : []) {
       if (name.startsWith(".")) continue;
-      if (++entries > limits.entries) throw tooLarge(`there are more than ${limits.entries} files in ${folder}`);
+      if (++entries > limits.entries) throw tooLargeError(`there are more than ${limits.entries} files in ${folder}`);
       const inner = posix.join(path, name);
-      const resolved = await resolve(tree, path, name);
-      if (resolved === undefined) throw invalid(`the link ${inner} leads nowhere: remove it`);
+      const resolved = await resolveInTree(tree, path, name);
+      if (resolved === undefined) throw invalidManifestError(`the link ${inner} leads nowhere: remove it`);
       await visit(inner, resolved);
     }
   };
-  const start = await resolve(tree, ".", folder);
+  const start = await resolveInTree(tree, ".", folder);
   if (start?.type !== "folder")
     throw new SourceError("Empty", `${tree.name} has no folder ${folder}: restore it, or correct the source's path`);
   await visit(folder, start);
@@ -72,15 +72,16 @@ export interface Resolved {
 }
 
 /** Follows `relative` from a folder, one name at a time as the kernel does. Undefined if nothing is there. */
-export async function resolve(tree: FileTree, from: string, relative: string): Promise<Resolved | undefined> {
+export async function resolveInTree(tree: FileTree, from: string, relative: string): Promise<Resolved | undefined> {
   const names = relative.split("/");
   let current: Resolved = { path: from, type: "folder" };
   let link = "";
-  const outside = () => invalid(`the link ${link} leads outside ${tree.name}: replace it by the files themselves`);
+  const outsideTreeError = () =>
+    invalidManifestError(`the link ${link} leads outside ${tree.name}: replace it by the files themselves`);
   for (let links = 0, name = names.shift(); name !== undefined; name = names.shift()) {
     if (name === "" || name === ".") continue;
     const path = posix.join(current.path, name);
-    if (path === "..") throw outside();
+    if (path === "..") throw outsideTreeError();
     const type: EntryType | undefined = current.type === "folder" ? await tree.typeOf(path) : undefined;
     if (type === undefined) return undefined;
     if (type !== "link") {
@@ -88,9 +89,9 @@ export async function resolve(tree: FileTree, from: string, relative: string): P
       continue;
     }
     link ||= path;
-    if (++links > linksMax) throw invalid(`the link ${link} leads in a circle: remove it`);
+    if (++links > linksMax) throw invalidManifestError(`the link ${link} leads in a circle: remove it`);
     const target = await tree.targetOf(path);
-    if (target.startsWith("/")) throw outside();
+    if (target.startsWith("/")) throw outsideTreeError();
     names.unshift(...target.split("/"));
   }
   return current;
@@ -101,13 +102,13 @@ export function checkSizes(files: readonly { readonly path: string; readonly siz
   const large = files.find(({ size }) => size > limits.fileBytes);
   if (large !== undefined) throw new SourceError("TooLarge", `${large.path} is larger than 1 MB: split the file`);
   if (files.reduce((sum, { size }) => sum + size, 0) > limits.manifestBytes)
-    throw tooLarge("the manifests are larger than 4 MB");
+    throw tooLargeError("the manifests are larger than 4 MB");
 }
 
-export function tooLarge(what: string): SourceError {
+export function tooLargeError(what: string): SourceError {
   return new SourceError("TooLarge", `${what}: name a narrower folder, or divide it among several sources`);
 }
 
-function invalid(message: string): SourceError {
+function invalidManifestError(message: string): SourceError {
   return new SourceError("InvalidManifest", message);
 }

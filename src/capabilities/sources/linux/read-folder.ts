@@ -8,7 +8,7 @@ import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-f
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
 import { checkSizes, type FileTree, type SourceContent } from "./manifest-tree.ts";
-import { sourceContent } from "./source-content.ts";
+import { readSourceContent } from "./source-content.ts";
 
 export interface FolderContent extends SourceContent {
   /** A digest of the files' names and contents. */
@@ -20,7 +20,7 @@ export interface FolderContent extends SourceContent {
 /** Throws `SourceError`. */
 export async function readFolder(folder: string, board: string, namespace: string): Promise<FolderContent> {
   try {
-    return await contentOf(await realpath(folder), `the folder ${folder}`, namespace);
+    return await readFolderContent(await realpath(folder), `the folder ${folder}`, namespace);
   } catch (thrown) {
     if (thrown instanceof SourceError) throw thrown;
     throw new SourceError(
@@ -30,7 +30,7 @@ export async function readFolder(folder: string, board: string, namespace: strin
   }
 }
 
-async function contentOf(root: string, name: string, namespace: string): Promise<FolderContent> {
+async function readFolderContent(root: string, name: string, namespace: string): Promise<FolderContent> {
   if (!(await lstat(root)).isDirectory()) throw new Error("it is not a folder");
   const hash = createHash("sha256");
   let changedMs = 0;
@@ -62,7 +62,7 @@ async function contentOf(root: string, name: string, namespace: string): Promise
       return files;
     },
   };
-  const content = await sourceContent(tree, ".", namespace);
+  const content = await readSourceContent(tree, ".", namespace);
   // A project's objects also depend on which files exist.
   for (const { object } of content.projects?.flatMap(({ objects }) => objects) ?? [])
     hash.update(JSON.stringify(object));

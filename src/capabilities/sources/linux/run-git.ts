@@ -41,7 +41,15 @@ export type GitResult =
 export async function runGit(args: readonly string[], run: GitRun): Promise<GitResult> {
   const { directory: cwd, timeoutMs, signal } = run;
   signal.throwIfAborted();
-  const options = { ...gitUser, cwd, env: environmentOf(run), timeoutMs, signal, detached: true, keepsStderrEnd: true };
+  const options = {
+    ...gitUser,
+    cwd,
+    env: gitEnvironment(run),
+    timeoutMs,
+    signal,
+    detached: true,
+    keepsStderrEnd: true,
+  };
   const git = startProcess(["prlimit", ...resourceLimits, "git", ...args], options);
   const { status, error, stderr, output, isLate, isStopped } = await finishProcess(
     git,
@@ -55,7 +63,7 @@ export async function runGit(args: readonly string[], run: GitRun): Promise<GitR
   return { type: "failed", stderr: error === undefined ? stderr : `fatal: ${error.message}` };
 }
 
-function environmentOf({ directory, access }: GitRun): NodeJS.ProcessEnv {
+function gitEnvironment({ directory, access }: GitRun): NodeJS.ProcessEnv {
   const settings = Object.entries({ ...config, ...access.config });
   return {
     ...Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]])),

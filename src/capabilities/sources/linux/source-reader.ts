@@ -7,10 +7,10 @@ import { objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { shortRevision } from "../contract/manifest-source.ts";
-import { placeOfRepository } from "../contract/manifest-source-spec.ts";
+import { formatGitLocation } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, type Snapshot, SourceError, type SourceReader } from "../leader/ports.ts";
 import { GitSession } from "./git-session.ts";
-import { limits, type SourceContent, tooLarge } from "./manifest-tree.ts";
+import { limits, type SourceContent, tooLargeError } from "./manifest-tree.ts";
 import { type FolderContent, readFolder } from "./read-folder.ts";
 
 export interface SourceReaderOptions {
@@ -34,12 +34,16 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
   let known:
     | { readonly key: string; readonly after?: string | undefined; readonly result: Snapshot | SourceError }
     | undefined;
-  const resultOf = (result: Snapshot | SourceError) => {
+  const throwIfError = (result: Snapshot | SourceError) => {
     if (result instanceof SourceError) throw result;
     return result;
   };
 
-  async function settledFolder(folder: string, first: FolderContent, signal: AbortSignal): Promise<FolderContent> {
+  async function waitForStableFolder(
+    folder: string,
+    first: FolderContent,
+    signal: AbortSignal,
+  ): Promise<FolderContent> {
     let content = first;
     for (let tries = 0; tries < settleTriesMax; tries += 1) {
       await delay(clock, settleMs, signal);
@@ -54,28 +58,28 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
     readRepository: (request, signal) =>
       GitSession.during(home, request, signal, async (session) => {
         const { git, after } = request;
-        const key = JSON.stringify([placeOfRepository(git), git.path, await session.tip()]);
+        const key = JSON.stringify([formatGitLocation(git), git.path, await session.tip()]);
         if (known?.key === key) {
           const { result } = known;
-          if (result instanceof SourceError || known.after === after) return resultOf(result);
+          if (result instanceof SourceError || known.after === after) return throwIfError(result);
           if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
         }
         known = { key, after, result: await readCommit(session, request, namespace) };
-        return resultOf(known.result);
+        return throwIfError(known.result);
       }),
 
     async readFolder(folder, signal) {
       let content = await readFolder(folder, board, namespace);
-      const keyOf = () => `${folder} ${content.digest}`;
-      if (known?.key !== keyOf()) {
-        content = await settledFolder(folder, content, signal);
+      const cacheKey = () => `${folder} ${content.digest}`;
+      if (known?.key !== cacheKey()) {
+        content = await waitForStableFolder(folder, content, signal);
         const base = { revision: content.digest, origin: `${board}:${folder}` };
         known = {
-          key: keyOf(),
-          result: await parse(content).then((parsed) => ({ ...base, ...parsed }), permanentError),
+          key: cacheKey(),
+          result: await parseManifests(content).then((parsed) => ({ ...base, ...parsed }), rethrowUnlessPermanent),
         };
       }
-      return { ...resultOf(known.result), changedMs: content.changedMs };
+      return { ...throwIfError(known.result), changedMs: content.changedMs };
     },
 
     close: () => rm(home, { recursive: true, force: true, maxRetries: 3 }).catch(() => {}),
@@ -92,44 +96,44 @@ async function readCommit(
   try {
     const revision = await session.fetch();
     prefix = `commit ${shortRevision(revision)} is not applied: `;
-    const parsed = await parse(await session.content(revision, namespace));
-    const isRewritten = after !== undefined && !(await descends(session, revision, after));
-    return { revision, origin: placeOfRepository(git), ...parsed, isRewritten };
+    const parsed = await parseManifests(await session.content(revision, namespace));
+    const isRewritten = after !== undefined && !(await isKnownDescendant(session, revision, after));
+    return { revision, origin: formatGitLocation(git), ...parsed, isRewritten };
   } catch (thrown) {
     // An interrupted git leaves lock files and partial downloads.
     if (!(thrown instanceof SourceError && thrown.reason === "InvalidManifest")) await session.discard();
-    const { reason, message } = permanentError(thrown);
+    const { reason, message } = rethrowUnlessPermanent(thrown);
     return new SourceError(reason, prefix + message);
   }
 }
 
 /** A history that is too large to search is treated as lacking the earlier commit. */
-async function descends(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
+async function isKnownDescendant(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
   try {
     return await session.descends(commit, ancestor);
   } catch (thrown) {
-    permanentError(thrown);
+    rethrowUnlessPermanent(thrown);
     await session.discard();
     return false;
   }
 }
 
 /** Returns a permanent error. Rethrows errors that may clear without a change of the manifests. */
-function permanentError(thrown: unknown): SourceError {
+function rethrowUnlessPermanent(thrown: unknown): SourceError {
   const isLasting = thrown instanceof SourceError && ["InvalidManifest", "TooLarge", "Empty"].includes(thrown.reason);
   if (!isLasting) throw thrown;
   return thrown;
 }
 
-async function parse({ files, projects }: SourceContent): Promise<Pick<Snapshot, "objects" | "projects">> {
+async function parseManifests({ files, projects }: SourceContent): Promise<Pick<Snapshot, "objects" | "projects">> {
   const objects: PlacedObject[] = projects?.flatMap((project) => project.objects) ?? [];
-  const tooMany = () => tooLarge(`there are more than ${limits.objects} objects`);
-  if (objects.length > limits.objects) throw tooMany();
+  const tooManyObjectsError = () => tooLargeError(`there are more than ${limits.objects} objects`);
+  if (objects.length > limits.objects) throw tooManyObjectsError();
   try {
     for (const file of files) {
       await otherWork();
       for (const object of objectsOfFile(file)) {
-        if (objects.push(object) > limits.objects) throw tooMany();
+        if (objects.push(object) > limits.objects) throw tooManyObjectsError();
         // Yield, so that parsing does not delay the leader's heartbeats.
         await otherWork();
       }

@@ -6,9 +6,9 @@ import {
   BackupError,
   type BackupJob,
   backupJobSchema,
+  encodeJobLine,
   type GroupMember,
   type JobOutcome,
-  jobLine,
   type SnapshotLabels,
 } from "../../contract/backup-jobs.ts";
 
@@ -33,10 +33,10 @@ export class SimulatedBoards implements BoardStreams {
     return {
       write: async (channel, bytes) => {
         if (channel === 0)
-          outcome.resolve(this.#outcomeOf(node, backupJobSchema.parse(JSON.parse(new TextDecoder().decode(bytes)))));
+          outcome.resolve(this.#runJob(node, backupJobSchema.parse(JSON.parse(new TextDecoder().decode(bytes)))));
       },
       async *read(channel) {
-        if (channel === 1) yield jobLine(await outcome.promise);
+        if (channel === 1) yield encodeJobLine(await outcome.promise);
       },
       finish() {},
       resize() {},
@@ -45,16 +45,16 @@ export class SimulatedBoards implements BoardStreams {
     };
   }
 
-  #outcomeOf(node: string, job: BackupJob): JobOutcome {
+  #runJob(node: string, job: BackupJob): JobOutcome {
     this.jobs.push({ node, job });
     const reason = this.failures.get(job.type);
-    const result = reason === undefined ? this.#carryOut(job) : new BackupError(reason, `it is ${reason}`);
+    const result = reason === undefined ? this.#computeResult(job) : new BackupError(reason, `it is ${reason}`);
     return result instanceof BackupError
       ? { type: "failed", reason: result.reason, message: result.message }
       : { type: "done", result };
   }
 
-  #carryOut(job: BackupJob): object {
+  #computeResult(job: BackupJob): object {
     switch (job.type) {
       case "open":
       case "list":
@@ -65,13 +65,13 @@ export class SimulatedBoards implements BoardStreams {
       case "serve":
         return { address: "rest:http://10.42.0.1:1/" };
       case "saveClaim": {
-        const outcome = this.#save({ ...job, type: "claim" });
+        const outcome = this.#saveMember({ ...job, type: "claim" });
         return outcome.type === "failed"
           ? new BackupError(outcome.reason, outcome.message)
           : { ...outcome, pausedMs: 1 };
       }
       case "saveGroup": {
-        const members = job.members.map((member) => this.#save(member));
+        const members = job.members.map((member) => this.#saveMember(member));
         const isRefused = job.needsAll && members.some(({ type }) => type === "failed");
         const leftOut = members.map((member) => (member.type === "failed" ? member : { type: "leftOut" }));
         return isRefused ? { members: leftOut, pausedMs: 0 } : { members, pausedMs: 1 };
@@ -80,7 +80,7 @@ export class SimulatedBoards implements BoardStreams {
         for (const { path, snapshot } of job.paths) this.files.set(path, this.#filesOfSnapshots.get(snapshot) ?? -1);
         return { asides: job.paths.map(({ path }) => `${path}.aside-${job.aside}`) };
       case "saveState":
-        return { snapshot: this.#add(job.labels, 0) };
+        return { snapshot: this.#addSnapshot(job.labels, 0) };
       case "restoreClaim":
         this.files.set(job.volume, this.#filesOfSnapshots.get(job.snapshot) ?? -1);
         return { hadData: true };
@@ -92,18 +92,18 @@ export class SimulatedBoards implements BoardStreams {
     }
   }
 
-  #save(member: GroupMember) {
+  #saveMember(member: GroupMember) {
     const name = member.type === "claim" ? member.volume : member.path;
     const files = this.files.get(name) ?? 0;
     // The first pass leaves a snapshot in any case.
-    this.#add(member.labels, files);
+    this.#addSnapshot(member.labels, files);
     if (files === 0 && !member.mayBeEmpty)
       return { type: "failed" as const, reason: "VolumeEmpty", message: "its volume has no files" };
-    const snapshot = this.#add(member.labels, files);
+    const snapshot = this.#addSnapshot(member.labels, files);
     return { type: "saved" as const, snapshot, files, bytes: files * 1_000, origin: this.origins.get(name) };
   }
 
-  #add({ timeMs, tags }: SnapshotLabels, files: number): string {
+  #addSnapshot({ timeMs, tags }: SnapshotLabels, files: number): string {
     const id = (this.#filesOfSnapshots.size + 1).toString(16).padStart(8, "0");
     this.#filesOfSnapshots.set(id, files);
     this.snapshots.push({ id: id.padEnd(64, "0"), time: new Date(timeMs).toISOString(), tags });

@@ -3,19 +3,19 @@ import { mkdtempSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { clearIncoming, findPath, incomingPlace, replacePath } from "./board-paths.ts";
+import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./board-paths.ts";
 
 let root: string;
 const sh = (script: string) => execFileSync("sh", ["-ec", script], { cwd: root, encoding: "latin1" });
-const find = (name: string) => findPath({ path: join(root, name), root });
+const find = (name: string) => inspectPath({ path: join(root, name), root });
 
 /** Brings a directory with the file `old` back. */
 async function restore(name: string): Promise<string | undefined> {
   const found = await find(name);
-  const fetched = join(incomingPlace(found), "data");
+  const fetched = join(stagingDirectory(found), "data");
   sh(`mkdir -p ${fetched}; echo saved >${fetched}/old; chown 999 ${fetched}`);
   const aside = await replacePath(found, fetched, 1);
-  await clearIncoming(found);
+  await removeStagingDirectory(found);
   return aside;
 }
 
@@ -33,7 +33,7 @@ it("follows links to the chosen directory, but none below it", async () => {
   for (const name of ["app/link", "app/link/data", "app/link/new", "app/dangling"])
     await expect(find(name)).rejects.toMatchObject({ reason: "PathIsLink" });
   const chosen = { path: join(root, "app/link/data"), root: join(root, "app/link") };
-  expect(await findPath(chosen)).toMatchObject({ real: join(root, "other/data"), type: "directory" });
+  expect(await inspectPath(chosen)).toMatchObject({ real: join(root, "other/data"), type: "directory" });
 });
 
 it("puts the present data aside each time, and replaces no earlier aside", async () => {

@@ -23,10 +23,10 @@ export interface FoundPath {
 }
 
 /** Only `root` may lead through links: a pod may have made one below it. Throws `BackupError`. */
-export async function findPath({ path, root }: ChosenPath): Promise<FoundPath> {
+export async function inspectPath({ path, root }: ChosenPath): Promise<FoundPath> {
   await boardMounts.requireAnswer(path);
-  const expected = join(await realPathOf(root), relative(root, path));
-  const real = await realPathOf(path);
+  const expected = join(await resolveSymlinks(root), relative(root, path));
+  const real = await resolveSymlinks(path);
   const found = await lstat(expected).catch(ignoreMissing);
   if (real !== expected || found?.isSymbolicLink() === true)
     throw new BackupError(
@@ -49,13 +49,13 @@ export async function findPath({ path, root }: ChosenPath): Promise<FoundPath> {
 }
 
 /** Where the data for a path is received, on the same file system. An aborted restore may have left files there. */
-export function incomingPlace({ real, type }: FoundPath): string {
+export function stagingDirectory({ real, type }: FoundPath): string {
   return join(type === "mountPoint" ? real : dirname(real), `.bramble-incoming-${basename(real)}`);
 }
 
 /** Removes only data that a restore has fetched, which the repository still has. */
-export function clearIncoming(found: FoundPath): Promise<void> {
-  return removeTree(incomingPlace(found));
+export function removeStagingDirectory(found: FoundPath): Promise<void> {
+  return removeTree(stagingDirectory(found));
 }
 
 /** Puts `fetched` in the path's place. Returns where the former data is, which has `mark` in its name; undefined if there was none. */
@@ -63,7 +63,7 @@ export async function replacePath(found: FoundPath, fetched: string, mark: numbe
   const { real, type } = found;
   if (type === "mountPoint") return replaceEntries(found, fetched, mark);
   // An empty directory is put aside, too: a running pod may be about to write to it.
-  const aside = type === "missing" ? undefined : await freeName(`${real}.aside-${mark}`);
+  const aside = type === "missing" ? undefined : await findUnusedPath(`${real}.aside-${mark}`);
   if (aside !== undefined) await rename(real, aside);
   await rename(fetched, real);
   await syncDirectory(dirname(real));
@@ -73,9 +73,9 @@ export async function replacePath(found: FoundPath, fetched: string, mark: numbe
 /** A mount point cannot be renamed, so its entries are. No pod may use it meanwhile. */
 async function replaceEntries(found: FoundPath, fetched: string, mark: number): Promise<string> {
   const { real } = found;
-  const aside = await freeName(join(real, `.aside-${mark}`));
+  const aside = await findUnusedPath(join(real, `.aside-${mark}`));
   await mkdir(aside, 0o700);
-  const staying = [basename(aside), basename(incomingPlace(found))];
+  const staying = [basename(aside), basename(stagingDirectory(found))];
   await moveEntries(real, aside, staying);
   await moveEntries(fetched, real, staying);
   const { uid, gid, mode } = await lstat(fetched);
@@ -88,18 +88,18 @@ async function replaceEntries(found: FoundPath, fetched: string, mark: number): 
 
 /** Names are bytes: they need not be UTF-8. */
 async function moveEntries(from: string, to: string, staying: readonly string[]): Promise<void> {
-  const within = (directory: string, name: Buffer) => Buffer.concat([Buffer.from(`${directory}/`), name]);
+  const joinPathBytes = (directory: string, name: Buffer) => Buffer.concat([Buffer.from(`${directory}/`), name]);
   for (const name of await readdir(from, "buffer")) {
-    if (!staying.includes(name.toString())) await rename(within(from, name), within(to, name));
+    if (!staying.includes(name.toString())) await rename(joinPathBytes(from, name), joinPathBytes(to, name));
   }
 }
 
 /** A rename would replace a file of that name. */
-async function freeName(path: string): Promise<string> {
-  return (await lstat(path).catch(ignoreMissing)) === undefined ? path : freeName(`${path}-1`);
+async function findUnusedPath(path: string): Promise<string> {
+  return (await lstat(path).catch(ignoreMissing)) === undefined ? path : findUnusedPath(`${path}-1`);
 }
 
 /** Resolves the existing part of the path, and keeps the rest as written. */
-async function realPathOf(path: string): Promise<string> {
-  return (await realpath(path).catch(ignoreMissing)) ?? join(await realPathOf(dirname(path)), basename(path));
+async function resolveSymlinks(path: string): Promise<string> {
+  return (await realpath(path).catch(ignoreMissing)) ?? join(await resolveSymlinks(dirname(path)), basename(path));
 }

@@ -13,7 +13,7 @@ export async function requireRepositoryDisk(repository: Repository, dataDirector
   const { address: path, place, allowSystemDisk } = repository;
   // The path may be on a file server.
   await boardMounts.requireAnswer(dirname(path));
-  if ((await deviceOf(dirname(path))) === undefined)
+  if ((await fileSystemDeviceId(dirname(path))) === undefined)
     throw new BackupError(
       "DiskMissing",
       `${dirname(path)} does not exist for ${place}: mount the disk, or create the directory on it, then run \`bramble backup now\``,
@@ -27,12 +27,13 @@ export async function requireRepositoryDisk(repository: Repository, dataDirector
 
 /** Whether the path is on the file system of the board's programs or of its volumes. */
 export async function isOnSystemDisk(path: string, dataDirectory: string): Promise<boolean> {
-  const device = (await deviceOf(path)) ?? (await deviceOf(dirname(path)));
-  return [await deviceOf("/"), (await deviceOf(dataDirectory)) ?? (await deviceOf(dirname(dataDirectory)))].includes(
-    device,
-  );
+  const device = (await fileSystemDeviceId(path)) ?? (await fileSystemDeviceId(dirname(path)));
+  return [
+    await fileSystemDeviceId("/"),
+    (await fileSystemDeviceId(dataDirectory)) ?? (await fileSystemDeviceId(dirname(dataDirectory))),
+  ].includes(device);
 }
 
-async function deviceOf(path: string): Promise<number | undefined> {
+async function fileSystemDeviceId(path: string): Promise<number | undefined> {
   return (await stat(path).catch(ignoreMissing))?.dev;
 }

@@ -4,7 +4,7 @@ import { z } from "zod";
 import { resticSnapshotSchema, type SnapshotList, shortId } from "../../contract/backup-catalogue.ts";
 import { BackupError } from "../../contract/backup-jobs.ts";
 import type { Restic } from "./restic.ts";
-import { deletionRefused } from "./restic-failure.ts";
+import { deletionRefusedError } from "./restic-failure.ts";
 import { removeStaleLocks } from "./stale-locks.ts";
 
 const openMsMax = 120_000;
@@ -17,7 +17,7 @@ const missingPattern = /does not exist|no such file/i;
 export async function listSnapshots(restic: Restic, timeoutMs = openMsMax): Promise<SnapshotList> {
   const listing = restic.run(["snapshots", "--json", "--no-lock"], { timeoutMs });
   const { output, stderr } = await listing.catch((thrown: unknown) => {
-    if (!isReason(thrown, "RepositoryFailed") || !missingPattern.test(thrown.message)) throw thrown;
+    if (!hasErrorReason(thrown, "RepositoryFailed") || !missingPattern.test(thrown.message)) throw thrown;
     const message = `there is no repository at ${restic.repository.place}: check the address, and that its disk is mounted`;
     throw new BackupError("RepositoryMissing", message);
   });
@@ -36,7 +36,7 @@ export async function openRepository(restic: Restic, mayCreate: boolean): Promis
     await removeStaleLocks(restic, openMsMax);
     return list;
   } catch (thrown) {
-    if (!isReason(thrown, "RepositoryMissing")) throw thrown;
+    if (!hasErrorReason(thrown, "RepositoryMissing")) throw thrown;
     if (!mayCreate)
       throw new BackupError(
         thrown.reason,
@@ -64,13 +64,13 @@ async function requireNoOtherFiles({ repository: { address, place } }: Restic): 
 export async function forgetSnapshots(restic: Restic, snapshots: readonly string[]): Promise<void> {
   const forgotten = await restic.run(["forget", "--quiet", ...snapshots], { tolerates: partlyRemovedStatus });
   const left = (await restic.list("snapshots", openMsMax)).filter((id) => snapshots.includes(shortId(id)));
-  if (left.length > 0) throw deletionRefused(forgotten.stderr, restic.repository);
+  if (left.length > 0) throw deletionRefusedError(forgotten.stderr, restic.repository);
   const { stderr } = await restic.run(["prune", "--quiet"]).catch((thrown: unknown) => {
-    if (!isReason(thrown, "DiskFull")) throw thrown;
+    if (!hasErrorReason(thrown, "DiskFull")) throw thrown;
     // This only deletes files.
     return restic.run(["prune", "--quiet", "--max-repack-size=0"]);
   });
-  if (/unable to remove/i.test(stderr)) throw deletionRefused(stderr, restic.repository);
+  if (/unable to remove/i.test(stderr)) throw deletionRefusedError(stderr, restic.repository);
 }
 
 /** Reads all of the repository's structure, and all of its data or a random twentieth. */
@@ -78,6 +78,6 @@ export async function checkRepository(restic: Restic, readsAll: boolean): Promis
   await restic.run(["check", "--quiet", readsAll ? "--read-data" : "--read-data-subset=5%"]);
 }
 
-function isReason(thrown: unknown, reason: string): thrown is BackupError {
+function hasErrorReason(thrown: unknown, reason: string): thrown is BackupError {
   return thrown instanceof BackupError && thrown.reason === reason;
 }

@@ -13,7 +13,7 @@ export interface ResticAccess {
   readonly sshLog?: string;
 }
 
-/** `directory`: for the files. */
+/** Returns restic's settings. The credential files belong in `directory`. */
 export function resticAccess({ address, credentials }: Repository, directory: string): ResticAccess {
   const environment = { RESTIC_REPOSITORY: address, RESTIC_PASSWORD: credentials.password };
   const parsed = parseRepository(address);

@@ -7,7 +7,7 @@ import { jsonAs, jsonOf } from "../../../../lib/json-of.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
-export interface ResticEnd {
+export interface ResticExit {
   /** restic's first argument, such as `backup`. */
   readonly command: string;
   /** Undefined if a signal ended restic. */
@@ -46,14 +46,14 @@ export function isRetryPointless(stderr: string, isShort: boolean): boolean {
 }
 
 /** `scratch` is the start of the paths of restic's temporary files. */
-export function resticFailure(end: ResticEnd, repository: Repository, scratch: string): BackupError {
+export function explainResticFailure(end: ResticExit, repository: Repository, scratch: string): BackupError {
   const { command, status, stderr, sshLog = "" } = end;
   const ofSsh = (sshLog.match(/[^\r\n]+/g) ?? []).map((line) => `subprocess ssh: ${line}`);
   const lines = [...ofSsh, ...stderr.split("\n")]
-    .flatMap(textOf)
+    .flatMap(extractMessages)
     .filter((line) => !/context canceled|signal interrupt/.test(line));
   const find = (pattern: RegExp) => lines.find((line) => pattern.test(line));
-  const quote = (line: string | undefined) => quoted(line, repository);
+  const quote = (line: string | undefined) => sanitizeMessage(line, repository);
   const at = `the repository ${repository.place}`;
   const full = find(fullPattern);
   const denied = find(deniedPattern);
@@ -73,27 +73,27 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
     return new BackupError("DiskFull", `a disk is full (${quote(full)}): free space for ${at}, or keep fewer backups`);
   if (command === "backup" && status === incompleteStatus)
     return (
-      tooLongPath(stderr) ??
+      findPathTooLongError(stderr) ??
       new BackupError(
         "FilesUnreadable",
         `files cannot be read (${quote(lines[0])}): see dmesg on the board, and check its disk`,
       )
     );
-  const damaged = (line: string | undefined) =>
+  const damagedError = (line: string | undefined) =>
     new BackupError(
       "CheckFailed",
       `${at} is damaged (${quote(line)}): \`restic check --read-data\` tells which files are concerned`,
     );
   // The message for a refused signature also contains "does not match".
   const damage = lines.find((line) => damagePattern.test(line) && !deniedPattern.test(line));
-  if (command === "check" && damage !== undefined) return damaged(damage);
+  if (command === "check" && damage !== undefined) return damagedError(damage);
   const cap = find(capPattern);
   if (cap !== undefined)
     return new BackupError(
       "CapExceeded",
       `${at} has reached a limit of its account (${quote(cap)}): raise the cap at the provider, or wait for the next day`,
     );
-  if (command === "forget" && denied?.startsWith("Remove(<snapshot")) return deletionRefused(denied, repository);
+  if (command === "forget" && denied?.startsWith("Remove(<snapshot")) return deletionRefusedError(denied, repository);
   if (denied !== undefined)
     return new BackupError(
       "AccessDenied",
@@ -101,7 +101,7 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
     );
   const transport = find(transportPattern);
   // `check` ends in the same way for damage and for data that it could not fetch.
-  if (command === "check" && transport === undefined) return damaged(find(/^Fatal: /) ?? lines.at(-1));
+  if (command === "check" && transport === undefined) return damagedError(find(/^Fatal: /) ?? lines.at(-1));
   // ssh prints the cause before restic reports that ssh has ended.
   const cause =
     find(/^subprocess /) ??
@@ -115,16 +115,16 @@ export function resticFailure(end: ResticEnd, repository: Repository, scratch: s
 }
 
 /** `stderr` is that of `forget` or `prune`. */
-export function deletionRefused(stderr: string, repository: Repository): BackupError {
-  const [cause] = stderr.split("\n").flatMap(textOf);
+export function deletionRefusedError(stderr: string, repository: Repository): BackupError {
+  const [cause] = stderr.split("\n").flatMap(extractMessages);
   return new BackupError(
     "DeletionRefused",
-    `the repository ${repository.place} does not let files be deleted (${quoted(cause, repository)}): give its key or user that right`,
+    `the repository ${repository.place} does not let files be deleted (${sanitizeMessage(cause, repository)}): give its key or user that right`,
   );
 }
 
 /** `stderr` is that of `backup`. restic 0.14 gives only the error's number. */
-export function tooLongPath(stderr: string): BackupError | undefined {
+export function findPathTooLongError(stderr: string): BackupError | undefined {
   const line = stderr.split("\n").find((each) => /file name too long|"Err":36\b/.test(each) && each.startsWith("{"));
   if (line === undefined) return undefined;
   const item = jsonLineSchema.safeParse(jsonOf(line)).data?.item ?? "";
@@ -134,7 +134,7 @@ export function tooLongPath(stderr: string): BackupError | undefined {
   );
 }
 
-function quoted(line: string | undefined, repository: Repository): string {
+function sanitizeMessage(line: string | undefined, repository: Repository): string {
   return oneLine(
     withoutCredentials((line ?? "no message").replace(/^Fatal: |^.* retrying after \S+ /, ""), repository),
     300,
@@ -148,7 +148,7 @@ const jsonLineSchema = z.object({
 });
 
 /** With `--json`, some of the messages are JSON. */
-function textOf(line: string): string[] {
+function extractMessages(line: string): string[] {
   if (!line.startsWith("{")) return line.trim() === "" ? [] : [line.trim()];
   const { message, item, error } = jsonAs(jsonLineSchema, line) ?? {};
   return (message ?? error?.message ?? item ?? line).split("\n");

@@ -7,7 +7,7 @@ import { installProgram } from "../../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { type ResticAccess, resticAccess } from "./restic-access.ts";
-import { isRetryPointless, resticFailure } from "./restic-failure.ts";
+import { explainResticFailure, isRetryPointless } from "./restic-failure.ts";
 
 /** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the SD card. */
 const scratchParent = "/dev/shm";
@@ -52,12 +52,12 @@ export class Restic implements AsyncDisposable {
 
   /**
    * Installs restic if it is missing; throws `UsageError` if that fails. `user` is the name for a later
-   * `removeScratch`. Without the directory `cache`, restic's cache lasts as long as this object.
+   * `removeScratchDirectories`. Without the directory `cache`, restic's cache lasts as long as this object.
    */
   static async open(repository: Repository, user: string, signal: AbortSignal, cache?: string): Promise<Restic> {
     if (!isInstalled("restic")) await installProgram("restic");
     if (repository.address.startsWith("sftp:") && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
-    const restic = new Restic(repository, await makeScratch(user), signal, cache);
+    const restic = new Restic(repository, await createScratchDirectory(user), signal, cache);
     try {
       // restic 0.14 does not create the cache for a check, and then fetches each directory listing separately.
       await mkdir(restic.#cache, { recursive: true });
@@ -80,7 +80,7 @@ export class Restic implements AsyncDisposable {
       return { output, stderr: end.stderr, status: end.status };
     // restic's output before the timeout may name the cause.
     if (!isLate || end.stderr.includes("retrying"))
-      throw resticFailure(
+      throw explainResticFailure(
         { ...end, sshLog, command: args[0] ?? "" },
         this.repository,
         join(scratchParent, scratchName),
@@ -113,7 +113,7 @@ export class Restic implements AsyncDisposable {
     { cwd = this.scratch, behind = [], timeoutMs }: ResticRun,
     signal: AbortSignal,
   ) {
-    const [file = "", ...rest] = [...behind, ...limitedCommand(), "restic", ...this.#access.options, ...args];
+    const [file = "", ...rest] = [...behind, ...resourceLimitCommand(), "restic", ...this.#access.options, ...args];
     const restic = startProcess([file, ...rest], {
       cwd,
       env: this.#environment(),
@@ -157,7 +157,7 @@ export class Restic implements AsyncDisposable {
 }
 
 /** restic ends with this process, may take half of the memory, and is the first choice of the OOM killer. */
-function limitedCommand(): string[] {
+function resourceLimitCommand(): string[] {
   const dataBytes = Math.max(256 * mebibyte, Math.floor(totalmem() / 2));
   return [
     ...["setpriv", "--pdeathsig=INT", "choom", "--adjust=1000", "--"],
@@ -170,12 +170,12 @@ function scratchPrefix(user: string): string {
 }
 
 /** Returns a new directory in memory. */
-export function makeScratch(user: string): Promise<string> {
+export function createScratchDirectory(user: string): Promise<string> {
   return mkdtemp(join(scratchParent, scratchPrefix(user)));
 }
 
 /** Removes the scratch directories that a killed process of that user has left. */
-export async function removeScratch(user: string): Promise<void> {
+export async function removeScratchDirectories(user: string): Promise<void> {
   const names = (await readdir(scratchParent)).filter((name) => name.startsWith(scratchPrefix(user)));
   for (const name of names) await rm(join(scratchParent, name), { recursive: true, force: true });
 }

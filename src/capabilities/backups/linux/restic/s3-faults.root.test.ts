@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { type S3Server, startS3Server } from "../../../../../test/support/s3-server.ts";
 import { checkRepository, forgetSnapshots, listSnapshots, openRepository } from "./repository-work.ts";
-import { Restic, removeScratch } from "./restic.ts";
+import { Restic, removeScratchDirectories } from "./restic.ts";
 import { saveVolume } from "./save-volume.ts";
 import { SharedCache } from "./shared-cache.ts";
 
@@ -47,7 +47,7 @@ beforeEach(() => {
 
 afterAll(async () => {
   s3[Symbol.dispose]();
-  await removeScratch(user);
+  await removeScratchDirectories(user);
   rmSync(source, { recursive: true });
 });
 

@@ -36,10 +36,10 @@ interface Pause {
   readonly holdStill: HoldStill;
 }
 
-type Taken = Omit<TakenSnapshot, "isComplete">;
+type SavedSnapshot = Omit<TakenSnapshot, "isComplete">;
 
 /** A volume after its first pass. */
-interface Begun {
+interface VolumeAfterFirstPass {
   readonly first: TakenSnapshot;
   readonly needsSecond: () => Promise<boolean>;
   readonly mark: () => Promise<unknown>;
@@ -67,19 +67,19 @@ export async function saveVolumes<Volume extends SavedVolume>(
   restic: Restic,
   volumes: readonly Volume[],
   request: Pause & { readonly needsAll: boolean },
-): Promise<{ outcomes: Map<Volume, Taken | BackupError>; pausedMs: number }> {
-  const outcomes = new Map<Volume, Taken | BackupError>();
-  const begun = new Map<Volume, Begun>();
+): Promise<{ outcomes: Map<Volume, SavedSnapshot | BackupError>; pausedMs: number }> {
+  const outcomes = new Map<Volume, SavedSnapshot | BackupError>();
+  const begun = new Map<Volume, VolumeAfterFirstPass>();
   for (const volume of volumes) {
     try {
-      begun.set(volume, await firstPass(restic, volume));
+      begun.set(volume, await runFirstPass(restic, volume));
     } catch (thrown) {
       if (!(thrown instanceof BackupError)) throw thrown;
       outcomes.set(volume, thrown);
       if (request.needsAll) return { outcomes, pausedMs: 0 };
     }
   }
-  const { seconds, pausedMs } = await secondPasses(restic, Array.from(begun.values()), request);
+  const { seconds, pausedMs } = await runSecondPasses(restic, Array.from(begun.values()), request);
   for (const [volume, each] of begun) {
     const { snapshot, files, bytes } = seconds.get(each) ?? each.first;
     outcomes.set(volume, { snapshot, files, bytes });
@@ -87,7 +87,10 @@ export async function saveVolumes<Volume extends SavedVolume>(
   return { outcomes, pausedMs };
 }
 
-async function firstPass(restic: Restic, { directory, labels, parent, mayBeEmpty }: SavedVolume): Promise<Begun> {
+async function runFirstPass(
+  restic: Restic,
+  { directory, labels, parent, mayBeEmpty }: SavedVolume,
+): Promise<VolumeAfterFirstPass> {
   const place = { cwd: dirname(directory), behind: noSymlinkMountCommand(directory) };
   const pass = async (options: readonly string[], run: ResticRun) => {
     const args = ["--one-file-system", ...options, "--", basename(directory)];
@@ -106,37 +109,37 @@ async function firstPass(restic: Restic, { directory, labels, parent, mayBeEmpty
   };
 }
 
-async function secondPasses(restic: Restic, all: readonly Begun[], request: Pause) {
-  const seconds = new Map<Begun, TakenSnapshot>();
+async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPass[], request: Pause) {
+  const seconds = new Map<VolumeAfterFirstPass, TakenSnapshot>();
   if (request.pauseMsMax === 0) {
     for (const each of all) if (!each.first.isComplete) seconds.set(each, await each.second([]));
     return { seconds, pausedMs: 0 };
   }
   // After all first passes: volumes that have not changed by now have their snapshots of one moment.
-  const changed: Begun[] = [];
+  const changed: VolumeAfterFirstPass[] = [];
   for (const each of all) if (await each.needsSecond()) changed.push(each);
   if (changed.length === 0) return { seconds, pausedMs: 0 };
 
   const ending = new AbortController();
   const running: Promise<unknown>[] = [];
-  const start = (each: Begun, options: readonly string[]) => {
+  const start = (each: VolumeAfterFirstPass, options: readonly string[]) => {
     const pass = each.second(options, ending.signal);
     running.push(pass.catch(() => {}));
     return pass;
   };
   const gates = new AsyncDisposableStack();
   try {
-    const waiting = new Map<Begun, () => Promise<TakenSnapshot>>();
+    const waiting = new Map<VolumeAfterFirstPass, () => Promise<TakenSnapshot>>();
     for (const each of changed.slice(0, waitingMax)) {
       const gate = join(restic.scratch, `gate-${randomUUID()}`);
       await runCommand(["mkfifo", gate]);
       // restic waits for the end of its list of exclusions. By then it has derived its key and locked the repository, which
       // takes seconds on a board and need not be part of the pause.
       const pass = start(each, [`--exclude-file=${gate}`]);
-      const opened = gates.use(await openGate(gate, pass));
+      const opened = gates.use(await openPipeWhenRead(gate, pass));
       waiting.set(each, () => opened.close().then(() => pass));
     }
-    const pausedMs = await heldPass(request, async () => {
+    const pausedMs = await runWhilePaused(request, async () => {
       for (const each of all) {
         if (!changed.includes(each) && !(await each.needsSecond())) continue;
         await each.mark();
@@ -152,13 +155,13 @@ async function secondPasses(restic: Restic, all: readonly Begun[], request: Paus
 }
 
 /** Returns the length of the pause. */
-async function heldPass({ holdStill, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
+async function runWhilePaused({ holdStill, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
   try {
     return await holdStill(async () => {
       const startMs = performance.now();
       const late = AbortSignal.timeout(pauseMsMax);
       await untilAborted(pass(), late).catch((thrown: unknown) => {
-        throw late.aborted ? pauseTooLong(pauseMsMax) : thrown;
+        throw late.aborted ? pauseTooLongError(pauseMsMax) : thrown;
       });
       return Math.round(performance.now() - startMs);
     });
@@ -168,7 +171,7 @@ async function heldPass({ holdStill, pauseMsMax }: Pause, pass: () => Promise<vo
   }
 }
 
-function pauseTooLong(pauseMsMax: number): BackupError {
+function pauseTooLongError(pauseMsMax: number): BackupError {
   return new BackupError(
     "PauseTooLong",
     `the files that changed during the backup could not be saved in a pause of ${pauseMsMax / 1_000} s: raise spec.maxPauseSeconds, or choose a quieter time or a nearer repository`,
@@ -176,7 +179,7 @@ function pauseTooLong(pauseMsMax: number): BackupError {
 }
 
 /** Resolves when restic reads the pipe; rejects if it fails before. */
-async function openGate(gate: string, restic: Promise<unknown>) {
+async function openPipeWhenRead(gate: string, restic: Promise<unknown>) {
   for (;;) {
     await Promise.race([restic, pause(gateCheckMs)]);
     try {

@@ -30,9 +30,9 @@ export async function serveRepository(directory: string, host: string): Promise<
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     const end = (status: number) => response.writeHead(status, { "content-length": 0 }).end();
     if (!timingSafeEqual(sha256(request.headers.authorization ?? ""), expected)) return void end(401);
-    answer(directory, request, response).then(
+    handleRequest(directory, request, response).then(
       (status) => status !== undefined && end(status),
-      (thrown: unknown) => (response.headersSent ? response.destroy() : end(statusOf(thrown))),
+      (thrown: unknown) => (response.headersSent ? response.destroy() : end(httpStatusForError(thrown))),
     );
   });
   server.maxConnections = connectionsMax;
@@ -48,17 +48,22 @@ export async function serveRepository(directory: string, host: string): Promise<
 }
 
 /** Returns the status of a response without a body; undefined if the response is already sent. */
-async function answer(root: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
+async function handleRequest(
+  root: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<number | undefined> {
   const [isKnown, type, name] = pathPattern.exec(request.url ?? "") ?? [];
   if (isKnown === undefined) return 404;
   const { method } = request;
-  if (type !== undefined && name === undefined) return method === "GET" ? list(join(root, type), response) : 405;
+  if (type !== undefined && name === undefined)
+    return method === "GET" ? sendFileList(join(root, type), response) : 405;
   const path = join(root, type ?? "config", type === "data" ? (name?.slice(0, 2) ?? "") : "", name ?? "");
-  if (method === "GET" || method === "HEAD") return send(path, request, response);
+  if (method === "GET" || method === "HEAD") return sendFile(path, request, response);
   if (method === "POST" && name !== undefined && type !== "keys") {
     const { bavail, bsize } = await statfs(root);
     const isFull = bavail * bsize < reservedBytes + Number(request.headers["content-length"] ?? 0);
-    if (!isFull || type === "locks") return save(path, name, request);
+    if (!isFull || type === "locks") return saveUpload(path, name, request);
     // A client that is still sending would see a broken connection instead of the status.
     await once(request.resume(), "end");
     return 507;
@@ -68,7 +73,7 @@ async function answer(root: string, request: IncomingMessage, response: ServerRe
   return 200;
 }
 
-async function list(directory: string, response: ServerResponse): Promise<undefined> {
+async function sendFileList(directory: string, response: ServerResponse): Promise<undefined> {
   const files: { name: string; size: number }[] = [];
   for (const { name, parentPath } of await readdir(directory, { recursive: true, withFileTypes: true })) {
     // A lock may be gone by now.
@@ -78,7 +83,7 @@ async function list(directory: string, response: ServerResponse): Promise<undefi
   response.writeHead(200, { "content-type": "application/vnd.x.restic.rest.v2" }).end(JSON.stringify(files));
 }
 
-async function send(path: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
+async function sendFile(path: string, request: IncomingMessage, response: ServerResponse): Promise<number | undefined> {
   await using file = await open(path);
   const { size } = await file.stat();
   const [isPart, from = "0", to = ""] = /^bytes=(\d+)-(\d*)$/.exec(request.headers.range ?? "") ?? [];
@@ -93,7 +98,7 @@ async function send(path: string, request: IncomingMessage, response: ServerResp
 }
 
 /** A file's name is the SHA-256 of its content, so no client can replace one by something else. */
-async function save(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
+async function saveUpload(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
   // Not recursively: the disk may have been unmounted.
   await mkdir(dirname(path), 0o700).catch(ignoreCodes("EEXIST"));
   const aside = `${path}-tmp-${randomBytes(4).toString("hex")}`;
@@ -116,7 +121,7 @@ async function save(path: string, name: string, body: AsyncIterable<Buffer>): Pr
   }
 }
 
-function statusOf(thrown: unknown): number {
+function httpStatusForError(thrown: unknown): number {
   if (hasErrorCode(thrown, "ENOENT")) return 404;
   return hasErrorCode(thrown, "ENOSPC") || hasErrorCode(thrown, "EDQUOT") ? 507 : 500;
 }

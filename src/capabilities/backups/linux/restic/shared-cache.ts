@@ -1,6 +1,6 @@
 /** One cache of restic for the jobs that follow each other on a board, so that they fetch the repository's index once. */
 import { rm } from "node:fs/promises";
-import { makeScratch } from "./restic.ts";
+import { createScratchDirectory } from "./restic.ts";
 
 /** The leader sends a board's next job at once. The cache uses memory, so it is removed soon after the last job. */
 const idleMsMax = 15_000;
@@ -18,7 +18,7 @@ export class SharedCache {
 
   /** The directory lasts until the result is disposed of. */
   async use(): Promise<Disposable & { readonly path: string }> {
-    this.#path ??= await makeScratch(this.#user);
+    this.#path ??= await createScratchDirectory(this.#user);
     clearTimeout(this.#removal);
     this.#jobs += 1;
     return { path: this.#path, [Symbol.dispose]: () => this.#release() };

@@ -22,7 +22,7 @@ type LockState = "held" | "stale" | "mistaken" | "unreadable";
 export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promise<void> {
   const states = new Set<LockState>();
   for (const id of await restic.list("locks", timeoutMs)) {
-    states.add(await stateOf(restic, id, timeoutMs));
+    states.add(await readLockState(restic, id, timeoutMs));
     if (states.has("held")) break;
   }
   // A held lock prevents pruning anyway, so the other locks can wait for the next run.
@@ -33,7 +33,7 @@ export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promi
   } else if (states.has("stale")) await restic.run(["unlock"], { timeoutMs });
 }
 
-async function stateOf(restic: Restic, id: string, timeoutMs: number): Promise<LockState> {
+async function readLockState(restic: Restic, id: string, timeoutMs: number): Promise<LockState> {
   const lock = await restic.run(["cat", "lock", id, "--quiet", "--no-lock"], { timeoutMs }).then(
     ({ output }) => lockSchema.parse(JSON.parse(output.toString())),
     () => undefined,

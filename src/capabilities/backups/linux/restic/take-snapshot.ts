@@ -3,7 +3,7 @@ import { z } from "zod";
 import { shortId } from "../../contract/backup-catalogue.ts";
 import type { SnapshotLabels } from "../../contract/backup-jobs.ts";
 import type { Restic, ResticRun } from "./restic.ts";
-import { tooLongPath } from "./restic-failure.ts";
+import { findPathTooLongError } from "./restic-failure.ts";
 
 const summarySchema = z.object({
   snapshot_id: z.string(),
@@ -41,7 +41,7 @@ export async function takeSnapshot(
     ["backup", "--json", "--quiet", ...connections, ...labels, ...args],
     run,
   );
-  const tooLong = status === 0 ? undefined : tooLongPath(stderr);
+  const tooLong = status === 0 ? undefined : findPathTooLongError(stderr);
   if (tooLong !== undefined) throw tooLong;
   const line = output
     .toString()

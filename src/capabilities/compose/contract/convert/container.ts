@@ -2,31 +2,31 @@
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
 import { devicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
-import { lastName, resolvePath } from "../project-files.ts";
-import { bytesOf, secondsOf } from "../units.ts";
+import { baseName, resolvePath } from "../project-files.ts";
+import { parseByteSize, parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
-import { byteQuantity, type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
+import { byteQuantity, type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { base64 } from "./file-volumes.ts";
-import { imageOf } from "./image.ts";
-import { mountsOf } from "./mounts.ts";
-import { containerSecurity } from "./security.ts";
+import { convertImage } from "./image.ts";
+import { convertMounts } from "./mounts.ts";
+import { containerSecurityContext } from "./security.ts";
 
-export function containerOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
   const stopSignal = service.get("stop_signal")?.text().toUpperCase();
   return {
     name: kubernetesName(service.key),
-    ...imageOf(service, pod, conversion),
-    ...commandOf(service, conversion),
+    ...convertImage(service, pod, conversion),
+    ...convertCommand(service, conversion),
     workingDir: service.get("working_dir")?.text() || undefined,
-    ...environmentOf(service, pod, conversion),
-    volumeMounts: unlessEmpty(mountsOf(service, pod, conversion)),
-    readinessProbe: probeOf(service.get("healthcheck")),
-    resources: resourcesOf(service, pod, conversion),
-    securityContext: containerSecurity(service, pod, conversion),
-    lifecycle: unlessEmpty({
-      postStart: hookOf(service.all("post_start")),
-      preStop: hookOf(service.all("pre_stop")),
+    ...convertEnvironment(service, pod, conversion),
+    volumeMounts: omitIfEmpty(convertMounts(service, pod, conversion)),
+    readinessProbe: convertHealthcheck(service.get("healthcheck")),
+    resources: convertResources(service, pod, conversion),
+    securityContext: containerSecurityContext(service, pod, conversion),
+    lifecycle: omitIfEmpty({
+      postStart: convertHooks(service.all("post_start")),
+      preStop: convertHooks(service.all("pre_stop")),
       stopSignal: stopSignal && signalName(stopSignal),
     }),
     stdin: service.get("stdin_open")?.flag() || undefined,
@@ -52,11 +52,11 @@ function escapeDollars(text: string): string {
   return text.replaceAll(/\$(?=[$(])/g, "$$$$");
 }
 
-function commandOf(service: Value, conversion: Conversion): Fields {
+function convertCommand(service: Value, conversion: Conversion): Fields {
   const entrypoint = service.get("entrypoint");
   const command = service.get("command");
   const [program, args] = [entrypoint, command].map((words) =>
-    unlessEmpty(words?.items().map((word) => escapeDollars(word.text()))),
+    omitIfEmpty(words?.items().map((word) => escapeDollars(word.text()))),
   );
   const isCleared = entrypoint !== undefined && (program ?? []).join("") === "";
   if (!isCleared) return { command: program, args };
@@ -71,7 +71,7 @@ function isCredential(name: string, value: string): boolean {
   return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
 }
 
-function environmentOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversion): Fields {
   const env: Fields[] = [];
   const hidden = new Map<string, string>();
   for (const [name, value] of service.get("environment")?.entries() ?? []) {
@@ -81,25 +81,25 @@ function environmentOf(service: Value, pod: DraftPod, conversion: Conversion): F
     else if (isCredential(name, value.text()) && configKey(name) === undefined) hidden.set(name, value.text());
     else env.push({ name, value: escapeDollars(value.text()) });
   }
-  if (hidden.size === 0) return { env: unlessEmpty(env) };
+  if (hidden.size === 0) return { env: omitIfEmpty(env) };
   const name = `${kubernetesName(service.key)}-environment`;
   const data = Object.fromEntries(hidden);
   const origin = `the service ${service.key}`;
   conversion.add(
     { apiVersion: "v1", kind: "Secret", name, origin, at: service.at, app: pod.name },
-    { data: encoded(data) },
+    { data: encodeSecretData(data) },
   );
   pod.contents.push(data);
-  return { env: unlessEmpty(env), envFrom: [{ secretRef: { name } }] };
+  return { env: omitIfEmpty(env), envFrom: [{ secretRef: { name } }] };
 }
 
 /** Uses `data`, not `stringData`, with which an apply would not remove deleted keys. */
-function encoded(texts: Readonly<Record<string, string>>): Fields {
+function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
   return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, base64(new TextEncoder().encode(text))]));
 }
 
 /** Docker does not restart an unhealthy container, so there is no liveness probe. */
-function probeOf(check: Value | undefined): Fields | undefined {
+function convertHealthcheck(check: Value | undefined): Fields | undefined {
   if (check === undefined) return undefined;
   const [kind, ...words] = check.all("test").map((word) => word.text());
   if (check.get("disable")?.flag() || kind === "NONE") return void check.plain();
@@ -110,7 +110,7 @@ function probeOf(check: Value | undefined): Fields | undefined {
   check.get("start_period");
   const [interval, timeout] = ["interval", "timeout"]
     .map((key) => check.get(key))
-    .map((time) => time && secondsOf(time));
+    .map((time) => time && parseDurationSeconds(time));
   return {
     exec: { command: kind === "CMD" ? words : ["/bin/sh", "-c", words.join(" ")] },
     periodSeconds: interval || 30,
@@ -119,7 +119,7 @@ function probeOf(check: Value | undefined): Fields | undefined {
   };
 }
 
-function hookOf(hooks: readonly Value[]): Fields | undefined {
+function convertHooks(hooks: readonly Value[]): Fields | undefined {
   const commands = hooks.map((hook) =>
     hook
       .need("command")
@@ -127,31 +127,32 @@ function hookOf(hooks: readonly Value[]): Fields | undefined {
       .map((word) => word.text()),
   );
   if (commands.length <= 1) return commands[0] && { exec: { command: commands[0] } };
-  const line = (words: readonly string[]) => words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
-  return { exec: { command: ["/bin/sh", "-c", commands.map(line).join(" && ")] } };
+  const shellCommandLine = (words: readonly string[]) =>
+    words.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ");
+  return { exec: { command: ["/bin/sh", "-c", commands.map(shellCommandLine).join(" && ")] } };
 }
 
-function resourcesOf(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
+function convertResources(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const read = (section: string, key: string, older?: string) =>
     [service.get("deploy", "resources", section, key), older ? service.get(older) : undefined].find(Boolean);
-  const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : bytesOf(value));
-  const milli = (value: Value | undefined) => Math.max(0, Math.ceil((value?.number() ?? 0) * 1_000));
+  const bytes = (value: Value | undefined) => Math.max(0, value === undefined ? 0 : parseByteSize(value));
+  const toMillicores = (value: Value | undefined) => Math.max(0, Math.ceil((value?.number() ?? 0) * 1_000));
   const memoryMax = bytes(read("limits", "memory", "mem_limit"));
-  const cpuMax = milli(read("limits", "cpus", "cpus"));
+  const cpuMax = toMillicores(read("limits", "cpus", "cpus"));
   const memory = Math.min(
     bytes(read("reservations", "memory", "mem_reservation")),
     memoryMax || Number.POSITIVE_INFINITY,
   );
-  const cpu = Math.min(milli(read("reservations", "cpus")), cpuMax || Number.POSITIVE_INFINITY);
-  const devices = service.all("devices").flatMap((device) => deviceOf(device, pod, conversion) ?? []);
-  return unlessEmpty({
-    limits: unlessEmpty({
+  const cpu = Math.min(toMillicores(read("reservations", "cpus")), cpuMax || Number.POSITIVE_INFINITY);
+  const devices = service.all("devices").flatMap((device) => addDevice(device, pod, conversion) ?? []);
+  return omitIfEmpty({
+    limits: omitIfEmpty({
       cpu: cpuMax > 0 ? `${cpuMax}m` : undefined,
       memory: memoryMax > 0 ? byteQuantity(memoryMax) : undefined,
       ...Object.fromEntries(devices.map((name) => [deviceResourceName(name), 1])),
     }),
     // Kubernetes would reserve the whole limit, which Compose does not.
-    requests: unlessEmpty({
+    requests: omitIfEmpty({
       cpu: cpu + cpuMax > 0 ? `${cpu}m` : undefined,
       memory: memory + memoryMax > 0 ? byteQuantity(memory) : undefined,
     }),
@@ -159,7 +160,7 @@ function resourcesOf(service: Value, pod: DraftPod, conversion: Conversion): Fie
 }
 
 /** Returns the name of the Device. */
-function deviceOf(device: Value, pod: DraftPod, conversion: Conversion): string | undefined {
+function addDevice(device: Value, pod: DraftPod, conversion: Conversion): string | undefined {
   const written = device.need("source").text();
   const [source = "", target = ""] = [written, device.get("target")?.text() ?? written].map((path) =>
     resolvePath("/", path),
@@ -170,7 +171,7 @@ function deviceOf(device: Value, pod: DraftPod, conversion: Conversion): string 
   if (!permissions.includes("w")) conversion.note(device, `${source} can also be written: a Device has no permissions`);
   const { namespace, options } = conversion;
   const name = kubernetesName(
-    `${namespace}-${pod.name}-${source.startsWith("/dev/serial/") ? lastName(target) : source.slice(5)}`,
+    `${namespace}-${pod.name}-${source.startsWith("/dev/serial/") ? baseName(target) : source.slice(5)}`,
   );
   // Such a name means the same device on every board, so that the pod can follow it.
   const isOwn = !pod.isGlobal && !source.includes("/by-id/");

@@ -55,7 +55,7 @@ export class Conversion {
     this.options = options;
     const name = kubernetesName(project.name);
     this.namespace = options.namespace ?? name;
-    this.projectKey = this.namespace === name ? name : shortened(`${this.namespace}.${name}`, 63);
+    this.projectKey = this.namespace === name ? name : shortenWithHash(`${this.namespace}.${name}`, 63);
   }
 
   note({ at }: Value, text: string): void {
@@ -72,7 +72,7 @@ export class Conversion {
       );
     const namespace = kind === "Namespace" || kind === "Device" ? undefined : this.namespace;
     const labels = { [appNameLabel]: app, [projectLabel]: this.projectKey };
-    const metadata = { name, namespace, labels, annotations: unlessEmpty(annotations) };
+    const metadata = { name, namespace, labels, annotations: omitIfEmpty(annotations) };
     const object: PlainObject = JSON.parse(JSON.stringify({ apiVersion, kind, metadata, ...fields }));
     this.#objects.set(`${kind} ${name}`, twin ?? { object, at, origin });
   }
@@ -91,19 +91,19 @@ export function kubernetesName(text: string): string {
     .toLowerCase()
     .replaceAll(/[^a-z\d]+/g, "-")
     .replaceAll(/^-|-$/g, "");
-  return shortened(/^[a-z]/.test(name) ? name : `x-${name || hashName(text)}`, nameLengthMax);
+  return shortenWithHash(/^[a-z]/.test(name) ? name : `x-${name || hashName(text)}`, nameLengthMax);
 }
 
-function shortened(name: string, lengthMax: number): string {
+function shortenWithHash(name: string, lengthMax: number): string {
   return name.length <= lengthMax ? name : `${name.slice(0, lengthMax - 11).replace(/\W+$/, "")}-${hashName(name)}`;
 }
 
 /** Undefined for a list or mapping with nothing in it, which would only clutter a manifest. */
-export function unlessEmpty<T extends object>(value: T | undefined): T | undefined {
+export function omitIfEmpty<T extends object>(value: T | undefined): T | undefined {
   return value !== undefined && Object.values(value).some((item) => item !== undefined) ? value : undefined;
 }
 
-/** `512Mi` */
+/** Formats bytes as a Kubernetes quantity, such as `512Mi`. */
 export function byteQuantity(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes > 0 && bytes % 1024 ** each === 0) ?? 0;
   return `${bytes / 1024 ** power}${["", "Ki", "Mi", "Gi"][power]}`;

@@ -5,13 +5,13 @@ import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
-import { containerOf } from "./container.ts";
-import { Conversion, type ConvertedObject, type ConvertOptions, kubernetesName, unlessEmpty } from "./conversion.ts";
-import { type DraftPod, draftPods } from "./draft-pod.ts";
+import { convertContainer } from "./container.ts";
+import { Conversion, type ConvertedObject, type ConvertOptions, kubernetesName, omitIfEmpty } from "./conversion.ts";
+import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
 import { noteWrittenPaths } from "./mounts.ts";
-import { addNames, noteNetworks, portsOf, publishPorts } from "./network.ts";
+import { addDnsNames, noteNetworks, publishPorts, readPorts } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";
-import { addIngresses, isReplacedProxy } from "./traefik.ts";
+import { addIngresses, isRedundantTraefik } from "./traefik.ts";
 import { noteUnreadKeys } from "./without-effect.ts";
 import { addWorkload, refuseDependencyCycle } from "./workload.ts";
 
@@ -41,15 +41,15 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
       { apiVersion: "v1", kind: "Namespace", name: namespace, origin: "the project", at: project.model.at },
       {},
     );
-  const pods = draftPods(runningServices(conversion));
+  const pods = groupServicesIntoPods(servicesWithoutTraefik(conversion));
   const hasHostNetwork = pods.some((pod) => pod.isOnHostNetwork && !pod.isGlobal);
   const drafts = pods.map((pod) => {
-    addNames(pod, conversion);
-    const ports = portsOf(pod, conversion);
+    addDnsNames(pod, conversion);
+    const ports = readPorts(pod, conversion);
     pod.meetsAtLocalhost =
       hasHostNetwork && !pod.isGlobal && (pod.isOnHostNetwork || (ports.length > 0 && pod.replicas <= 1));
     pod.namesBoardsOwn = ports.some(({ address }) => address !== undefined);
-    return { pod, ports, containers: pod.services.map((service) => containerOf(service, pod, conversion)) };
+    return { pod, ports, containers: pod.services.map((service) => convertContainer(service, pod, conversion)) };
   });
   const placements = placePods(pods, conversion);
   for (const {
@@ -59,7 +59,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   } of drafts) {
     const placement = placements.get(pod) ?? { rules: [], isFixed: false };
     const containers = [
-      { ...main, ports: unlessEmpty(publishPorts(ports, placement.isFixed, pod, conversion)) },
+      { ...main, ports: omitIfEmpty(publishPorts(ports, placement.isFixed, pod, conversion)) },
       ...others,
     ];
     for (const service of pod.services) addIngresses(service, pod, conversion);
@@ -83,10 +83,10 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   };
 }
 
-function runningServices(conversion: Conversion) {
+function servicesWithoutTraefik(conversion: Conversion) {
   const { services } = conversion.project;
   return services.filter((service) => {
-    if (!isReplacedProxy(service, services)) return true;
+    if (!isRedundantTraefik(service, services)) return true;
     service.plain();
     conversion.note(
       service,

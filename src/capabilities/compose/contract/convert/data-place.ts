@@ -6,7 +6,7 @@ import type { DraftPod } from "./draft-pod.ts";
 /** On a workload with bind mounts: `BOARD:FOLDER` for a folder in place, `BOARD` for absolute paths, or `claims`. */
 export const dataPlaceAnnotation = "bramble.io/compose-data";
 
-export function dataPlaceOf(pod: DraftPod, { options, project }: Conversion): string | undefined {
+export function bindMountLocation(pod: DraftPod, { options, project }: Conversion): string | undefined {
   if (pod.isGlobal) return undefined;
   if (pod.dataPaths.values().some((mount) => mount.get("source")?.isRelativePath))
     return `${options.board}:${project.folder}`;
@@ -20,11 +20,11 @@ export function whyDataWouldMove(live: PlainObject, next: PlainObject): string |
   if (before === undefined || after === undefined || before === after) return undefined;
   // Adding the first relative path to absolute ones moves no data.
   if (after.startsWith(`${before}:`) || before.startsWith(`${after}:`)) return undefined;
-  const words = (place: string) => {
+  const describeLocation = (place: string) => {
     const [board, ...folder] = place.split(":");
     return place === "claims"
       ? "the fleet's choice of a board"
       : `${folder.length > 0 ? `${folder.join(":")} of ` : ""}the board ${board}`;
   };
-  return `${next.metadata.name} would lose sight of its data, which would change from ${words(before)} to ${words(after)}: apply the file from where it was applied before`;
+  return `${next.metadata.name} would lose sight of its data, which would change from ${describeLocation(before)} to ${describeLocation(after)}: apply the file from where it was applied before`;
 }

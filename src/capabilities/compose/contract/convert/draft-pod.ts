@@ -7,7 +7,7 @@ export class DraftPod {
   readonly main: Value;
   readonly services: Value[];
   readonly annotations = new Map<string, string>();
-  /** By their names. */
+  /** The pod's volumes, keyed by name. */
   readonly volumes = new Map<string, Fields>();
   readonly claims = new Set<string>();
   /** Host paths that hold data, each with the mount that names it. */
@@ -62,8 +62,8 @@ export class DraftPod {
 }
 
 /** The pods, in the order of the services. A service with `network_mode: service:vpn` joins the pod of `vpn`. */
-export function draftPods(services: readonly Value[]): DraftPod[] {
-  const ownerOf = (service: Value, seen: readonly Value[]): Value => {
+export function groupServicesIntoPods(services: readonly Value[]): DraftPod[] {
+  const findNetworkOwner = (service: Value, seen: readonly Value[]): Value => {
     const mode = service.get("network_mode");
     const [, kind, name] = /^(service|container):(.*)/.exec(mode?.text() ?? "") ?? [];
     if (mode === undefined || name === undefined) return service;
@@ -74,9 +74,9 @@ export function draftPods(services: readonly Value[]): DraftPod[] {
       throw mode.error(
         `network_mode names ${name}, which is no other service of this project: move both into one file`,
       );
-    return ownerOf(owner, [...seen, owner]);
+    return findNetworkOwner(owner, [...seen, owner]);
   };
-  const owners = Map.groupBy(services, (service) => ownerOf(service, [service]));
+  const owners = Map.groupBy(services, (service) => findNetworkOwner(service, [service]));
   return [...owners].map(([main, members]) => {
     const pod = new DraftPod(main);
     pod.services.push(...members.filter((member) => member !== main));

@@ -2,9 +2,9 @@
 import { configKey } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
 import { fileBytesMax } from "../load/read-file.ts";
-import { lastName, resolvePath } from "../project-files.ts";
+import { baseName, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface ProjectFile {
@@ -19,7 +19,7 @@ const entriesMax = 500;
 const ignoredNames = [".git", ".gitkeep", ".gitignore", ".DS_Store", "Thumbs.db"];
 
 /** All files below a folder; undefined if they do not fit into a ConfigMap. */
-export function smallFolder(
+export function readSmallFolder(
   folder: string,
   mount: Value,
   { project: { reader } }: Conversion,
@@ -65,32 +65,36 @@ interface FileVolume {
 /** Returns the name of the pod's volume. If any file seems to hold a credential, the whole volume is a Secret. */
 export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, conversion: Conversion): string {
   const { source, files, below } = volume;
-  const texts = files.map(({ bytes }) => textOf(bytes));
+  const texts = files.map(({ bytes }) => decodePlainUtf8(bytes));
   const hasKeys = files.some(
     ({ path }, index) => /(^|[/.])env$|secret|passw/i.test(path) || texts[index]?.includes("PRIVATE KEY-----"),
   );
   const kind = hasKeys ? "Secret" : volume.kind;
-  const keyOf = (path: string) =>
+  const configKeyForPath = (path: string) =>
     configKey(path) === undefined
       ? path
-      : `${hashName(path)}-${lastName(path)
+      : `${hashName(path)}-${baseName(path)
           .replaceAll(/[^\w.-]/g, "_")
           .slice(-60)}`;
   const entries = files.map(({ path, bytes }, index) => {
     const text = kind === "ConfigMap" ? texts[index] : undefined;
-    return { isBinary: kind === "ConfigMap" && text === undefined, entry: [keyOf(path), text ?? base64(bytes)] };
+    return {
+      isBinary: kind === "ConfigMap" && text === undefined,
+      entry: [configKeyForPath(path), text ?? base64(bytes)],
+    };
   });
   const dataOf = (isBinary: boolean) =>
-    unlessEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
+    omitIfEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
   const content = { data: dataOf(false), binaryData: dataOf(true) };
   const name = kubernetesName(`${pod.name}-${source}`);
   conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
   pod.contents.push(content);
-  const isPlain = below === undefined && files.every(({ path, mode }) => keyOf(path) === path && mode === undefined);
+  const isPlain =
+    below === undefined && files.every(({ path, mode }) => configKeyForPath(path) === path && mode === undefined);
   const items = isPlain
     ? undefined
     : files.map(({ path, mode }) => ({
-        key: keyOf(path),
+        key: configKeyForPath(path),
         path: below === undefined ? path : `${below}/${path}`,
         mode,
       }));
@@ -113,12 +117,12 @@ export function secretOrConfigMount(
   const mountPath = resolvePath(section === "secrets" ? "/run/secrets" : "/", grant.get("target")?.text() ?? source);
   const kind = section === "secrets" ? "Secret" : "ConfigMap";
   const path = configKey(source) === undefined ? source : kubernetesName(source);
-  const mounted = (name: string) => ({ name, mountPath, subPath: path, readOnly: true });
+  const mountOfVolume = (name: string) => ({ name, mountPath, subPath: path, readOnly: true });
   const external = externalName(declared);
   if (external !== undefined) {
     const create = `kubectl -n ${conversion.namespace} create ${kind === "Secret" ? "secret generic" : "configmap"} ${external} --from-file=${path}=FILE`;
     conversion.note(declared, `${source} is external, so its pods wait until it exists: ${create}`);
-    return mounted(
+    return mountOfVolume(
       pod.addVolume(
         source,
         kind === "Secret" ? { secret: { secretName: external } } : { configMap: { name: external } },
@@ -134,8 +138,8 @@ export function secretOrConfigMount(
       declared.error(`${source} needs file, environment or content`)
     );
   const bytes = file === undefined ? new TextEncoder().encode(text ?? "") : reader.bytes(file.text(), file.at);
-  const files = [{ path, bytes, mode: modeOf(grant) ?? projectFile(path, bytes).mode }];
-  return mounted(
+  const files = [{ path, bytes, mode: worldReadableMode(grant) ?? projectFile(path, bytes).mode }];
+  return mountOfVolume(
     addFileVolume(
       { kind, source: `${kind === "Secret" ? "secret" : "config"} ${source}`, files },
       grant,
@@ -146,7 +150,7 @@ export function secretOrConfigMount(
 }
 
 /** The files belong to root, so a mode that lets only their owner read them would lock other users out. */
-function modeOf(grant: Value): number | undefined {
+function worldReadableMode(grant: Value): number | undefined {
   const written = grant.map().get("mode");
   if (written === undefined) return undefined;
   const mode = typeof written.data === "number" ? written.data : Number.parseInt(written.text(), 8);
@@ -161,8 +165,8 @@ export function externalName(declared: Value): string | undefined {
   return kubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
 }
 
-/** Undefined unless the bytes are plain UTF-8. */
-function textOf(bytes: Uint8Array): string | undefined {
+/** Returns the text, or undefined if the bytes are not plain UTF-8. */
+function decodePlainUtf8(bytes: Uint8Array): string | undefined {
   const text = new TextDecoder().decode(bytes);
   return /[\0\uFFFD]/.test(text) || bytes[0] === 0xef ? undefined : text;
 }

@@ -3,7 +3,7 @@
 import type { PlainObject } from "../../../../api/rules/manifests/manifest-object.ts";
 import { findAbandonedData } from "../left-data.ts";
 import { ComposeError, type Note } from "../notes.ts";
-import { clashOf, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
+import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
 import { workloadsAmong } from "../workload-data.ts";
 import type { Converted } from "./convert-project.ts";
 import { whyDataWouldMove } from "./data-place.ts";
@@ -20,18 +20,22 @@ export interface FitOptions {
 }
 
 /** Throws `ComposeError` if the project would replace another project's services, or detach its own from data. */
-export function fitProject(converted: Converted, { live, earlier, isForced, force }: FitOptions): Converted {
+export function adaptProjectToNamespace(
+  converted: Converted,
+  { live, earlier, isForced, force }: FitOptions,
+): Converted {
   const { namespace, key, shared, inactive } = converted;
   const project: ProjectObjects = { namespace, key, shared, objects: converted.objects.map(({ object }) => object) };
-  const placeOf = (object: PlainObject | undefined) =>
+  const sourceLocation = (object: PlainObject | undefined) =>
     converted.objects.find((each) => each.object === object)?.at ?? converted.at;
   const own = earlier.filter(({ metadata }) => metadata.namespace === namespace);
   const neighbours = { live, earlier: own, mayTakeOver: () => isForced };
-  const clash = clashOf(project, neighbours);
+  const clash = findProjectConflict(project, neighbours);
   if (clash !== undefined) {
-    const isLive = force !== undefined && clashOf(project, { ...neighbours, mayTakeOver: () => true }) === undefined;
+    const isLive =
+      force !== undefined && findProjectConflict(project, { ...neighbours, mayTakeOver: () => true }) === undefined;
     throw new ComposeError(
-      placeOf(clash.object),
+      sourceLocation(clash.object),
       clash.text + (isLive ? `. If this is that project under a new name, use ${force}` : ""),
     );
   }
@@ -45,10 +49,10 @@ export function fitProject(converted: Converted, { live, earlier, isForced, forc
   const workloads = workloadsAmong(project.objects);
   const notes: Note[] = [
     ...converted.notes.map((note) => ({ ...note, text: withClaimNames(note.text, separated.renamed) })),
-    ...separated.findings.map(({ object, text }) => ({ ...placeOf(object), text })),
+    ...separated.findings.map(({ object, text }) => ({ ...sourceLocation(object), text })),
     ...findAbandonedData({ key, objects: [...separated.objects.values()], inactive, live }).map(
       ({ service, text }) => ({
-        ...placeOf(workloads.find((each) => each.service === service)?.object),
+        ...sourceLocation(workloads.find((each) => each.service === service)?.object),
         text,
       }),
     ),

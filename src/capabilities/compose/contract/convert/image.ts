@@ -18,20 +18,20 @@ export interface Build {
   readonly input: string | undefined;
 }
 
-export function buildOf(service: Value, project: Project): Build | undefined {
+export function readBuildSettings(service: Value, project: Project): Build | undefined {
   const build = service.get("build");
   if (build === undefined) return undefined;
   const context = build.need("context").text();
   const file = build.get("dockerfile")?.text() ?? "";
   const input = build.get("dockerfile_inline")?.text();
-  const pairs = (key: string, flag: string) =>
+  const keyValueFlags = (key: string, flag: string) =>
     (build.get(key)?.entries() ?? []).flatMap(([name, value]) =>
       value.data === null ? [] : `--${flag}=${name}=${value.text()}`,
     );
   const args = [
     `--file=${input === undefined ? (context.startsWith("/") ? resolvePath(context, file) : file) : "-"}`,
-    ...pairs("args", "build-arg"),
-    ...pairs("labels", "label"),
+    ...keyValueFlags("args", "build-arg"),
+    ...keyValueFlags("labels", "label"),
     ...["target", "network"].flatMap((key) => (build.get(key) ? `--${key}=${build.need(key).text()}` : [])),
     ...["no_cache", "pull"].flatMap((key) => (build.get(key)?.flag() ? `--${key.replace("_", "-")}` : [])),
     context,
@@ -40,8 +40,8 @@ export function buildOf(service: Value, project: Project): Build | undefined {
   return { service: service.key, at: build.at, image, platform: service.get("platform")?.text(), args, input };
 }
 
-export function imageOf(service: Value, pod: DraftPod, conversion: Conversion): Fields {
-  const build = buildOf(service, conversion.project);
+export function convertImage(service: Value, pod: DraftPod, conversion: Conversion): Fields {
+  const build = readBuildSettings(service, conversion.project);
   const image = build?.image ?? service.need("image").text();
   if (!/^[a-z\d][\w./:@-]*(?<![:/])$/i.test(image))
     throw (service.get("image") ?? service).error(

@@ -1,11 +1,11 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
 import { composeClaimSpec, copyAnnotation, eachBoardFolder, fillAnnotation } from "../annotations.ts";
-import { isWithin, lastName, relativePath, resolvePath } from "../project-files.ts";
-import { bytesOf } from "../units.ts";
+import { baseName, isWithin, relativePath, resolvePath } from "../project-files.ts";
+import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { byteQuantity, type Conversion, type Fields, kubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { addFileVolume, externalName, projectFile, secretOrConfigMount, smallFolder } from "./file-volumes.ts";
+import { addFileVolume, externalName, projectFile, readSmallFolder, secretOrConfigMount } from "./file-volumes.ts";
 
 interface Mount {
   readonly value: Value;
@@ -23,12 +23,12 @@ export function isEngineSocket(path: string): boolean {
   return /\/(docker|podman)\.sock$/.test(path);
 }
 
-export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion): Fields[] {
+export function convertMounts(service: Value, pod: DraftPod, conversion: Conversion): Fields[] {
   const shm = service.get("shm_size");
   const mounts = [
-    ...volumesOf(service, conversion).map(({ value, owner, isReadOnly }) => {
+    ...collectServiceVolumes(service, conversion).map(({ value, owner, isReadOnly }) => {
       const readOnly = value.get("read_only")?.flag() || isReadOnly || undefined;
-      return mountOf({ value, mountPath: value.need("target").text(), readOnly, pod, conversion }, owner);
+      return convertMount({ value, mountPath: value.need("target").text(), readOnly, pod, conversion }, owner);
     }),
     ...service.all("tmpfs").map((tmpfs) => {
       const [path = "", options = ""] = tmpfs.text().split(":");
@@ -39,9 +39,9 @@ export function mountsOf(service: Value, pod: DraftPod, conversion: Conversion):
           tmpfs,
           `the tmpfs options ${others.join(",")} have no effect: remove them; any user can write there`,
         );
-      return inMemory(resolvePath("/", path), size === undefined ? 0 : bytesOf(tmpfs, size), pod);
+      return addMemoryVolume(resolvePath("/", path), size === undefined ? 0 : parseByteSize(tmpfs, size), pod);
     }),
-    ...(shm === undefined ? [] : [inMemory("/dev/shm", bytesOf(shm), pod)]),
+    ...(shm === undefined ? [] : [addMemoryVolume("/dev/shm", parseByteSize(shm), pod)]),
     ...(["secrets", "configs"] as const).flatMap((key) =>
       service.all(key).map((grant) => secretOrConfigMount(key, grant, pod, conversion)),
     ),
@@ -59,7 +59,7 @@ interface ServiceVolume {
 const knownVolumes = new WeakMap<Value, readonly ServiceVolume[]>();
 
 /** The service's volumes, including those from `volumes_from`. */
-function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolume[] {
+function collectServiceVolumes(service: Value, conversion: Conversion): readonly ServiceVolume[] {
   const known = knownVolumes.get(service);
   if (known !== undefined) return known;
   const inherited = service.all("volumes_from").flatMap((from) => {
@@ -71,7 +71,10 @@ function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolu
       from,
       `volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,
     );
-    return volumesOf(other, conversion).map((each) => ({ ...each, isReadOnly: each.isReadOnly || mode === "ro" }));
+    return collectServiceVolumes(other, conversion).map((each) => ({
+      ...each,
+      isReadOnly: each.isReadOnly || mode === "ro",
+    }));
   });
   const all = [...inherited, ...service.all("volumes").map((value) => ({ value, owner: service, isReadOnly: false }))];
   const unique = [...new Map(all.map((each) => [each.value.need("target").text(), each])).values()];
@@ -79,43 +82,43 @@ function volumesOf(service: Value, conversion: Conversion): readonly ServiceVolu
   return unique;
 }
 
-function mountOf(mount: Mount, owner: Value): Fields {
+function convertMount(mount: Mount, owner: Value): Fields {
   const { value, mountPath, pod } = mount;
   const type = value.need("type").text();
   // Ignored: both options matter only on other operating systems.
   value.get("consistency");
   value.get("bind", "selinux");
-  if (type === "bind") return bindMount(mount, value.need("source").text());
-  if (type === "volume") return volumeMount(mount, owner);
+  if (type === "bind") return convertBindMount(mount, value.need("source").text());
+  if (type === "volume") return convertVolumeMount(mount, owner);
   if (type === "image") {
-    const name = pod.addVolume(lastName(mountPath), { image: { reference: value.need("source").text() } });
+    const name = pod.addVolume(baseName(mountPath), { image: { reference: value.need("source").text() } });
     return { name, mountPath, subPath: value.get("image", "subpath")?.text() };
   }
   if (type !== "tmpfs")
     throw value.error(`a mount of type ${type} is not possible on a board: use volume, bind, tmpfs or image`);
   const size = value.get("tmpfs", "size");
-  return inMemory(mountPath, size === undefined ? 0 : bytesOf(size), pod);
+  return addMemoryVolume(mountPath, size === undefined ? 0 : parseByteSize(size), pod);
 }
 
-function inMemory(mountPath: string, bytes: number, pod: DraftPod): Fields {
+function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod): Fields {
   let name = kubernetesName(mountPath);
   while (pod.volumes.has(name)) name = kubernetesName(`${name}-memory`);
   pod.volumes.set(name, { emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? byteQuantity(bytes) : undefined } });
   return { name, mountPath };
 }
 
-function volumeMount(mount: Mount, owner: Value): Fields {
+function convertVolumeMount(mount: Mount, owner: Value): Fields {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const source = value.get("source")?.text() || undefined;
   const declared = (source && conversion.project.model.need("volumes").get(source)) || value.with({}, source);
   const subPath = value.get("volume", "subpath")?.text();
   const copies = value.get("volume", "nocopy")?.flag() !== true && subPath === undefined;
   const external = externalName(declared);
-  const elsewhere = driverVolume(mount, declared);
+  const elsewhere = convertDriverVolume(mount, declared);
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
   const claim = external ?? kubernetesName(source ?? `${owner.key}${mountPath}`);
   if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
-  if (pod.isGlobal) return { ...onEachBoard(mount, claim), subPath };
+  if (pod.isGlobal) return { ...mountPerBoardFolder(mount, claim), subPath };
   if (source === undefined && pod.replicas > 1)
     conversion.note(
       value,
@@ -144,7 +147,7 @@ function volumeMount(mount: Mount, owner: Value): Fields {
 }
 
 /** A volume whose `driver_opts` place it somewhere other than its own folder. */
-function driverVolume(mount: Mount, declared: Value): Fields | undefined {
+function convertDriverVolume(mount: Mount, declared: Value): Fields | undefined {
   const { mountPath, readOnly, pod, conversion } = mount;
   const driver = declared.get("driver");
   if (driver !== undefined && driver.text() !== "local")
@@ -154,9 +157,9 @@ function driverVolume(mount: Mount, declared: Value): Fields | undefined {
   const options = declared.get("driver_opts");
   if (options === undefined || options.map().size === 0) return undefined;
   const [type = "", device = "", flags = ""] = ["type", "device", "o"].map((key) => options.get(key)?.text());
-  if (/\br?bind\b/.test(flags)) return boardPath(mount, resolvePath(conversion.project.folder, device));
+  if (/\br?bind\b/.test(flags)) return mountHostPath(mount, resolvePath(conversion.project.folder, device));
   const [, size] = /\bsize=(\d+[kmg]?)/i.exec(flags) ?? [];
-  if (type === "tmpfs") return inMemory(mountPath, size === undefined ? 0 : bytesOf(options, size), pod);
+  if (type === "tmpfs") return addMemoryVolume(mountPath, size === undefined ? 0 : parseByteSize(options, size), pod);
   const server = /\baddr=([^,]+)/.exec(flags)?.[1] ?? device.split(":")[0];
   if (!type.startsWith("nfs") || !server)
     throw options.error(
@@ -204,32 +207,36 @@ export function addClaim(name: string, origin: string, { at }: Value, conversion
 }
 
 /** Uses a folder on each board, because a claim is on one board and a global service runs on all. */
-function onEachBoard({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
+function mountPerBoardFolder({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
   const path = eachBoardFolder(conversion.namespace, name);
   if (!readOnly) conversion.writtenPaths.set(path, value);
   conversion.note(value, `each board has its own ${mountPath}, in ${path}, which belongs to root at first`);
   return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
 }
 
-function bindMount(mount: Mount, written: string): Fields {
+function convertBindMount(mount: Mount, written: string): Fields {
   const source = resolvePath("/", written);
   const { value, pod, conversion } = mount;
   const { folder, home } = conversion.project;
   const isOfProject =
     value.need("source").isRelativePath || (folder !== "/" && isWithin(folder, source) && !systemPath.test(source));
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
-  if (isInPlace || !isOfProject) return boardPath(mount, source);
+  if (isInPlace || !isOfProject) return mountHostPath(mount, source);
   const isOfHome = !isWithin(resolvePath(folder, ".."), source) && isWithin(home, source);
   // If the whole project folder is mounted, everything below it must be in the same claim.
   const isWhole = conversion.project.services.some((service) =>
     service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
   );
   if (isWhole && source !== folder && isWithin(folder, source))
-    return projectPath(mount, source, `./${relativePath(folder, source)}`);
-  return projectPath(mount, source, isOfHome ? `home/${relativePath(home, source)}` : relativePath(folder, source));
+    return mountProjectPath(mount, source, `./${relativePath(folder, source)}`);
+  return mountProjectPath(
+    mount,
+    source,
+    isOfHome ? `home/${relativePath(home, source)}` : relativePath(folder, source),
+  );
 }
 
-function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path: string): Fields {
+function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, path: string): Fields {
   if (isEngineSocket(path))
     conversion.note(
       value,
@@ -259,7 +266,7 @@ function boardPath({ value, mountPath, readOnly, pod, conversion }: Mount, path:
         ? "HostToContainer"
         : undefined;
   const hostPath = { path, type: isEngineSocket(path) ? "Socket" : undefined };
-  return { name: pod.addVolume(lastName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
+  return { name: pod.addVolume(baseName(path) || "root", { hostPath }), mountPath, readOnly, mountPropagation };
 }
 
 /** Adds a single note for all paths, because a project may have dozens. */
@@ -275,38 +282,38 @@ export function noteWrittenPaths(conversion: Conversion): void {
 }
 
 /** Mounts a path from another machine than the pod's board: files become a ConfigMap, and data goes in a claim. */
-function projectPath(mount: Mount, source: string, shown: string): Fields {
+function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const { reader } = conversion.project;
   const type = reader.stat(source, value.at)?.type;
   if (type === undefined) {
-    if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritten(source, conversion))
+    if (/\w\.(?!d$)[a-z]\w{0,4}$/.test(shown) || !isWritableByAnyService(source, conversion))
       conversion.note(
         value,
         `${shown} does not exist, so an empty folder is mounted: if it should have content, create it and apply again`,
       );
-    return dataFolder(mount, shown).fields;
+    return mountDataFolder(mount, shown).fields;
   }
   value.get("bind", "create_host_path");
   const isFile = type !== "folder";
   const files = isFile
-    ? [projectFile(lastName(source), reader.bytes(source, value.at))]
-    : smallFolder(source, value, conversion);
+    ? [projectFile(baseName(source), reader.bytes(source, value.at))]
+    : readSmallFolder(source, value, conversion);
   const volume = { kind: "ConfigMap", source: shown === "." ? "files" : shown, files: files ?? [] } as const;
   // A mount inside a read-only folder fails unless its mount point exists.
   const hasInner = pod.services.some((service) =>
     service.all("volumes").some((other) => other.need("target").text().startsWith(`${mountPath}/`)),
   );
-  if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritten(source, conversion)))) {
+  if (files?.length && (isFile || pod.isGlobal || !(hasInner || isWritableByAnyService(source, conversion)))) {
     if (!readOnly)
       conversion.note(
         value,
         `${shown} is read-only for the service: add :ro, or if the service must change it, mount its folder`,
       );
     const name = addFileVolume(volume, value, pod, conversion);
-    return { name, mountPath, subPath: isFile ? lastName(source) : undefined, readOnly: true };
+    return { name, mountPath, subPath: isFile ? baseName(source) : undefined, readOnly: true };
   }
-  const { fields, claim, subPath } = dataFolder(mount, shown);
+  const { fields, claim, subPath } = mountDataFolder(mount, shown);
   if (files === undefined) {
     const top = subPath === undefined ? source : source.slice(0, -subPath.length - 1);
     conversion.note(
@@ -321,7 +328,7 @@ function projectPath(mount: Mount, source: string, shown: string): Fields {
 }
 
 /** Whether any service can write in the folder. */
-function isWritten(folder: string, { project }: Conversion): boolean {
+function isWritableByAnyService(folder: string, { project }: Conversion): boolean {
   return project.services.some((service) =>
     service.all("volumes").some((mount) => {
       const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.need("source").text()) : "/";
@@ -333,11 +340,11 @@ function isWritten(folder: string, { project }: Conversion): boolean {
 }
 
 /** One claim for each folder beside the Compose file, so that `./app` and `./app/data` see the same files. */
-function dataFolder(mount: Mount, shown: string) {
+function mountDataFolder(mount: Mount, shown: string) {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
   const claim = kubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
-  if (pod.isGlobal) return { claim, subPath, fields: { ...onEachBoard(mount, claim), subPath } };
+  if (pod.isGlobal) return { claim, subPath, fields: { ...mountPerBoardFolder(mount, claim), subPath } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the folder ${top}`, value, conversion);
   return { claim, subPath, fields: { name: pod.addClaim(claim), mountPath, subPath, readOnly } };

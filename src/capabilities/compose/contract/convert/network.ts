@@ -3,7 +3,7 @@
 import { dnsLabel, dnsSubdomain } from "../../../../api/validation/names.ts";
 import { aliasesAnnotation, appNameLabel } from "../annotations.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface Port {
@@ -19,7 +19,7 @@ export interface Port {
 
 const isAddress = (text: string) => /^(\d{1,3}\.){3}\d{1,3}$|^[\da-f]*:[\da-f:.]+$/i.test(text);
 
-export function portsOf(pod: DraftPod, conversion: Conversion): Port[] {
+export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
   const values = pod.services.flatMap((service) => service.all("ports"));
   const ports = values.flatMap((value): Port[] => {
     const written = value.get("protocol")?.text();
@@ -137,7 +137,7 @@ export function addService(
 }
 
 /** A headless Service resolves to the pods themselves, so that every port works. */
-export function addNames(pod: DraftPod, conversion: Conversion): void {
+export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
   const { services, name: project } = conversion.project;
   const links = services.flatMap((service) => service.all("links")).map((link) => link.text().split(":"));
   const names = pod.services.flatMap((service) => {
@@ -149,7 +149,9 @@ export function addNames(pod: DraftPod, conversion: Conversion): void {
       ...networks.flatMap(([, network]) => network.all("aliases").map((alias) => alias.text())),
       ...links.flatMap(([name, alias]) => (name === service.key && alias) || []),
       // Docker's own container name. Added only if a file uses it, to keep manifests short.
-      ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) => isMentioned(name, services)),
+      ...[`${project}-${service.key}-1`, `${project}_${service.key}_1`].filter((name) =>
+        appearsInEnvironment(name, services),
+      ),
     ];
   });
   const aliases = [...new Set(names.map((name) => name.toLowerCase()))].filter(
@@ -176,7 +178,7 @@ export function addNames(pod: DraftPod, conversion: Conversion): void {
   );
 }
 
-function isMentioned(name: string, services: readonly Value[]): boolean {
+function appearsInEnvironment(name: string, services: readonly Value[]): boolean {
   return services.some((service) =>
     service
       .get("environment")
@@ -187,14 +189,14 @@ function isMentioned(name: string, services: readonly Value[]): boolean {
 }
 
 /** The fields of a pod's spec that concern its network. */
-export function podNetwork(pod: DraftPod, conversion: Conversion): Fields {
+export function podNetworkFields(pod: DraftPod, conversion: Conversion): Fields {
   const { main } = pod;
   const mode = main.get("network_mode");
   if (mode !== undefined && !/^(|host|none|bridge|default)$/.test(mode.text()))
     conversion.note(mode, `network_mode ${mode.text()} has no effect, because all pods share one network: remove it`);
   const servers = main.all("dns").filter((server) => isAddress(server.text()));
   const isAlone = conversion.project.services.length === pod.services.length || pod.isOnHostNetwork;
-  const nameservers = isAlone ? unlessEmpty(servers.slice(0, 3).map((server) => server.text())) : undefined;
+  const nameservers = isAlone ? omitIfEmpty(servers.slice(0, 3).map((server) => server.text())) : undefined;
   for (const server of main.all("dns"))
     if (!nameservers?.includes(server.text()))
       conversion.note(
@@ -204,23 +206,23 @@ export function podNetwork(pod: DraftPod, conversion: Conversion): Fields {
   const options = main.all("dns_opt").map((option) => option.text().split(":"));
   return {
     hostNetwork: pod.isOnHostNetwork || undefined,
-    hostname: hostnameOf(pod, conversion),
+    hostname: convertHostname(pod, conversion),
     dnsPolicy: nameservers ? "None" : pod.isOnHostNetwork ? "ClusterFirstWithHostNet" : undefined,
-    dnsConfig: unlessEmpty({
+    dnsConfig: omitIfEmpty({
       nameservers,
-      searches: unlessEmpty(
+      searches: omitIfEmpty(
         main
           .all("dns_search")
           .map((domain) => domain.text())
           .filter((domain) => domain !== "."),
       ),
-      options: unlessEmpty(options.map(([name, value]) => ({ name, value }))),
+      options: omitIfEmpty(options.map(([name, value]) => ({ name, value }))),
     }),
-    hostAliases: unlessEmpty(hostAliases(pod, conversion)),
+    hostAliases: omitIfEmpty(hostAliases(pod, conversion)),
   };
 }
 
-function hostnameOf(pod: DraftPod, conversion: Conversion): string | undefined {
+function convertHostname(pod: DraftPod, conversion: Conversion): string | undefined {
   const written = pod.main.get("hostname");
   if (!written?.text()) return undefined;
   const [first = ""] = written.text().toLowerCase().replaceAll("_", "-").split(".");

@@ -7,7 +7,7 @@ import { hostnameLabel } from "../../../rollouts/contract/values/variant.ts";
 import { appNameLabel } from "../annotations.ts";
 import { isWithin } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { addClaim } from "./mounts.ts";
 
@@ -30,7 +30,7 @@ const nodeLabels: Readonly<Record<string, string>> = {
   "node.platform.os": "kubernetes.io/os",
 };
 
-function architectureOf(name: string): string {
+function normalizeArchitecture(name: string): string {
   return ownValue({ x86_64: "amd64", aarch64: "arm64", armv7l: "arm", armhf: "arm" }, name) ?? name;
 }
 
@@ -40,8 +40,8 @@ function architectureOf(name: string): string {
  */
 export function placePods(pods: readonly DraftPod[], conversion: Conversion): ReadonlyMap<DraftPod, Placement> {
   const placements = new Map<DraftPod, Placement>();
-  for (const group of groupsOf(pods)) {
-    const rules = group.flatMap((pod) => pod.services.flatMap((service) => rulesOf(service, conversion)));
+  for (const group of groupPodsSharingBoard(pods)) {
+    const rules = group.flatMap((pod) => pod.services.flatMap((service) => readPlacementRules(service, conversion)));
     const paths = group.flatMap((pod) => (pod.isGlobal ? [] : [...pod.dataPaths]));
     const { board } = conversion.options;
     const [first] = paths;
@@ -49,12 +49,12 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
     const from = first?.[1] ?? bound?.main;
     if (board !== undefined && from !== undefined)
       rules.push({ key: hostnameLabel, operator: "In", values: [board], from });
-    const unique = [...new Map(rules.map((rule) => [ruleText(rule), rule])).values()];
+    const unique = [...new Map(rules.map((rule) => [formatRule(rule), rule])).values()];
     refuseContradictions(unique);
     const isNamed = unique.some(({ key, operator }) => key === hostnameLabel && operator === "In");
     const claims = new Set(group.flatMap((pod) => [...pod.claims]));
     if (!isNamed && (first !== undefined || (group.length > 1 && group.some((pod) => pod.meetsAtLocalhost)))) {
-      const claim = ["same-board", ...(unique.length > 0 ? [hashName(unique.map(ruleText).sort().join())] : [])].join(
+      const claim = ["same-board", ...(unique.length > 0 ? [hashName(unique.map(formatRule).sort().join())] : [])].join(
         "-",
       );
       addClaim(claim, "the board's paths", from ?? conversion.project.model, conversion);
@@ -75,10 +75,10 @@ export function placePods(pods: readonly DraftPod[], conversion: Conversion): Re
   return placements;
 }
 
-function groupsOf(pods: readonly DraftPod[]): DraftPod[][] {
+function groupPodsSharingBoard(pods: readonly DraftPod[]): DraftPod[][] {
   const hasCommon = (one: ReadonlySet<string>, other: ReadonlySet<string>) =>
     one.values().some((item) => other.has(item));
-  const areTied = (one: DraftPod, other: DraftPod) =>
+  const mustShareBoard = (one: DraftPod, other: DraftPod) =>
     !(one.isGlobal || other.isGlobal) &&
     (hasCommon(one.claims, other.claims) ||
       (one.meetsAtLocalhost && other.meetsAtLocalhost) ||
@@ -91,13 +91,13 @@ function groupsOf(pods: readonly DraftPod[]): DraftPod[][] {
     const group = [start];
     left.delete(start);
     for (const member of group)
-      group.push(...[...left].filter((other) => areTied(member, other) && left.delete(other)));
+      group.push(...[...left].filter((other) => mustShareBoard(member, other) && left.delete(other)));
     groups.push(group);
   }
   return groups;
 }
 
-function ruleText({ key, operator, values }: Rule): string {
+function formatRule({ key, operator, values }: Rule): string {
   return `${key} ${operator} ${values?.[0] ?? ""}`;
 }
 
@@ -112,7 +112,7 @@ function refuseContradictions(rules: readonly Rule[]): void {
   }
 }
 
-function rulesOf(service: Value, conversion: Conversion): Rule[] {
+function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
   const platform = service.get("platform");
   const architecture = platform?.text().split("/")[1];
   const rules = (service.get("deploy", "placement")?.all("constraints") ?? []).flatMap((from): Rule[] => {
@@ -134,14 +134,14 @@ function rulesOf(service: Value, conversion: Conversion): Rule[] {
       {
         key,
         operator: sign === "==" ? "In" : "NotIn",
-        values: [name.endsWith(".arch") ? architectureOf(value) : value],
+        values: [name.endsWith(".arch") ? normalizeArchitecture(value) : value],
         from,
       },
     ];
   });
   if (platform === undefined || !architecture) return rules;
   // An arm64 board also runs images for arm.
-  if (architectureOf(architecture) === "arm") {
+  if (normalizeArchitecture(architecture) === "arm") {
     conversion.note(
       platform,
       "platform has no effect: boards take the build that suits them best, so name the image by its digest if it must be this one",
@@ -150,13 +150,13 @@ function rulesOf(service: Value, conversion: Conversion): Rule[] {
   }
   return [
     ...rules,
-    { key: "kubernetes.io/arch", operator: "In", values: [architectureOf(architecture)], from: platform },
+    { key: "kubernetes.io/arch", operator: "In", values: [normalizeArchitecture(architecture)], from: platform },
   ];
 }
 
 /** The fields of a pod's spec that choose its board. */
 export function placementFields(pod: DraftPod, { rules }: Placement, conversion: Conversion): Fields {
-  const matchExpressions = unlessEmpty(
+  const matchExpressions = omitIfEmpty(
     rules.filter(({ operator }) => operator !== "In").map(({ from: _, ...rule }) => rule),
   );
   const placement = pod.main.get("deploy", "placement");
@@ -174,10 +174,10 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
       .replace(/^node\.labels\./, ""),
   );
   return {
-    nodeSelector: unlessEmpty(
+    nodeSelector: omitIfEmpty(
       Object.fromEntries(rules.flatMap(({ key, operator, values }) => (operator === "In" ? [[key, values?.[0]]] : []))),
     ),
-    affinity: unlessEmpty({
+    affinity: omitIfEmpty({
       nodeAffinity: matchExpressions && {
         requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] },
       },
@@ -186,7 +186,7 @@ export function placementFields(pod: DraftPod, { rules }: Placement, conversion:
           ? { requiredDuringSchedulingIgnoredDuringExecution: [{ topologyKey: hostnameLabel, labelSelector }] }
           : undefined,
     }),
-    topologySpreadConstraints: unlessEmpty(
+    topologySpreadConstraints: omitIfEmpty(
       spread.map((topologyKey) => ({ maxSkew: 1, topologyKey, whenUnsatisfiable: "ScheduleAnyway", labelSelector })),
     ),
   };

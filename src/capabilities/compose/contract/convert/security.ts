@@ -3,7 +3,7 @@
 import { ownValue } from "../../../../lib/own-value.ts";
 import { userAnnotation } from "../annotations.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, kubernetesName, unlessEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Groups whose ID is the same on every Debian system, and so on the boards whose devices they give access to. */
@@ -21,23 +21,23 @@ const fixedGroups: Readonly<Record<string, number>> = {
   users: 100,
 };
 
-export function containerSecurity(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
+export function containerSecurityContext(service: Value, pod: DraftPod, conversion: Conversion): Fields | undefined {
   const capabilities = (key: string) =>
-    unlessEmpty(service.all(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
+    omitIfEmpty(service.all(key).map((name) => name.text().toUpperCase().replace(/^CAP_/, "")));
   const privileged = service.get("privileged")?.flag() || undefined;
   const add = capabilities("cap_add");
   const isAdmin = privileged === true || add?.includes("SYS_ADMIN") === true;
-  const options = service.all("security_opt").map((option) => securityOption(option, isAdmin, conversion));
-  return unlessEmpty({
-    ...userOf(service, pod),
+  const options = service.all("security_opt").map((option) => convertSecurityOption(option, isAdmin, conversion));
+  return omitIfEmpty({
+    ...convertUser(service, pod),
     privileged,
     readOnlyRootFilesystem: service.get("read_only")?.flag() || undefined,
-    capabilities: unlessEmpty({ add, drop: capabilities("cap_drop") }),
+    capabilities: omitIfEmpty({ add, drop: capabilities("cap_drop") }),
     ...Object.assign({}, ...options),
   });
 }
 
-function userOf(service: Value, pod: DraftPod): Fields {
+function convertUser(service: Value, pod: DraftPod): Fields {
   const user = service.get("user");
   if (user === undefined || /^:?$/.test(user.text())) return {};
   const [, uid, gid] = /^(\d{1,9})(?::(\d{1,9})?)?$/.exec(user.text().replaceAll(/(?<=^|:)root(?=:|$)/g, "0")) ?? [];
@@ -47,7 +47,7 @@ function userOf(service: Value, pod: DraftPod): Fields {
   return {};
 }
 
-function securityOption(option: Value, isAdmin: boolean, conversion: Conversion): Fields {
+function convertSecurityOption(option: Value, isAdmin: boolean, conversion: Conversion): Fields {
   const [, name, value = "true"] = /^([^:=]*)(?:[:=](.*))?$/s.exec(option.text()) ?? [];
   if (name === "no-new-privileges" && value !== "true") return {};
   if (name === "no-new-privileges" && !isAdmin) return { allowPrivilegeEscalation: false };
@@ -68,7 +68,7 @@ function securityOption(option: Value, isAdmin: boolean, conversion: Conversion)
   return {};
 }
 
-export function podSecurity(pod: DraftPod, conversion: Conversion): Fields | undefined {
+export function podSecurityContext(pod: DraftPod, conversion: Conversion): Fields | undefined {
   const groups = pod.services
     .flatMap((service) => service.all("group_add"))
     .flatMap((group) => {
@@ -81,9 +81,9 @@ export function podSecurity(pod: DraftPod, conversion: Conversion): Fields | und
       return id ?? [];
     });
   const sysctls = new Map(pod.services.flatMap((service) => service.get("sysctls")?.entries() ?? []));
-  return unlessEmpty({
-    supplementalGroups: unlessEmpty([...new Set(groups)]),
-    sysctls: unlessEmpty(
+  return omitIfEmpty({
+    supplementalGroups: omitIfEmpty([...new Set(groups)]),
+    sysctls: omitIfEmpty(
       [...sysctls].flatMap(([name, value]) => {
         const isOwn =
           /^(kernel\.(shm|msg|sem$)|fs\.mqueue\.)/.test(name) || (name.startsWith("net.") && !pod.isOnHostNetwork);

@@ -15,29 +15,29 @@ interface Route {
 }
 
 /** The service's Traefik labels, by lower-case name without `traefik.`. */
-function labelsOf(service: Value): Labels {
+function traefikLabels(service: Value): Labels {
   const all = [service.get("labels"), service.get("deploy", "labels")].flatMap((labels) => labels?.entries() ?? []);
   return new Map(all.flatMap(([key, value]) => (/^traefik\./i.test(key) ? [[key.slice(8).toLowerCase(), value]] : [])));
 }
 
-function routersOf(labels: Labels): string[] {
+function routerNames(labels: Labels): string[] {
   if (labels.get("enable")?.text().toLowerCase() === "false") return [];
   return [...labels.keys()].flatMap((key) => /^http\.routers\.([^.]+)\.rule$/.exec(key)?.[1] ?? []);
 }
 
 /** Whether the service is Traefik itself, which would find no labels and take the ports of the boards' proxy. */
-export function isReplacedProxy(service: Value, services: readonly Value[]): boolean {
+export function isRedundantTraefik(service: Value, services: readonly Value[]): boolean {
   return (
     /(^|\/)traefik([:@]|$)/.test(service.get("image")?.text() ?? "") &&
     service.all("volumes").some((mount) => isEngineSocket(mount.get("source")?.text() ?? "")) &&
-    services.some((other) => other !== service && routersOf(labelsOf(other)).length > 0)
+    services.some((other) => other !== service && routerNames(traefikLabels(other)).length > 0)
   );
 }
 
 export function addIngresses(service: Value, pod: DraftPod, conversion: Conversion): void {
-  const labels = labelsOf(service);
+  const labels = traefikLabels(service);
   const unused = new Map(labels);
-  const take = (key: string) => {
+  const consumeLabel = (key: string) => {
     unused.delete(key);
     return labels.get(key);
   };
@@ -45,14 +45,14 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
   const served = new Set<string>();
   // If a host has two routers, the plain HTTP one usually only redirects to the other.
   const isSecure = (router: string) => [...labels.keys()].some((key) => key.startsWith(`http.routers.${router}.tls`));
-  for (const router of routersOf(labels).toSorted((one, other) => Number(isSecure(other)) - Number(isSecure(one)))) {
+  for (const router of routerNames(labels).toSorted((one, other) => Number(isSecure(other)) - Number(isSecure(one)))) {
     const [rule, named, middlewares] = ["rule", "service", "middlewares", "entrypoints"].map((key) =>
-      take(`http.routers.${router}.${key}`),
+      consumeLabel(`http.routers.${router}.${key}`),
     );
     if (rule === undefined) continue;
     const backend = `http.services.${named?.text().toLowerCase() ?? backends[0]}.loadbalancer.server`;
-    const port = take(`${backend}.port`)?.count() ?? onlyPort(service);
-    const routes = routesOf(rule.text())?.filter((route) => !served.has(JSON.stringify(route)));
+    const port = consumeLabel(`${backend}.port`)?.count() ?? lowestContainerPort(service);
+    const routes = parseRouterRule(rule.text())?.filter((route) => !served.has(JSON.stringify(route)));
     if (routes === undefined)
       conversion.note(
         rule,
@@ -81,7 +81,8 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
         );
       const annotations = {
         "traefik.ingress.kubernetes.io/router.middlewares": guards.join(",") || undefined,
-        "ingress.bramble.io/backend-protocol": take(`${backend}.scheme`)?.text() === "https" ? "HTTPS" : undefined,
+        "ingress.bramble.io/backend-protocol":
+          consumeLabel(`${backend}.scheme`)?.text() === "https" ? "HTTPS" : undefined,
       };
       const target = addService(pod, `-web-${port}`, conversion, { ports: [{ port }] });
       const name = kubernetesName(router.startsWith(pod.name) ? router : `${pod.name}-${router}`);
@@ -95,7 +96,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
           app: pod.name,
           annotations,
         },
-        { spec: { rules: rulesOf(routes, { service: { name: target, port: { number: port } } }) } },
+        { spec: { rules: toIngressRules(routes, { service: { name: target, port: { number: port } } }) } },
       );
     }
   }
@@ -118,7 +119,7 @@ function mayRestrictAccess(middleware: string, labels: Labels): boolean {
   );
 }
 
-function onlyPort(service: Value): number | undefined {
+function lowestContainerPort(service: Value): number | undefined {
   const ports = [...service.all("expose"), ...service.all("ports").map((port) => port.need("target"))].map((port) =>
     Number.parseInt(port.text(), 10),
   );
@@ -126,7 +127,7 @@ function onlyPort(service: Value): number | undefined {
 }
 
 /** Parses a rule like ``Host(`a`) && PathPrefix(`/b`) || Host(`c`)``; undefined if no Ingress can express it. */
-function routesOf(rule: string): Route[] | undefined {
+function parseRouterRule(rule: string): Route[] | undefined {
   const routes: Route[] = [];
   const call = /^\s*(Host|PathPrefix|Path)\(([^()]*)\)\s*$/;
   const grouped = rule.replace(/\(\s*((?:Host\([^()]*\)\s*(?:\|\|\s*)?)+)\)/, (_, hosts: string) =>
@@ -152,7 +153,7 @@ function routesOf(rule: string): Route[] | undefined {
   return routes;
 }
 
-function rulesOf(routes: readonly Route[], backend: Fields): Fields[] {
+function toIngressRules(routes: readonly Route[], backend: Fields): Fields[] {
   return [...Map.groupBy(routes, ({ host }) => host)].map(([host, same]) => ({
     host,
     http: { paths: same.map(({ path, pathType }) => ({ path, pathType, backend })) },

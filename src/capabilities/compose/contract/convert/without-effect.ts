@@ -4,13 +4,14 @@ import type { Value } from "../value.ts";
 import type { Conversion } from "./conversion.ts";
 
 /** The keys of a service that have an effect, for suggestions. */
-const servedKeys = `annotations build cap_add cap_drop command configs container_name cpus depends_on deploy devices dns
+const supportedKeys =
+  `annotations build cap_add cap_drop command configs container_name cpus depends_on deploy devices dns
 dns_opt dns_search entrypoint env_file environment expose extends extra_hosts group_add healthcheck hostname image init ipc
 label_file labels links mem_limit mem_reservation network_mode networks pid platform ports post_start pre_stop privileged
 profiles pull_policy read_only restart scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls
 tmpfs tty user volumes volumes_from working_dir`.split(/\s+/);
 
-/** Paths below a service, and their remedy. With `servedKeys`, they are all keys of the specification. */
+/** Paths below a service, and their remedy. With `supportedKeys`, they are all keys of the specification. */
 const remedies: readonly (readonly [string, string])[] = [
   ["logging", "boards keep and rotate the logs themselves; read them with `bramble logs`"],
   ["ulimits", "containers get the engine's limits; set default-ulimits in the board's /etc/docker/daemon.json"],
@@ -52,13 +53,13 @@ const outerRemedies = new Map([
 
 export function noteUnreadKeys(conversion: Conversion): void {
   const { model, services } = conversion.project;
-  const known = [...servedKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
+  const known = [...supportedKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
     (path) => !path.includes("."),
   );
   for (const service of services) {
     service.get("profiles");
     for (const { path, value } of service.unread()) {
-      if (!path.includes(".") && !known.includes(path)) throw unknownKey(value, nearestWord(path, known));
+      if (!path.includes(".") && !known.includes(path)) throw unknownKeyError(value, nearestWord(path, known));
       const general = path.replace(/^networks\.[^.]+/, "networks");
       const found = remedies.find(([paths]) =>
         paths.split(" ").some((each) => general === each || general.startsWith(`${each}.`)),
@@ -79,7 +80,7 @@ export function noteUnreadKeys(conversion: Conversion): void {
   }
 }
 
-function unknownKey(value: Value, nearest: string | undefined) {
+function unknownKeyError(value: Value, nearest: string | undefined) {
   const remedy =
     nearest === undefined ? `check the indentation, or call it x-${value.key}` : `did you mean ${nearest}?`;
   return value.error(`${value.key} is not a key of a service: ${remedy}`);

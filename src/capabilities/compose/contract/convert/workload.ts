@@ -3,13 +3,13 @@
 import { labelKey } from "../../../../api/validation/names.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import { appNameLabel, startsAfterAnnotation } from "../annotations.ts";
-import { secondsOf } from "../units.ts";
+import { parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, unlessEmpty } from "./conversion.ts";
-import { dataPlaceAnnotation, dataPlaceOf } from "./data-place.ts";
+import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
+import { bindMountLocation, dataPlaceAnnotation } from "./data-place.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { podNetwork } from "./network.ts";
-import { podSecurity } from "./security.ts";
+import { podNetworkFields } from "./network.ts";
+import { podSecurityContext } from "./security.ts";
 
 const conditions: ReadonlyMap<string, string> = new Map([
   ["service_started", "started"],
@@ -24,8 +24,8 @@ interface PodFields {
 
 export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly DraftPod[], conversion: Conversion): void {
   addDependencies(pod, pods, conversion);
-  const retries = retriesOf(pod, pods, conversion);
-  const template = templateOf(
+  const retries = jobRetryLimit(pod, pods, conversion);
+  const template = buildPodTemplate(
     pod,
     fields,
     conversion,
@@ -33,8 +33,8 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
   );
   const { main, name, replicas } = pod;
   const annotations = {
-    ...Object.fromEntries(labelsOf(main.get("deploy", "labels"), conversion)),
-    [dataPlaceAnnotation]: dataPlaceOf(pod, conversion),
+    ...Object.fromEntries(labelsToAnnotations(main.get("deploy", "labels"), conversion)),
+    [dataPlaceAnnotation]: bindMountLocation(pod, conversion),
   };
   const object = { origin: `the service ${main.key}`, at: main.at, app: name, annotations };
   if (retries !== undefined) {
@@ -51,12 +51,12 @@ export function addWorkload(pod: DraftPod, fields: PodFields, pods: readonly Dra
   else
     conversion.add(
       { apiVersion: "apps/v1", kind: "Deployment", name, ...object },
-      { spec: { replicas, strategy: strategyOf(pod), selector, template } },
+      { spec: { replicas, strategy: deploymentStrategy(pod), selector, template } },
     );
 }
 
 /** As with Compose, the old container ends before the new one starts, unless `update_config` says otherwise. */
-function strategyOf({ main, replicas }: DraftPod): Fields {
+function deploymentStrategy({ main, replicas }: DraftPod): Fields {
   const update = main.get("deploy", "update_config");
   const batch = update?.get("parallelism")?.count() ?? 1;
   const count = batch === 0 ? "100%" : batch;
@@ -68,7 +68,7 @@ function strategyOf({ main, replicas }: DraftPod): Fields {
 }
 
 /** The number of retries for the service's Job; undefined for a service that always runs. */
-function retriesOf(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): number | undefined {
+function jobRetryLimit(pod: DraftPod, pods: readonly DraftPod[], conversion: Conversion): number | undefined {
   const { main } = pod;
   const policies = pod.services.map((service) =>
     [service.get("deploy", "restart_policy", "condition"), service.get("restart")].find(Boolean),
@@ -146,10 +146,10 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
 
 /** Pods that combine several services can form a dependency cycle although the services do not. */
 export function refuseDependencyCycle(pods: readonly DraftPod[]): void {
-  const awaited = (pod: DraftPod) =>
+  const dependencyNames = (pod: DraftPod) =>
     (pod.annotations.get(startsAfterAnnotation) ?? "").split(",").map((item) => item.split("=")[0]);
   const left = new Set(pods);
-  const isFree = (pod: DraftPod) => !left.values().some(({ name }) => awaited(pod).includes(name));
+  const isFree = (pod: DraftPod) => !left.values().some(({ name }) => dependencyNames(pod).includes(name));
   for (let free = pods.find(isFree); free !== undefined; free = left.values().find(isFree)) left.delete(free);
   const [stuck] = left;
   if (stuck !== undefined)
@@ -158,40 +158,42 @@ export function refuseDependencyCycle(pods: readonly DraftPod[]): void {
     );
 }
 
-function templateOf(
+function buildPodTemplate(
   pod: DraftPod,
   { containers, placement }: PodFields,
   conversion: Conversion,
   restartPolicy: string | undefined,
 ): Fields {
   const all = (key: string) => pod.services.flatMap((service) => service.get(key) ?? []);
-  const shares = (key: string) =>
+  const usesHostNamespace = (key: string) =>
     all(key).filter((mode) => {
       if (!/^(|host|private|shareable)$/.test(mode.text()))
         conversion.note(mode, `${key}: ${mode.text()} has no effect between pods: use host for both services`);
       return mode.text() === "host";
     }).length > 0 || undefined;
-  const hostPID = shares("pid");
-  const graces = all("stop_grace_period").map(secondsOf);
+  const hostPID = usesHostNamespace("pid");
+  const graces = all("stop_grace_period").map(parseDurationSeconds);
   const annotations = {
-    ...Object.fromEntries([...all("labels"), ...all("annotations")].flatMap((labels) => labelsOf(labels, conversion))),
+    ...Object.fromEntries(
+      [...all("labels"), ...all("annotations")].flatMap((labels) => labelsToAnnotations(labels, conversion)),
+    ),
     ...Object.fromEntries(pod.annotations),
     "bramble.io/content":
       pod.contents.length > 0 ? contentVersion(JSON.stringify(pod.contents)).slice(0, 8) : undefined,
   };
   return {
-    metadata: { labels: { [appNameLabel]: pod.name }, annotations: unlessEmpty(annotations) },
+    metadata: { labels: { [appNameLabel]: pod.name }, annotations: omitIfEmpty(annotations) },
     spec: {
       containers,
-      volumes: unlessEmpty([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
+      volumes: omitIfEmpty([...pod.volumes].map(([name, source]) => ({ name, ...source }))),
       restartPolicy,
       ...placement,
-      ...podNetwork(pod, conversion),
+      ...podNetworkFields(pod, conversion),
       hostPID,
-      hostIPC: shares("ipc"),
+      hostIPC: usesHostNamespace("ipc"),
       // The sandbox's process reaps children, as Docker's init does.
       shareProcessNamespace: (all("init").filter((init) => init.flag()).length > 0 && !hostPID) || undefined,
-      securityContext: podSecurity(pod, conversion),
+      securityContext: podSecurityContext(pod, conversion),
       os: all("stop_signal").length > 0 ? { name: "linux" } : undefined,
       terminationGracePeriodSeconds: graces.length > 0 ? Math.max(...graces) : 10,
       // Applications would mistake variables such as REDIS_PORT=tcp://… for settings.
@@ -202,7 +204,7 @@ function templateOf(
 }
 
 /** Converts labels to annotations, except Traefik's, which have become an Ingress. */
-function labelsOf(labels: Value | undefined, conversion: Conversion): [string, string][] {
+function labelsToAnnotations(labels: Value | undefined, conversion: Conversion): [string, string][] {
   return (labels?.entries() ?? []).flatMap(([key, value]): [string, string][] => {
     if (/^traefik\./i.test(key)) return [];
     if (/^(com\.centurylinklabs\.|caddy|homepage\.|diun\.|autoheal|ofelia\.|wud\.)/.test(key))

@@ -1,6 +1,6 @@
 /** Reads Compose files with their variables, `include` and `extends`, and merges them into one model. */
 import type { Place } from "../notes.ts";
-import { folderOf, resolvePath } from "../project-files.ts";
+import { parentFolder, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { asList, type FileContext, hostPath, toLongForm } from "./long-form.ts";
 import { merge } from "./merge.ts";
@@ -41,10 +41,10 @@ export function loadFiles(paths: readonly string[], loading: Loading, from: Valu
   for (const path of paths) {
     for (const document of readDocuments(path, loading, from.at)) {
       const services = document.get("services")?.map() ?? new Map<string, Value>();
-      const extended = [...services.values()].map((service) => withBase(service, services, path, loading, []));
+      const extended = [...services.values()].map((service) => resolveExtends(service, services, path, loading, []));
       for (const service of extended) services.set(service.key, service);
       for (const include of document.all("include"))
-        model = withIncluded(model, include, { ...loading, including: [...loading.including, path] });
+        model = mergeInclude(model, include, { ...loading, including: [...loading.including, path] });
       document.map().delete("include");
       model = merge(model, document);
     }
@@ -83,7 +83,7 @@ function refuseUnknownKeys(document: Value): void {
 }
 
 /** `chain`: the services that extend this one, as `file: name`. */
-function withBase(
+function resolveExtends(
   service: Value,
   services: ReadonlyMap<string, Value>,
   path: string,
@@ -99,13 +99,13 @@ function withBase(
   const name = (base.isMap ? base.need("service") : base).text();
   const file = base.isMap ? base.get("file") : undefined;
   const basePath = file === undefined ? path : hostPath(loading, file);
-  const baseLoading = file === undefined ? loading : { ...loading, folder: folderOf(basePath) };
+  const baseLoading = file === undefined ? loading : { ...loading, folder: parentFolder(basePath) };
   const others =
     file === undefined ? services : readDocuments(basePath, baseLoading, base.at)[0]?.get("services")?.map();
   const found = others?.get(name);
   if (others === undefined || found === undefined)
     throw base.error(`${loading.reader.shown(basePath)} has no service ${name} to extend: correct the name`);
-  const inherited = withBase(found, others, basePath, baseLoading, [...chain, self]).copy();
+  const inherited = resolveExtends(found, others, basePath, baseLoading, [...chain, self]).copy();
   loading.reader.count(inherited.weight, base.at);
   const build = inherited.get("build");
   if (build !== undefined && build.get("context") === undefined) build.set("context", baseLoading.folder);
@@ -115,17 +115,23 @@ function withBase(
   return own;
 }
 
-function withIncluded(model: Value, include: Value, loading: Loading): Value {
+function mergeInclude(model: Value, include: Value, loading: Loading): Value {
   const long = include.isMap ? include : include.with({ path: include });
-  const pathsOf = (value: Value | undefined) =>
+  const absolutePaths = (value: Value | undefined) =>
     (value ? asList(value).items() : []).map((each) => hostPath(loading, each));
-  const paths = pathsOf(long.need("path"));
+  const paths = absolutePaths(long.need("path"));
   if (paths.some((path) => loading.including.includes(path)))
     throw include.error(
       `include has a cycle, ${[...loading.including, ...paths].map(loading.reader.shown).join(" → ")}: remove one of them`,
     );
-  const [folder = folderOf(paths[0] ?? "/")] = pathsOf(long.get("project_directory"));
-  const variables = withEnvFiles(loading.reader, loading.variables, folder, pathsOf(long.get("env_file")), include.at);
+  const [folder = parentFolder(paths[0] ?? "/")] = absolutePaths(long.get("project_directory"));
+  const variables = withEnvFiles(
+    loading.reader,
+    loading.variables,
+    folder,
+    absolutePaths(long.get("env_file")),
+    include.at,
+  );
   const included = loadFiles(paths, { ...loading, folder, variables }, include);
   included.map().delete("name");
   return merge(model, included);

@@ -1,6 +1,6 @@
 /** Resolves a project to the model that `docker compose config` prints. */
 import { ComposeError, Notes } from "../notes.ts";
-import { folderOf, lastName, type ProjectFiles, relativePath, resolvePath } from "../project-files.ts";
+import { baseName, type ProjectFiles, parentFolder, relativePath, resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";
 import { type Loading, loadFiles, withEnvFiles } from "./load-files.ts";
 import { FileReader } from "./read-file.ts";
@@ -49,8 +49,8 @@ export function loadProject(request: ProjectRequest): Project {
     return relative.startsWith("../..") ? path : relative;
   });
   const start = new Value({ file: reader.shown(first), line: 1 }, "a Compose file", null);
-  const folder = folderOf(first);
-  const paths = withOverride(request.paths, reader, start);
+  const folder = parentFolder(first);
+  const paths = withOverrideFile(request.paths, reader, start);
   const outer = withEnvFiles(reader, environment, folder, request.envFiles ?? [], start.at);
   const name = projectName(request, paths, reader, outer, start);
   const variables: Variables = (key) =>
@@ -66,7 +66,7 @@ export function loadProject(request: ProjectRequest): Project {
     profiles.map((profile) => profile.trim()),
     notes,
   );
-  for (const service of order) complete(service, merged, loading);
+  for (const service of order) completeService(service, merged, loading);
   // Reset the read marks: loading has read keys too, but only the converter gives them an effect.
   const model = merged.copy();
   const services = order.map(({ key }) => model.need("services").need(key));
@@ -75,7 +75,7 @@ export function loadProject(request: ProjectRequest): Project {
 }
 
 /** Adds the override file to a single file with a default name, as `docker compose up` does. */
-function withOverride(paths: readonly [string, ...string[]], reader: FileReader, start: Value): readonly string[] {
+function withOverrideFile(paths: readonly [string, ...string[]], reader: FileReader, start: Value): readonly string[] {
   const [, stem] = /^(.*\/(?:docker-)?compose)\.ya?ml$/.exec(paths[0]) ?? [];
   if (stem === undefined || paths.length > 1) return paths;
   const override = [`${stem}.override.yml`, `${stem}.override.yaml`].find((path) => reader.stat(path, start.at));
@@ -94,7 +94,7 @@ function projectName(
     .at(-1);
   if (written !== undefined) interpolateValues(written, variables, reader.notes);
   const chosen = request.name || variables("COMPOSE_PROJECT_NAME") || written?.text() || request.defaultName;
-  const name = (chosen || lastName(folderOf(request.paths[0])))
+  const name = (chosen || baseName(parentFolder(request.paths[0])))
     .normalize()
     .toLowerCase()
     .replaceAll(/[^a-z\d_-]/g, "")
@@ -108,18 +108,18 @@ function projectName(
 }
 
 /** Adds defaults and the contents of `env_file`, and checks what the service refers to. */
-function complete(service: Value, model: Value, loading: Loading): void {
+function completeService(service: Value, model: Value, loading: Loading): void {
   const build = service.get("build");
   if (build === undefined && !service.get("image")?.text())
     throw service.error(`the service ${service.key} has neither image nor build: add one, or check the indentation`);
   if (build !== undefined) {
     if (build.get("context") === undefined) build.set("context", loading.folder);
     if (!(build.get("dockerfile") ?? build.get("dockerfile_inline"))) build.set("dockerfile", "Dockerfile");
-    inherit(build.get("args"), loading.variables);
+    fillFromVariables(build.get("args"), loading.variables);
   }
-  inherit(service.get("environment"), loading.variables);
-  addFiles(service, "env_file", "environment", loading);
-  addFiles(service, "label_file", "labels", loading);
+  fillFromVariables(service.get("environment"), loading.variables);
+  mergeKeyValueFiles(service, "env_file", "environment", loading);
+  mergeKeyValueFiles(service, "label_file", "labels", loading);
   for (const label of service.get("labels")?.map().values() ?? []) label.data ??= "";
   const networks = service.get("networks");
   if (service.get("network_mode")?.text()) {
@@ -144,11 +144,11 @@ function complete(service: Value, model: Value, loading: Loading): void {
 }
 
 /** A name without a value gets the value of the variable with that name. */
-function inherit(values: Value | undefined, variables: Variables): void {
+function fillFromVariables(values: Value | undefined, variables: Variables): void {
   for (const [name, value] of values?.map() ?? []) value.data ??= variables(name) ?? null;
 }
 
-function addFiles(service: Value, key: string, target: string, { reader, variables, notes }: Loading): void {
+function mergeKeyValueFiles(service: Value, key: string, target: string, { reader, variables, notes }: Loading): void {
   const own = service.get(target)?.map() ?? new Map<string, Value>();
   const values = new Map<string, Value>();
   const known: Variables = (name) => variables(name) ?? (own.get(name) ?? values.get(name))?.text();

@@ -4,7 +4,7 @@ import type { Notes } from "../notes.ts";
 import { resolvePath } from "../project-files.ts";
 import { Value } from "../value.ts";
 import type { FileReader } from "./read-file.ts";
-import { commandWords, longDevice, longMount, longPorts } from "./short-syntax.ts";
+import { expandDeviceSyntax, expandMountSyntax, expandPortSyntax, splitCommand } from "./short-syntax.ts";
 
 export interface FileContext {
   /** The base folder for relative paths. */
@@ -25,73 +25,74 @@ export function hostPath({ folder, home }: FileContext, path: Value, text = path
 
 export function toLongForm(service: Value, context: FileContext): void {
   const path = (value: Value, text?: string) => hostPath(context, value, text);
-  const each = (long: (item: Value) => Value | Value[]) => (list: Value) => list.with(list.items().flatMap(long));
-  change(service, ["environment", "labels", "annotations", "sysctls"], keyValues);
-  change(service, ["dns", "dns_search", "tmpfs", "env_file", "label_file"], asList);
-  change(
+  const forEachItem = (long: (item: Value) => Value | Value[]) => (list: Value) =>
+    list.with(list.items().flatMap(long));
+  normalizeKeys(service, ["environment", "labels", "annotations", "sysctls"], normalizeKeyValues);
+  normalizeKeys(service, ["dns", "dns_search", "tmpfs", "env_file", "label_file"], asList);
+  normalizeKeys(
     service,
     ["expose", "group_add"],
-    each((item) => item.with(item.text())),
+    forEachItem((item) => item.with(item.text())),
   );
-  change(service, ["command", "entrypoint"], (command) => wordsOf(command, context.notes));
-  change(
+  normalizeKeys(service, ["command", "entrypoint"], (command) => normalizeCommand(command, context.notes));
+  normalizeKeys(
     service,
     ["ports"],
-    each((port) => {
-      const ports = longPorts(port);
+    forEachItem((port) => {
+      const ports = expandPortSyntax(port);
       context.reader.count(5 * ports.length, port.at);
       return ports;
     }),
   );
-  change(
+  normalizeKeys(
     service,
     ["volumes"],
-    each((mount) => longMount(mount, path)),
+    forEachItem((mount) => expandMountSyntax(mount, path)),
   );
-  change(service, ["devices"], each(longDevice));
-  change(
+  normalizeKeys(service, ["devices"], forEachItem(expandDeviceSyntax));
+  normalizeKeys(
     service,
     ["secrets", "configs"],
-    each((item) => (item.isMap ? item : item.with({ source: item }))),
+    forEachItem((item) => (item.isMap ? item : item.with({ source: item }))),
   );
-  change(
+  normalizeKeys(
     service,
     ["label_file"],
-    each((item) => item.with(path(item))),
+    forEachItem((item) => item.with(path(item))),
   );
-  change(
+  normalizeKeys(
     service,
     ["env_file"],
-    each((item) => {
+    forEachItem((item) => {
       const long = item.isMap ? item : item.with({ path: item });
       long.set("path", path(long.need("path")));
       return long;
     }),
   );
-  change(service, ["networks", "depends_on"], (names) =>
+  normalizeKeys(service, ["networks", "depends_on"], (names) =>
     names.isList
-      ? mapOf(
+      ? itemsToMapping(
           names,
           names.items().map((name) => name.with(null, name.text())),
         )
       : names,
   );
-  change(service, ["extra_hosts"], extraHosts);
-  change(service, ["build"], (build) => {
+  normalizeKeys(service, ["extra_hosts"], normalizeExtraHosts);
+  normalizeKeys(service, ["build"], (build) => {
     const long = build.isMap ? build : build.with({ context: build });
-    change(long, ["args", "labels"], keyValues);
-    change(long, ["context"], (folder) =>
+    normalizeKeys(long, ["args", "labels"], normalizeKeyValues);
+    normalizeKeys(long, ["context"], (folder) =>
       /^(\w+:\/\/|git@)/.test(folder.text()) ? folder : folder.with(path(folder)),
     );
     return long;
   });
-  change(service.get("deploy"), ["labels"], keyValues);
-  change(service.get("healthcheck"), ["test"], (test) => (test.isList ? test : test.with(["CMD-SHELL", test])));
+  normalizeKeys(service.get("deploy"), ["labels"], normalizeKeyValues);
+  normalizeKeys(service.get("healthcheck"), ["test"], (test) => (test.isList ? test : test.with(["CMD-SHELL", test])));
   for (const hook of [...service.all("post_start"), ...service.all("pre_stop")])
-    change(hook, ["command"], (command) => wordsOf(command, context.notes));
+    normalizeKeys(hook, ["command"], (command) => normalizeCommand(command, context.notes));
 }
 
-function change(parent: Value | undefined, keys: readonly string[], long: (value: Value) => Value): void {
+function normalizeKeys(parent: Value | undefined, keys: readonly string[], long: (value: Value) => Value): void {
   for (const key of keys) {
     const value = parent?.get(key);
     if (value !== undefined && value.tag !== "!reset") value.data = long(new Value(value.at, key, value.data)).data;
@@ -102,12 +103,12 @@ export function asList(value: Value): Value {
   return value.isList ? value : value.with([value]);
 }
 
-function mapOf(parent: Value, items: readonly Value[]): Value {
+function itemsToMapping(parent: Value, items: readonly Value[]): Value {
   return new Value(parent.at, parent.key, new Map(items.map((item) => [item.key, item])));
 }
 
 /** Normalizes `NAME=value` items or a mapping. Values become text, or null if absent. */
-function keyValues(values: Value): Value {
+function normalizeKeyValues(values: Value): Value {
   if (!values.isList) {
     for (const value of values.map().values()) if (value.data !== null) value.data = value.text();
     return values;
@@ -118,12 +119,12 @@ function keyValues(values: Value): Value {
     const [name = "", ...rest] = item.text().split("=");
     return item.with(rest.length === 0 ? null : rest.join("="), name);
   });
-  return mapOf(values, pairs);
+  return itemsToMapping(values, pairs);
 }
 
-function wordsOf(command: Value, notes: Notes): Value {
+function normalizeCommand(command: Value, notes: Notes): Value {
   if (command.isList) return command.with(command.items().map((word) => word.with(word.text())));
-  const { words, rest } = commandWords(command);
+  const { words, rest } = splitCommand(command);
   if (rest !== "")
     notes.add(
       command.at,
@@ -133,7 +134,7 @@ function wordsOf(command: Value, notes: Notes): Value {
 }
 
 /** Normalizes the entries to `name=address`. */
-function extraHosts(hosts: Value): Value {
+function normalizeExtraHosts(hosts: Value): Value {
   const pair = (at: Value, name: string, address: string) => at.with(`${name}=${address.replace(/^\[(.*)\]$/, "$1")}`);
   if (!hosts.isList)
     return hosts.with(

@@ -33,7 +33,7 @@ export function merge(base: Value | undefined, override: Value): Value {
   if (override.isList) {
     const before = kept?.isList && !replaced.includes(override.key) ? kept.items() : [];
     const items = [...before, ...override.items()];
-    const unique = new Map(items.map((item, index) => [identityOf(override.key, item) ?? index, item]));
+    const unique = new Map(items.map((item, index) => [mergeKey(override.key, item) ?? index, item]));
     return new Value(override.at, override.key, [...unique.values()]);
   }
   if (!override.isMap) return Object.assign(override.copy(), { tag: undefined });
@@ -45,7 +45,7 @@ export function merge(base: Value | undefined, override: Value): Value {
   return new Value((kept ?? override).at, override.key, entries);
 }
 
-function identityOf(list: string, item: Value): string | undefined {
+function mergeKey(list: string, item: Value): string | undefined {
   if (!item.isMap) return sets.includes(list) ? JSON.stringify(item.data) : undefined;
   if (list === "secrets" || list === "configs") return (item.get("target") ?? item.get("source"))?.text();
   return identifyingKeys

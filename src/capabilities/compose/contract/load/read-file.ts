@@ -29,11 +29,11 @@ export class FileReader {
 
   /** `from`: the place that names the file. */
   stat(path: string, from: Place): ReturnType<ProjectFiles["stat"]> {
-    return this.#explained(path, from, () => this.files.stat(path));
+    return this.#wrapReadErrors(path, from, () => this.files.stat(path));
   }
 
   list(path: string, from: Place): readonly string[] {
-    return this.#explained(path, from, () => this.files.list(path)).toSorted();
+    return this.#wrapReadErrors(path, from, () => this.files.list(path)).toSorted();
   }
 
   bytes(path: string, from: Place): Uint8Array {
@@ -45,12 +45,12 @@ export class FileReader {
       throw refuse(
         "is larger than 1 MB, the limit for a file that is sent: apply the project on a board, or use a volume",
       );
-    return this.#explained(path, from, () => this.files.read(path));
+    return this.#wrapReadErrors(path, from, () => this.files.read(path));
   }
 
   /** Reads a text file, with line endings normalized to `\n`. */
   text(path: string, from: Place): string {
-    return this.#located(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
+    return this.#wrapSyntaxErrors(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
   }
 
   /** Call this for values that are derived from others. Throws if the project has too many. */
@@ -64,40 +64,40 @@ export class FileReader {
     const file = this.shown(path);
     if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
       throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
-    return this.#located(path, () =>
+    return this.#wrapSyntaxErrors(path, () =>
       parseYaml(this.text(path, from)).map((document) => {
         const { contents } = document.parsed;
         const at = { file, line: document.lineOf(contents) };
-        return refusingDepth(() => this.#value(document, contents, "a Compose file", at, []));
+        return refusingDepth(() => this.#convertNode(document, contents, "a Compose file", at, []));
       }),
     );
   }
 
   /** `open`: the targets of the aliases that are being expanded. */
-  #value(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
+  #convertNode(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
     this.count(1, at);
     if (isAlias(node)) {
       const target = document.targets.get(node);
       if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);
       if (open.includes(target)) throw new ComposeError(at, `*${node.source} refers to what contains it`);
-      return this.#value(document, target, key, at, [...open, target]);
+      return this.#convertNode(document, target, key, at, [...open, target]);
     }
-    const placeOf = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });
+    const nodeLocation = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });
     const written = isMap(node) || isSeq(node) || isScalar(node) ? node.tag : undefined;
     const tag = written === "!reset" || written === "!override" ? written : undefined;
     if (isSeq<Node>(node))
       return new Value(
         at,
         key,
-        node.items.map((item) => this.#value(document, item, key, placeOf(item), open)),
+        node.items.map((item) => this.#convertNode(document, item, key, nodeLocation(item), open)),
         tag,
       );
-    if (!isMap<Node, Node | null>(node)) return new Value(at, key, isScalar(node) ? scalarOf(node) : null, tag);
+    if (!isMap<Node, Node | null>(node)) return new Value(at, key, isScalar(node) ? parseScalar(node) : null, tag);
     const entries = new Map<string, Value>();
     for (const pair of node.items) {
       const name = isAlias(pair.key) ? document.targets.get(pair.key) : pair.key;
       if (!isScalar(name)) throw new ComposeError(at, "a key must be text: put values with { or [ in quotes");
-      const item = this.#value(document, pair.value, name.source ?? "", placeOf(pair.key), open);
+      const item = this.#convertNode(document, pair.value, name.source ?? "", nodeLocation(pair.key), open);
       if (item.key !== "<<") entries.set(item.key, item);
       // A mapping's own keys override merged ones, regardless of their position.
       else
@@ -107,7 +107,7 @@ export class FileReader {
     return new Value(at, key, entries, tag);
   }
 
-  #explained<Result>(path: string, from: Place, read: () => Result): Result {
+  #wrapReadErrors<Result>(path: string, from: Place, read: () => Result): Result {
     try {
       return read();
     } catch (thrown) {
@@ -115,7 +115,7 @@ export class FileReader {
     }
   }
 
-  #located<Result>(path: string, read: () => Result): Result {
+  #wrapSyntaxErrors<Result>(path: string, read: () => Result): Result {
     try {
       return read();
     } catch (thrown) {
@@ -126,7 +126,7 @@ export class FileReader {
 }
 
 /** Parses a scalar as Docker Compose does: `yes` and `22:22` are text, and `0440` is octal. */
-function scalarOf({ source = "", type, tag }: Scalar): string | number | boolean | null {
+function parseScalar({ source = "", type, tag }: Scalar): string | number | boolean | null {
   if (type !== Scalar.PLAIN || tag?.endsWith(":str")) return source;
   const value = plainValue(source);
   if (typeof value === "boolean") return /^(true|false)$/i.test(source) ? value : source;

@@ -21,7 +21,7 @@ export function chooseServices(model: Value, profiles: readonly string[], notes:
   const ordered = new Set<Value>();
   const visit = (service: Value, chain: readonly string[]) => {
     if (ordered.has(service)) return;
-    for (const [name, dependency] of dependenciesOf(service)) {
+    for (const [name, dependency] of completeDependencies(service)) {
       const other = active.get(name);
       if (chain.includes(name))
         throw dependency.error(
@@ -40,16 +40,16 @@ export function chooseServices(model: Value, profiles: readonly string[], notes:
 }
 
 /** Links and shared namespaces and volumes are dependencies, too. */
-function dependenciesOf(service: Value): ReadonlyMap<string, Value> {
+function completeDependencies(service: Value): ReadonlyMap<string, Value> {
   const dependencies = service.get("depends_on") ?? service.with({}, "depends_on");
-  const imply = (at: Value, name: string | undefined, restart: true | undefined) => {
+  const addImpliedDependency = (at: Value, name: string | undefined, restart: true | undefined) => {
     if (name && !dependencies.map().has(name)) dependencies.set(name, at.with({ restart }, name));
   };
-  for (const link of service.all("links")) imply(link, link.text().split(":")[0], true);
+  for (const link of service.all("links")) addImpliedDependency(link, link.text().split(":")[0], true);
   for (const mode of ["network_mode", "ipc", "pid"].flatMap((key) => service.get(key) ?? []))
-    imply(mode, /^service:(.*)/.exec(mode.text())?.[1], true);
+    addImpliedDependency(mode, /^service:(.*)/.exec(mode.text())?.[1], true);
   for (const from of service.all("volumes_from"))
-    if (!from.text().startsWith("container:")) imply(from, from.text().split(":")[0], undefined);
+    if (!from.text().startsWith("container:")) addImpliedDependency(from, from.text().split(":")[0], undefined);
   for (const dependency of dependencies.map().values()) {
     if (dependency.get("condition") === undefined) dependency.set("condition", "service_started");
     dependency.set("required", dependency.get("required")?.flag() ?? true);

@@ -5,11 +5,11 @@ import type { Value } from "../value.ts";
 /** Limited because each port becomes an entry of a Service, and a rule on every board. */
 const portsInRangeMax = 1_024;
 
-export function longPorts(port: Value): Value[] {
+export function expandPortSyntax(port: Value): Value[] {
   if (port.isMap) {
     const published = port.get("published")?.text() || undefined;
-    if (published !== undefined) portRange(port, published);
-    const [target] = portRange(port, port.need("target").text());
+    if (published !== undefined) parsePortRange(port, published);
+    const [target] = parsePortRange(port, port.need("target").text());
     const protocol = port.get("protocol")?.text().toLowerCase() ?? "tcp";
     return [port.with({ mode: "ingress", ...Object.fromEntries(port.map()), target, published, protocol })];
   }
@@ -17,8 +17,8 @@ export function longPorts(port: Value): Value[] {
     /^(?:(?:\[?([\da-f.:]*?)\]?:)?([\d-]*):)?([\d-]+)(?:\/(tcp|udp|sctp))?$/i.exec(port.text().slice(0, 200)) ?? [];
   if (inner === undefined || (address && !/^(\d+\.){3}\d+$|:/.test(address)))
     throw port.error(`the port ${port.quoted()} is not [ADDRESS:][PUBLISHED:]TARGET[/udp]: write it as "8080:80"`);
-  const [first, last] = portRange(port, inner);
-  const [from, to] = outer === "" ? [] : portRange(port, outer);
+  const [first, last] = parsePortRange(port, inner);
+  const [from, to] = outer === "" ? [] : parsePortRange(port, outer);
   if (last - first >= portsInRangeMax)
     throw port.error(`the range ${inner} has more than ${portsInRangeMax} ports: use network_mode: host`);
   if (from !== undefined && last > first && to !== from + last - first)
@@ -34,21 +34,21 @@ export function longPorts(port: Value): Value[] {
   );
 }
 
-function portRange(port: Value, text: string): [number, number] {
+function parsePortRange(port: Value, text: string): [number, number] {
   const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
   if (Number(first) <= Number(last) && Number(last) <= 65_535) return [Number(first), Number(last)];
   throw port.error(`${JSON.stringify(text)} is not a port up to 65535, or a range such as 8000-8010`);
 }
 
 /** `hostPath` makes a path of the file absolute. */
-export function longMount(mount: Value, hostPath: (path: Value, text?: string) => string): Value {
-  const sourceOf = (path: string) =>
+export function expandMountSyntax(mount: Value, hostPath: (path: Value, text?: string) => string): Value {
+  const resolveBindSource = (path: string) =>
     Object.assign(mount.with(path.startsWith("/") ? path : hostPath(mount, path), "source"), {
       isRelativePath: !path.startsWith("/"),
     });
   if (mount.isMap) {
-    if (mount.need("type").text() === "bind") mount.set("source", sourceOf(mount.need("source").text()));
-    mount.set("target", targetOf(mount, mount.need("target").text()));
+    if (mount.need("type").text() === "bind") mount.set("source", resolveBindSource(mount.need("source").text()));
+    mount.set("target", requireAbsoluteTarget(mount, mount.need("target").text()));
     return mount;
   }
   if (/^[a-z]:\\|^[a-z]:\/.*:\//i.test(mount.text()))
@@ -59,10 +59,11 @@ export function longMount(mount: Value, hostPath: (path: Value, text?: string) =
       `the mount ${mount.quoted()} is not SOURCE:TARGET[:OPTIONS]: if it has a variable, set that in .env`,
     );
   const [source = "", target, written = ""] = parts;
-  if (target === undefined) return mount.with({ type: "volume", target: targetOf(mount, source), volume: {} });
+  if (target === undefined)
+    return mount.with({ type: "volume", target: requireAbsoluteTarget(mount, source), volume: {} });
   const options = written.split(",");
   const option = (pattern: RegExp) => options.find((each) => pattern.test(each));
-  const shared = { target: targetOf(mount, target), read_only: options.includes("ro") || undefined };
+  const shared = { target: requireAbsoluteTarget(mount, target), read_only: options.includes("ro") || undefined };
   const bind = { selinux: option(/^z$/i), propagation: option(/^r?(shared|slave|private)$/) };
   if (!/^[./~]/.test(source))
     return mount.with({
@@ -72,15 +73,15 @@ export function longMount(mount: Value, hostPath: (path: Value, text?: string) =
       bind,
       volume: { nocopy: options.includes("nocopy") || undefined },
     });
-  return mount.with({ type: "bind", source: sourceOf(source), ...shared, bind });
+  return mount.with({ type: "bind", source: resolveBindSource(source), ...shared, bind });
 }
 
-function targetOf(mount: Value, path: string): string {
+function requireAbsoluteTarget(mount: Value, path: string): string {
   if (path.startsWith("/")) return resolvePath("/", path);
   throw mount.error(`the path ${JSON.stringify(path)} in the container is not absolute: begin it with /`);
 }
 
-export function longDevice(device: Value): Value {
+export function expandDeviceSyntax(device: Value): Value {
   if (device.isMap) return device;
   const [source, second, third] = device.text().split(":");
   const isPermissions = third === undefined && /^[rwm]+$/.test(second ?? "");
@@ -89,7 +90,7 @@ export function longDevice(device: Value): Value {
 }
 
 /** Splits as a shell does, and expands nothing. As in Docker Compose, the words end at an operator; `rest` begins there. */
-export function commandWords(command: Value): { readonly words: string[]; readonly rest: string } {
+export function splitCommand(command: Value): { readonly words: string[]; readonly rest: string } {
   const text = command.text();
   const token = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\;&|<>]+)/sy;
   const words: string[] = [];

@@ -16,12 +16,12 @@ export function interpolateValues(value: Value, variables: Variables, notes: Not
 
 function interpolate(text: string, variables: Variables, at: Place, notes: Notes, depth = 0): string {
   if (depth > nestingMax) throw new ComposeError(at, `variables are nested more than ${nestingMax} deep`);
-  const invalid = (from: number) =>
+  const invalidVariableError = (from: number) =>
     new ComposeError(
       at,
       `${text.slice(from, from + 40)} is not a valid variable: close it with }, or write $$ for a $`,
     );
-  const textOf = (name: string) => {
+  const variableOrEmpty = (name: string) => {
     const value = variables(name);
     if (value === undefined) notes.add(at, `the variable ${name} is not set, and counts as empty: set it in .env`);
     return value ?? "";
@@ -34,22 +34,22 @@ function interpolate(text: string, variables: Variables, at: Place, notes: Notes
     result += text.slice(done, found.index);
     const name = bare ?? braced;
     if (whole === "$$") result += "$";
-    else if (name === undefined) throw invalid(found.index);
-    else if (operator === "" || operator === "}") result += textOf(name);
+    else if (name === undefined) throw invalidVariableError(found.index);
+    else if (operator === "" || operator === "}") result += variableOrEmpty(name);
     else {
-      const end = closingBrace(text, start.lastIndex);
-      if (end === undefined) throw invalid(found.index);
+      const end = findClosingBrace(text, start.lastIndex);
+      if (end === undefined) throw invalidVariableError(found.index);
       const argument = text.slice(start.lastIndex, end);
-      const other = () => interpolate(argument, variables, at, notes, depth + 1);
+      const expandArgument = () => interpolate(argument, variables, at, notes, depth + 1);
       const value = variables(name);
       const isSet = value !== undefined && !(value === "" && operator.startsWith(":"));
       if (!isSet && operator.endsWith("?"))
         throw new ComposeError(
           at,
-          `the required variable ${name} has no value${argument && ` (${other()})`}: set it in .env`,
+          `the required variable ${name} has no value${argument && ` (${expandArgument()})`}: set it in .env`,
         );
-      if (operator.endsWith("+")) result += isSet ? other() : "";
-      else result += isSet ? value : other();
+      if (operator.endsWith("+")) result += isSet ? expandArgument() : "";
+      else result += isSet ? value : expandArgument();
       start.lastIndex = end + 1;
     }
     done = start.lastIndex;
@@ -58,7 +58,7 @@ function interpolate(text: string, variables: Variables, at: Place, notes: Notes
   return result + text.slice(done);
 }
 
-function closingBrace(text: string, from: number): number | undefined {
+function findClosingBrace(text: string, from: number): number | undefined {
   let depth = 1;
   for (let index = from; index < text.length; index += 1) {
     if (text[index] === "{") depth += 1;

@@ -2,7 +2,7 @@
 import type { ConvertOptions } from "../convert/conversion.ts";
 import { convertProject } from "../convert/convert-project.ts";
 import { loadProject, type ProjectRequest } from "../load/load-project.ts";
-import { noteText } from "../notes.ts";
+import { formatNote } from "../notes.ts";
 import { filesInMemory } from "../project-files.ts";
 
 /** By their paths from the project's folder `/srv/home`. */
@@ -24,5 +24,5 @@ export function converted(given: string | TestFiles, options: ConvertOptions = {
   const template = (app: string) =>
     all.find((each) => each.spec?.template?.metadata.labels["app.kubernetes.io/name"] === app).spec.template;
   const names = all.map(({ kind, metadata }) => `${kind} ${metadata.name}`);
-  return { all, names, find, template, selector, notes: notes.map(noteText) };
+  return { all, names, find, template, selector, notes: notes.map(formatNote) };
 }

@@ -14,20 +14,20 @@ import type { ControllerContext } from "../../../../client/controller-context.ts
 import type { Informer } from "../../../../client/informer.ts";
 import { KeyedMutex } from "../../../../lib/keyed-mutex.ts";
 import { appNameLabel } from "../../contract/annotations.ts";
-import { claimsOfService, type Service, serviceOf, type Workload, withImageVolumes } from "./plan.ts";
+import { claimsOfService, type Service, toComposeService, type Workload, withImageVolumes } from "./plan.ts";
 
-function byApp({ metadata }: ApiObject): readonly string[] {
+function appIndexKeys({ metadata }: ApiObject): readonly string[] {
   const name = metadata.labels?.[appNameLabel];
   return name === undefined ? [] : [`${metadata.namespace}/${name}`];
 }
 
 export class ComposeServices {
-  /** By their resources. */
+  /** The workload informers, keyed by resource name. */
   readonly workloads: ReadonlyMap<string, Informer<Workload>>;
   readonly #pods: Informer<Pod>;
   readonly #claims: Informer<PersistentVolumeClaim>;
   /** Serializes pod creation per service, so that each new pod sees which replica numbers are taken. */
-  readonly #turns = new KeyedMutex();
+  readonly #serviceLocks = new KeyedMutex();
 
   constructor({ informers }: ControllerContext) {
     this.workloads = new Map<string, Informer<Workload>>([
@@ -44,31 +44,34 @@ export class ComposeServices {
     if (pod.metadata.labels?.[appNameLabel] === undefined) return undefined;
     const owner = podOwner(pod);
     const workload = owner && this.workloads.get(owner.resource)?.cache.get(`${pod.metadata.namespace}/${owner.name}`);
-    const service = workload && serviceOf(workload);
+    const service = workload && toComposeService(workload);
     return workload && service && { workload, service };
   }
 
   claimsOf(service: Service): readonly PersistentVolumeClaim[] {
-    return claimsOfService(service, this.#claims.cache.indexBy(byApp).get(`${service.namespace}/${service.name}`));
+    return claimsOfService(
+      service,
+      this.#claims.cache.indexBy(appIndexKeys).get(`${service.namespace}/${service.name}`),
+    );
   }
 
   podsOf({ namespace, name }: Service): readonly Pod[] {
-    return this.#pods.cache.indexBy(byApp).get(`${namespace}/${name}`);
+    return this.#pods.cache.indexBy(appIndexKeys).get(`${namespace}/${name}`);
   }
 
   /** Calls `create` with the pod and its claims. Throws `ApiError` while other pods hold all the service's claims. */
   createPod(pod: Pod, create: (pod: Pod) => Promise<Pod>, signal: AbortSignal): Promise<Pod> {
     const service = this.find(pod)?.service;
     if (service === undefined) return create(pod);
-    const complete = () => {
+    const addImageVolumeClaims = () => {
       const completed = withImageVolumes(pod, service, this.claimsOf(service), this.podsOf(service));
       if (completed !== undefined) return completed;
       const why = `other pods of ${service.name} still have the claims of its image's VOLUMEs: if this lasts, remove \`order: start-first\` from the service`;
       throw ApiError.forbidden(podResource, pod.metadata.name, why);
     };
-    if (service.replicas === undefined || this.claimsOf(service).length === 0) return create(complete());
-    return this.#turns.run(`${service.namespace}/${service.name}`, async () => {
-      const created = await create(complete());
+    if (service.replicas === undefined || this.claimsOf(service).length === 0) return create(addImageVolumeClaims());
+    return this.#serviceLocks.run(`${service.namespace}/${service.name}`, async () => {
+      const created = await create(addImageVolumeClaims());
       await this.#pods.caughtUp(created.metadata.resourceVersion, signal);
       return created;
     });

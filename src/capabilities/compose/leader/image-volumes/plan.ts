@@ -16,14 +16,14 @@ import {
   projectLabel,
 } from "../../contract/annotations.ts";
 import {
-  awaitedVolumes,
   type ImageVolume,
+  type ImageVolumeRecord,
   imageVolumePrefix,
+  imageVolumeRecord,
   imageVolumesAnnotation,
-  type Kept,
-  keptIn,
-  keptRecord,
-  uncoveredPaths,
+  readImageVolumeRecord,
+  unmountedVolumePaths,
+  volumesAwaitingClaims,
 } from "../../contract/image-volumes.ts";
 
 /** On a pod of a service with such claims: its replica number, from 1. For a global service, its board. */
@@ -43,7 +43,7 @@ export interface Service {
 }
 
 /** Undefined for a workload that no Compose file has made. */
-export function serviceOf(workload: Workload): Service | undefined {
+export function toComposeService(workload: Workload): Service | undefined {
   const { namespace = "", labels } = workload.metadata;
   const project = labels?.[projectLabel];
   const name = workload.spec.template.metadata?.labels?.[appNameLabel];
@@ -56,7 +56,7 @@ export function serviceOf(workload: Workload): Service | undefined {
   return { ...service, replicas, overlaps };
 }
 
-export function modeOf({ overlaps }: Service): "claims" | "pod" {
+export function imageVolumeMode({ overlaps }: Service): "claims" | "pod" {
   return overlaps ? "pod" : "claims";
 }
 
@@ -68,12 +68,12 @@ export function claimsOfService(
   return claims.filter((claim) => {
     const { labels, deletionTimestamp } = claim.metadata;
     const isOwn = labels?.[projectLabel] === project && labels[appNameLabel] === name;
-    return isOwn && deletionTimestamp === undefined && keptIn(claim) !== undefined;
+    return isOwn && deletionTimestamp === undefined && readImageVolumeRecord(claim) !== undefined;
   });
 }
 
 /** The possible replica IDs for `pod`, one of `podCount` pods. A service may request far more than its quota. */
-function replicasOf({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
+function possibleReplicaIds({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
   if (replicas === undefined) return [boardOfPod(pod) ?? ""];
   return Array.from({ length: Math.min(replicas, podCount) }, (_, index) => `${index + 1}`);
 }
@@ -88,14 +88,14 @@ export function withImageVolumes(
   claims: readonly PersistentVolumeClaim[],
   siblings: readonly Pod[],
 ): Pod | undefined {
-  const marked = { ...pod.metadata.annotations, [imageVolumesAnnotation]: modeOf(service) };
+  const marked = { ...pod.metadata.annotations, [imageVolumesAnnotation]: imageVolumeMode(service) };
   if (claims.length === 0) return { ...pod, metadata: { ...pod.metadata, annotations: marked } };
   const staying = siblings.filter((other) => !isPodFinished(other) && !isTerminating(other));
   const taken = new Set(staying.map(({ metadata }) => metadata.annotations?.[replicaAnnotation]));
-  const replicas = replicasOf(service, pod, staying.length + 1);
+  const replicas = possibleReplicaIds(service, pod, staying.length + 1);
   const replica = replicas.find((each) => service.replicas === undefined || !taken.has(each));
   if (replica === undefined) return undefined;
-  const added = mountsFor(pod, claims, replica);
+  const added = replicaMounts(pod, claims, replica);
   const filled = [...annotationItems(pod.metadata, fillAnnotation), ...added.map(({ name }) => name)];
   const annotations = {
     ...marked,
@@ -120,13 +120,13 @@ export function withImageVolumes(
 }
 
 /** A mount that the Compose file has at the same path takes precedence. */
-function mountsFor({ spec }: Pod, claims: readonly PersistentVolumeClaim[], replica: string) {
+function replicaMounts({ spec }: Pod, claims: readonly PersistentVolumeClaim[], replica: string) {
   const found = new Map<string, ImageVolume & { readonly claimName: string }>();
   for (const claim of claims.toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))) {
-    const kept = keptIn(claim);
+    const kept = readImageVolumeRecord(claim);
     const container = spec.containers.find(({ name }) => name === kept?.container);
     if (kept?.replica !== replica || container === undefined) continue;
-    for (const path of uncoveredPaths(container, [kept.path]))
+    for (const path of unmountedVolumePaths(container, [kept.path]))
       found.set(`${container.name} ${path}`, { container: container.name, path, claimName: claim.metadata.name });
   }
   return Array.from(found.values(), (each, index) => ({ ...each, name: `${imageVolumePrefix}${index + 1}` }));
@@ -139,16 +139,19 @@ export function missingClaims(
   claims: readonly PersistentVolumeClaim[],
   podsOfService: readonly Pod[],
 ): readonly PersistentVolumeClaim[] {
-  const keyOf = (kept: Kept | undefined) => `${kept?.replica} ${kept?.container} ${kept?.path}`;
-  const present = new Set(claims.map((claim) => keyOf(keptIn(claim))));
-  return replicasOf(service, pod, podsOfService.length)
-    .flatMap((replica) => awaitedVolumes(pod).map((volume) => ({ ...volume, replica })))
-    .filter((kept) => !present.has(keyOf(kept)))
-    .map((kept) => claimFor(service, kept));
+  const recordKey = (kept: ImageVolumeRecord | undefined) => `${kept?.replica} ${kept?.container} ${kept?.path}`;
+  const present = new Set(claims.map((claim) => recordKey(readImageVolumeRecord(claim))));
+  return possibleReplicaIds(service, pod, podsOfService.length)
+    .flatMap((replica) => volumesAwaitingClaims(pod).map((volume) => ({ ...volume, replica })))
+    .filter((kept) => !present.has(recordKey(kept)))
+    .map((kept) => buildImageVolumeClaim(service, kept));
 }
 
 /** The claim has no owner reference: like a named volume, it outlives the service. */
-function claimFor({ namespace, project, name, replicas }: Service, kept: Kept): PersistentVolumeClaim {
+function buildImageVolumeClaim(
+  { namespace, project, name, replicas }: Service,
+  kept: ImageVolumeRecord,
+): PersistentVolumeClaim {
   const { container, path, replica } = kept;
   const folder = path.slice(path.lastIndexOf("/") + 1);
   const words = [container, folder, ...(replica === "1" && replicas !== undefined ? [] : [replica])].join("-");
@@ -161,7 +164,7 @@ function claimFor({ namespace, project, name, replicas }: Service, kept: Kept): 
       name: `${readable.slice(0, 54).replace(/-$/, "")}-${hash}`,
       namespace,
       labels: { [projectLabel]: project, [appNameLabel]: name },
-      annotations: keptRecord.entry(kept),
+      annotations: imageVolumeRecord.entry(kept),
     },
     spec: { ...composeClaimSpec, accessModes: ["ReadWriteOncePod"], volumeMode: "Filesystem" },
     status: {},

@@ -18,9 +18,14 @@ import { waitForDeletion } from "../../../../client/wait-for-deletion.ts";
 import { releasePods } from "../../../../controllers/job/release-pods.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { projectLabel } from "../../contract/annotations.ts";
-import { awaitedVolumes, imageVolumePrefix, imageVolumesAnnotation, keptIn } from "../../contract/image-volumes.ts";
+import {
+  imageVolumePrefix,
+  imageVolumesAnnotation,
+  readImageVolumeRecord,
+  volumesAwaitingClaims,
+} from "../../contract/image-volumes.ts";
 import type { ComposeServices } from "./compose-services.ts";
-import { missingClaims, modeOf, type Service, serviceOf, type Workload } from "./plan.ts";
+import { imageVolumeMode, missingClaims, type Service, toComposeService, type Workload } from "./plan.ts";
 
 const deletedClaimMs = 2_000;
 
@@ -35,21 +40,21 @@ export function imageVolumesController(context: ControllerContext, services: Com
     const found = pod && services.find(pod);
     if (pod === undefined || found === undefined) return done;
     const { workload, service } = found;
-    await followRenaming(pod, service, signal);
+    await relabelClaimsAfterRename(pod, service, signal);
     if (isPodFinished(pod) || isTerminating(pod)) return done;
     if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) {
       // An earlier release's leader created this pod. It keeps running, and its board reports data without a claim.
-      const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: modeOf(service) } };
+      const metadata = { uid: pod.metadata.uid, annotations: { [imageVolumesAnnotation]: imageVolumeMode(service) } };
       const written = await client.mergePatch(podResource, pod.metadata, { metadata }, signal);
       await pods.caughtUp(written.metadata.resourceVersion, signal);
       return done;
     }
-    if (awaitedVolumes(pod).length === 0) return done;
+    if (volumesAwaitingClaims(pod).length === 0) return done;
     for (const claim of missingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
       const known = claims.cache.get(objectKey(claim));
       if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
       // A claim that a user has restored under this name may lack its labels.
-      if (known === undefined) await create(claim, workload, signal);
+      if (known === undefined) await createClaim(claim, workload, signal);
       else await patchClaim(known, claim.metadata, signal);
     }
     // A Job would count the pod as failed.
@@ -59,8 +64,8 @@ export function imageVolumesController(context: ControllerContext, services: Com
     return done;
   }
 
-  async function create(claim: PersistentVolumeClaim, workload: Workload, signal: AbortSignal): Promise<void> {
-    const subject = `the claim ${claim.metadata.name} for the VOLUME ${keptIn(claim)?.path} of the image`;
+  async function createClaim(claim: PersistentVolumeClaim, workload: Workload, signal: AbortSignal): Promise<void> {
+    const subject = `the claim ${claim.metadata.name} for the VOLUME ${readImageVolumeRecord(claim)?.path} of the image`;
     try {
       const written = await client.create(persistentVolumeClaimResource, claim, signal);
       await claims.caughtUp(written.metadata.resourceVersion, signal);
@@ -73,7 +78,11 @@ export function imageVolumesController(context: ControllerContext, services: Com
   }
 
   /** Keeps the pod's claims with its service when the project is renamed. */
-  async function followRenaming(pod: Pod, { namespace, project }: Service, signal: AbortSignal): Promise<void> {
+  async function relabelClaimsAfterRename(
+    pod: Pod,
+    { namespace, project }: Service,
+    signal: AbortSignal,
+  ): Promise<void> {
     for (const { name, persistentVolumeClaim } of pod.spec.volumes ?? []) {
       const claim = claims.cache.get(`${namespace}/${persistentVolumeClaim?.claimName}`);
       if (
@@ -96,8 +105,8 @@ export function imageVolumesController(context: ControllerContext, services: Com
       watch(pods, ({ type, key, object }) => (type !== "deleted" && services.find(object) ? [key] : [])),
       ...Array.from(services.workloads.values(), (informer) =>
         watch(informer, (change) => {
-          const service = serviceOf(change.object);
-          const isKnown = change.type === "updated" && serviceOf(change.old)?.project === service?.project;
+          const service = toComposeService(change.object);
+          const isKnown = change.type === "updated" && toComposeService(change.old)?.project === service?.project;
           return service === undefined || isKnown ? [] : services.podsOf(service).map(objectKey);
         }),
       ),
