@@ -9,8 +9,8 @@ import {
   boardsOfPlan,
   type CopyPlan,
   copyPlanAnnotation,
+  explainUnusableVolume,
   type FormerBoard,
-  whyWithheld,
 } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
 import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
 import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
@@ -123,7 +123,7 @@ export class CopyFleet {
     if (board.copies === undefined) return;
     if (board.runningPod !== pod) board.runningPod = undefined;
     const content = board.directories.get(directory);
-    const isWithheld = plan !== undefined && whyWithheld(volumeWith(plan), board.name) !== undefined;
+    const isWithheld = plan !== undefined && explainUnusableVolume(volumeWith(plan), board.name) !== undefined;
     if (pod !== undefined && !isWithheld && (content !== undefined || plan?.wasCopied !== true)) board.runningPod = pod;
     if (board.runningPod === undefined || (content !== undefined && !this.isWriting)) return;
     board.directories.set(directory, { writes: [...(content?.writes ?? []), ++this.#lastId], time: 0 });

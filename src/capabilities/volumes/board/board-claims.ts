@@ -83,7 +83,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     return claimVolume(boundVolume(pod, claim, slice), context);
   }
 
-  /** The pod's volume may have moved by the promotion of a copy. */
+  /** Whether the promotion of a copy may have moved one of the pod's volumes. */
   mayHaveMoved(pod: Pod): boolean {
     const slice = this.#pods.slice();
     return claimsOfPod(pod).some(({ name }) => {
@@ -93,13 +93,13 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     });
   }
 
-  /** An earlier process may have ended while the writers of a claim were paused. */
+  /** Resumes containers and runs `after` hooks, in case an earlier process ended during a pause. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     this.#hasEngine = true;
     const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
     const mayBeLeft = containers.some(({ isPaused }) => isPaused) || this.#pods.slice().pods.values().some(hasHook);
     if (!mayBeLeft || containers.length === 0) return;
-    this.#openHolds()
+    this.#loadClaimHolds()
       .then((holds) => holds.recover(containers))
       .catch((err: unknown) => this.#board.log.error("cannot resume paused containers", { err }));
   }
@@ -135,7 +135,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
 
   async holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#hasEngine || this.#isStopping) throw new Error("the board's containers are not known at the moment");
-    return (await this.#openHolds()).hold(data, lastPass);
+    return (await this.#loadClaimHolds()).hold(data, lastPass);
   }
 
   async releasePods(): Promise<void> {
@@ -147,7 +147,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     return this.#reclaimer.settled();
   }
 
-  #openHolds(): Promise<ClaimHolds> {
+  #loadClaimHolds(): Promise<ClaimHolds> {
     const context = { ...this.#pods, clock: this.#board.clock, events: this.#board.reporter.events };
     this.#holds ??= import("./claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(context));
     return this.#holds;

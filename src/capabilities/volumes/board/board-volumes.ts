@@ -13,7 +13,7 @@ import { copyPlanOf } from "../contract/copy-plan.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
-import { findStrays, type Stray, strayIdOf } from "./find-strays.ts";
+import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
 import { ownDirectory } from "./own-directory.ts";
 import { collectorPart } from "./trash/collector.ts";
 import type { TrashEntry } from "./trash/plan.ts";
@@ -30,7 +30,7 @@ const problemLengthMax = 400;
 /** The desired state of the board's volumes. */
 export interface WantedVolumes {
   readonly volumes: readonly PersistentVolume[];
-  /** The IDs of `discardAnnotation`. */
+  /** The IDs in `discardAnnotation`. */
   readonly discarded: readonly string[];
   /** The paths of `volumeDisksAnnotation`. */
   readonly disks: readonly string[];
@@ -105,7 +105,7 @@ export class BoardVolumes {
     this.#collector.wake();
     const findings: Findings = { created: [], missing: [], begun: [] };
     this.#isOrderWaiting = false;
-    for (const volume of volumes) await this.#check(volume, isInStep, findings);
+    for (const volume of volumes) await this.#checkVolume(volume, isInStep, findings);
     if (isInStep) {
       for (const { id, path } of this.#strays.values())
         if (discarded.includes(id)) await directories.giveUp(path, "discarded").catch((error) => failures.push(error));
@@ -116,16 +116,16 @@ export class BoardVolumes {
       const trash = directories.trash.entries.filter(({ note }) => note.keepMs > 0);
       onReport({
         ...findings,
-        trash: trash.map((entry) => this.#toTrashed(entry)),
+        trash: trash.map((entry) => this.#toTrashReportEntry(entry)),
         strays: lasting.map((stray) => this.#toLooseDirectory(stray)),
       });
     }
-    this.#countNext();
+    this.#measureNextDirectory();
     if (failures.length > 0) throw failures[0];
     return { againMs: this.#isOrderWaiting || lasting.length < strays.length ? soonMs : checkMs };
   }
 
-  /** Returns the errors of unreadable disks. An unmounted disk has neither trash nor strays. */
+  /** Rereads trash and strays, and returns the errors of unreadable disks. An unmounted disk has neither. */
   async #readDisks(volumes: readonly PersistentVolume[], isInStep: boolean): Promise<unknown[]> {
     const { node, directories } = this.#options;
     const failures: unknown[] = [];
@@ -156,7 +156,7 @@ export class BoardVolumes {
     return { ...stray, seenMs: known === undefined ? clock.monotonicMs() : -strayAfterMs, bytes: known?.bytes };
   }
 
-  async #check(volume: PersistentVolume, isInStep: boolean, findings: Findings): Promise<void> {
+  async #checkVolume(volume: PersistentVolume, isInStep: boolean, findings: Findings): Promise<void> {
     const { node, directories } = this.#options;
     const { name, labels, annotations, deletionTimestamp } = volume.metadata;
     const directory = ownDirectory(volume, directories.volumesDirectory);
@@ -167,7 +167,7 @@ export class BoardVolumes {
     try {
       let state = await directories.stateOf(volume, directory);
       if (state === "ordered" && id !== undefined && isInStep) {
-        await this.#begin(volume, directory, id);
+        await this.#carryOutBeginOrder(volume, directory, id);
         state = await directories.stateOf(volume, directory);
       }
       if (state === "ordered") return;
@@ -182,11 +182,11 @@ export class BoardVolumes {
   }
 
   /** Throws an error whose message is shown to the user. */
-  async #begin(volume: PersistentVolume, directory: string, id: string): Promise<void> {
+  async #carryOutBeginOrder(volume: PersistentVolume, directory: string, id: string): Promise<void> {
     const { node, directories, isUsed } = this.#options;
     if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
     // The volume has come to the board on which its directory was stray.
-    if ((await isThere(directory)) && id === (await strayIdOf(node, directory)))
+    if ((await isThere(directory)) && id === (await computeStrayId(node, directory)))
       return directories.begin(volume, directory, id, undefined);
     const trashed = directories.trash.entries.find((entry) => entry.id === id);
     const stray = this.#strays.get(id);
@@ -207,7 +207,7 @@ export class BoardVolumes {
   }
 
   /** Measures one directory at a time, outside the loop: a large one takes minutes. */
-  #countNext(): void {
+  #measureNextDirectory(): void {
     const { trash, calls } = this.#options.directories;
     const entry = trash.entries.find(({ note }) => note.bytes === undefined && note.keepMs > 0);
     const stray = this.#strays.values().find(({ bytes }) => bytes === undefined);
@@ -228,7 +228,7 @@ export class BoardVolumes {
       );
   }
 
-  #toTrashed({ id, disk, note }: TrashEntry): Trashed {
+  #toTrashReportEntry({ id, disk, note }: TrashEntry): Trashed {
     const { reason, timeMs, keepMs } = note;
     return { ...this.#toLooseDirectory({ ...note, id, disk }), reason, timeMs, keepMs };
   }

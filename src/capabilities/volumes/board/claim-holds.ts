@@ -1,6 +1,6 @@
 /**
- * Holds the writers of claims still: runs their hooks, and pauses the containers that mount the claims. The files are
- * then crash-consistent.
+ * Stops writes to claims for a moment: runs the pods' hooks, and pauses the containers that mount the claims. The files
+ * are then crash-consistent.
  */
 
 import type { EventRecorder } from "../../../agent/events/event-recorder.ts";
@@ -20,7 +20,7 @@ import { copyHooksOf } from "../contract/copy-hooks.ts";
 import type { HeldData } from "../contract/volume-access.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../contract/volume-names.ts";
 
-/** A copy is not worth a longer outage. */
+/** The longest pause of a pod: a copy does not justify a longer outage. */
 const pauseMsMax = 60_000;
 const resumeAgainMs = 1_000;
 
@@ -31,7 +31,7 @@ interface HoldContext extends BoardPods {
 
 export class ClaimHolds {
   readonly #context: HoldContext;
-  /** One hold at a time: a container may mount several claims. */
+  /** Allows one pause at a time, because a container may mount several claims. */
   readonly #turns = new Semaphore(1);
   readonly #ending = new AbortController();
 
@@ -44,7 +44,7 @@ export class ClaimHolds {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
-      for (const pod of this.#podsOf(claims)) {
+      for (const pod of this.#podsUsing(claims)) {
         // Runs even if the `before` hook fails, because that hook may have done half of its work.
         undo.defer(() => this.#runAfterHook(pod));
         await this.#runHook(pod, "before");
@@ -56,7 +56,7 @@ export class ClaimHolds {
   /** Resumes the containers that an earlier process left paused, and undoes the work of hooks. */
   recover(containers: readonly RuntimeContainer[]): Promise<void> {
     return this.#turns.run(async () => {
-      await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resume(id)));
+      await Promise.all(containers.filter(({ isPaused }) => isPaused).map(({ id }) => this.#resumeContainer(id)));
       for (const pod of this.#context.knownPods()) await this.#runAfterHook(pod);
     });
   }
@@ -69,7 +69,7 @@ export class ClaimHolds {
 
   async #whilePaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     const { runtime, clock, paused } = this.#context;
-    const before = await this.#writersOf(claims);
+    const before = await this.#listWriters(claims);
     const running = before.filter(({ state }) => state === "running");
     const ends = running.map(({ id }) => ({ id, end: paused.begin(id) }));
     const late = new AbortController();
@@ -80,19 +80,19 @@ export class ClaimHolds {
       const pauses = await Promise.allSettled(running.map(({ id }) => runtime.pause(id)));
       for (const pause of pauses) if (pause.status === "rejected") throw pause.reason;
       const result = await untilAborted(lastPass(), AbortSignal.any([late.signal, this.#ending.signal]));
-      const after = await this.#writersOf(claims);
+      const after = await this.#listWriters(claims);
       const isNew = ({ id }: PodContainer) => !before.some((known) => known.id === id && known.state !== "created");
       if (after.some((one) => (one.state === "running" ? !one.isPaused : one.state === "exited" && isNew(one))))
         throw new Error("a container that uses the claim has started during the last pass");
       return result;
     } finally {
       cancel();
-      await Promise.all(ends.map(({ id, end }) => this.#resume(id).finally(end)));
+      await Promise.all(ends.map(({ id, end }) => this.#resumeContainer(id).finally(end)));
     }
   }
 
   /** Retries until the engine answers. If this process ends first, the next one resumes the container. */
-  async #resume(id: string): Promise<void> {
+  async #resumeContainer(id: string): Promise<void> {
     const { runtime, clock } = this.#context;
     for (;;) {
       try {
@@ -104,20 +104,22 @@ export class ClaimHolds {
     }
   }
 
-  #podsOf(claims: readonly HeldData[]): readonly Pod[] {
-    return this.#context.knownPods().filter((pod) => pod.spec.volumes?.some((volume) => isAmong(claims, pod, volume)));
+  #podsUsing(claims: readonly HeldData[]): readonly Pod[] {
+    return this.#context
+      .knownPods()
+      .filter((pod) => pod.spec.volumes?.some((volume) => isHeldVolume(claims, pod, volume)));
   }
 
-  async #containersOf({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
+  async #listContainers({ metadata: { uid = "" } }: Pod): Promise<readonly PodContainer[]> {
     return observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`)).containers;
   }
 
-  async #writersOf(claims: readonly HeldData[]): Promise<readonly PodContainer[]> {
+  async #listWriters(claims: readonly HeldData[]): Promise<readonly PodContainer[]> {
     const ofPod = async (pod: Pod) => {
       const names = writingContainers(pod, claims);
-      return names.length === 0 ? [] : (await this.#containersOf(pod)).filter(({ name }) => names.includes(name));
+      return names.length === 0 ? [] : (await this.#listContainers(pod)).filter(({ name }) => names.includes(name));
     };
-    return (await Promise.all(this.#podsOf(claims).map(ofPod))).flat();
+    return (await Promise.all(this.#podsUsing(claims).map(ofPod))).flat();
   }
 
   /** Skips the hook if its container is not running. */
@@ -128,7 +130,7 @@ export class ClaimHolds {
       const { [when]: command, container, timeoutMs } = copyHooksOf(pod);
       if (!containersOf(pod).some(({ name }) => name === container))
         throw new Error(`the pod has no container "${container}"`);
-      const target = (await this.#containersOf(pod)).find(
+      const target = (await this.#listContainers(pod)).find(
         ({ name, state }) => name === container && state === "running",
       );
       if (command === undefined || target === undefined) return;
@@ -148,7 +150,7 @@ export class ClaimHolds {
   }
 }
 
-function isAmong(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
+function isHeldVolume(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
   const claim = claimOfVolume(pod, volume);
   return held.some((each) =>
     typeof each === "function"
@@ -160,7 +162,7 @@ function isAmong(held: readonly HeldData[], pod: Pod, volume: Volume): boolean {
 /** The names of the containers that may write to one of the claims. */
 function writingContainers(pod: Pod, claims: readonly HeldData[]): readonly string[] {
   const volumes = (pod.spec.volumes ?? []).filter(
-    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isAmong(claims, pod, volume),
+    (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isHeldVolume(claims, pod, volume),
   );
   return containersOf(pod)
     .filter(({ volumeMounts = [] }) =>

@@ -34,12 +34,17 @@ export async function cloneVolumeOnce(
   signal: AbortSignal,
 ): Promise<void> {
   if (await isThere(directory)) return;
-  const cloning = clones.get(directory) ?? clone(directory, origin, origins, signal);
+  const cloning = clones.get(directory) ?? cloneVolume(directory, origin, origins, signal);
   clones.set(directory, cloning);
   await cloning.finally(() => clones.delete(directory));
 }
 
-async function clone(directory: string, origin: string, origins: CloneContext, signal: AbortSignal): Promise<void> {
+async function cloneVolume(
+  directory: string,
+  origin: string,
+  origins: CloneContext,
+  signal: AbortSignal,
+): Promise<void> {
   const { archiver, directories } = origins;
   if (archiver === undefined) throw failedMount("this board cannot copy volumes");
   const aside = besides(directory, incomingPrefix);

@@ -2,7 +2,7 @@ import type { DiskSpace } from "../../../agent/ports/machine.ts";
 
 /** The port for operations on whole volume directories. */
 export interface DiskCalls {
-  /** After a power cut, the file has its old text or the new one. */
+  /** Replaces the file atomically: after a power cut, it has its old text or the new one. */
   writeDurably(path: string, text: string): Promise<void>;
   /** Makes the directory's new and renamed entries survive a power cut. */
   syncDirectory(path: string): Promise<void>;
@@ -11,7 +11,7 @@ export interface DiskCalls {
   /** Rejects if `path` is on a file server that does not answer. Called first for paths outside the data directory. */
   requireAnswer(path: string): Promise<void>;
   space(path: string): Promise<DiskSpace>;
-  /** May take minutes. Rejects if the files cannot be counted. */
+  /** Returns the directory's total size, which may take minutes. Rejects if the files cannot be counted. */
   bytesIn(directory: string): Promise<number>;
   /** The directory with the files of the copy at `place`; undefined if that copy is not complete. */
   filesOfCopy(place: string): Promise<string | undefined>;

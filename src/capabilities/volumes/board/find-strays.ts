@@ -9,18 +9,20 @@ import { asideName, copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.
 import { copyPrefix, provisionedName, replacedPrefix } from "../contract/directory-names.ts";
 import { beginWithAnnotation } from "../contract/volume-names.ts";
 import type { LooseDirectory } from "../contract/volume-report.ts";
-import { inodeOf } from "./volume-directories.ts";
-import { knownMarker, markerPrefix } from "./volume-marker.ts";
+import { readInode } from "./volume-directories.ts";
+import { markerPrefix, readValidMarker } from "./volume-marker.ts";
 
 export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "origin"> {
   readonly disk: string;
   readonly path: string;
 }
 
-/** Needs a slice that a voter has confirmed. Also removes the markers that have neither a directory nor a volume. */
+/**
+ * Returns the stray directories; the slice must be confirmed. Also removes markers with neither directory nor volume.
+ */
 export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
   const names = await namesIn(disk);
-  const named = new Set(volumes.flatMap((volume) => namesOfVolume(volume, node)));
+  const named = new Set(volumes.flatMap((volume) => fileNamesOfVolume(volume, node)));
   const strays: Stray[] = [];
   for (const entry of names.filter((each) => !named.has(each))) {
     const path = join(disk, entry);
@@ -33,20 +35,20 @@ export async function findStrays(disk: string, node: string, volumes: readonly P
     const isCopy = entry.startsWith(copyPrefix);
     const name = isCopy ? entry.slice(copyPrefix.length) : entry;
     if (!provisionedName.test(name)) continue;
-    const id = await strayIdOf(node, path);
-    const origin = (await knownMarker(join(disk, name)))?.origin;
+    const id = await computeStrayId(node, path);
+    const origin = (await readValidMarker(join(disk, name)))?.origin;
     strays.push({ id, name, disk, path, origin, ...(isCopy && { isCopy }) });
   }
   return strays;
 }
 
 /** The ID includes the inode, so a command never affects a later directory of the same name. */
-export async function strayIdOf(node: string, path: string): Promise<string> {
-  return contentVersion([node, path, await inodeOf(path)]).slice(0, 8);
+export async function computeStrayId(node: string, path: string): Promise<string> {
+  return contentVersion([node, path, await readInode(path)]).slice(0, 8);
 }
 
 /** The file names in a volumes directory that belong to this volume on this board. Pure. */
-function namesOfVolume(volume: PersistentVolume, node: string): readonly string[] {
+function fileNamesOfVolume(volume: PersistentVolume, node: string): readonly string[] {
   const { metadata, spec } = volume;
   const name = basename((spec.local ?? spec.hostPath)?.path ?? metadata.name);
   const plan = copyPlanOf(volume);

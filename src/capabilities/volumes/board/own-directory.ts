@@ -10,11 +10,11 @@ import { provisionedByAnnotation } from "../contract/volume-names.ts";
 const provisionedBelow = "/var/lib/bramble/volumes/";
 
 /**
- * The directory of a volume that Bramble created, from its `spec.local.path`: a direct child of the volumes directory, or
- * on another disk a directory with the volume's own name. Undefined for all other paths, which are never replaced or
+ * The directory of a volume that Bramble created, from its `spec.local.path`: a direct child of the volumes directory,
+ * or on another disk a directory with the volume's own name. Undefined for all other paths, which are never replaced or
  * removed.
  */
-export function ownPath({ volume, path }: VolumePlace, volumesDirectory: string): string | undefined {
+export function resolveProvisionedPath({ volume, path }: VolumePlace, volumesDirectory: string): string | undefined {
   const name = path.startsWith(provisionedBelow) ? path.slice(provisionedBelow.length) : path;
   if (/^[A-Za-z0-9][A-Za-z0-9._-]*$/.test(name)) return join(volumesDirectory, name);
   const isOnDisk = path.startsWith("/") && !path.split("/").includes("..") && basename(path) === volume;
@@ -24,7 +24,7 @@ export function ownPath({ volume, path }: VolumePlace, volumesDirectory: string)
 /** The directory of a volume that Bramble created; undefined for others. */
 export function ownDirectory({ metadata, spec }: PersistentVolume, volumesDirectory: string): string | undefined {
   if (spec.local === undefined) return undefined;
-  const own = ownPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
+  const own = resolveProvisionedPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
   const isOnDisk = own === spec.local.path && dirname(own) !== volumesDirectory;
   return isOnDisk && metadata.annotations?.[provisionedByAnnotation] !== localProvisioner ? undefined : own;
 }

@@ -17,7 +17,7 @@ import { foreignClaim, type PodClaim } from "../../../api/pod-claims.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { whyWithheld } from "../contract/copy-plan.ts";
+import { explainUnusableVolume } from "../contract/copy-plan.ts";
 import { cloneOfAnnotation } from "../contract/volume-names.ts";
 import { type CloneOrigins, cloneVolumeOnce } from "./clone-volume.ts";
 import { ownDirectory } from "./own-directory.ts";
@@ -40,7 +40,7 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
   const volume = slice.persistentVolume(volumeName);
   if (volume === undefined) throw failedMount(`persistentvolume "${volumeName}" of claim "${claimName}" not found`);
   if (volumeOfClaim(claim, () => volume) === undefined) throw failedMount(notServedText(claim, volume));
-  const withheld = whyWithheld(volume, pod.spec.nodeName);
+  const withheld = explainUnusableVolume(volume, pod.spec.nodeName);
   if (withheld !== undefined)
     throw new StepError("FailedMount", `the volume of persistentvolumeclaim "${claimName}" ${withheld}`, {
       isPassing: true,
@@ -111,8 +111,8 @@ export async function preparePersistentVolume(
 }
 
 /**
- * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created directories,
- * which pods mount.
+ * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created
+ * directories, which pods mount.
  */
 function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
   return volume.spec.volumeMode === "Block" && ownDirectory(volume, volumesDirectory) === undefined;

@@ -8,7 +8,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { reclaimOf } from "../../../api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
-/** Rejects with a message for the user. */
+/** Empties or removes the volume's directory. Rejects with a message for the user. */
 export async function reclaimData(volume: PersistentVolume, context: PersistentVolumeContext): Promise<void> {
   const { mounts } = context;
   const { volumesDirectory, calls } = context.directories;
@@ -24,7 +24,7 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
   await makeDirectories(aside, 0o700);
   try {
     const path = await realpath(await preparePersistentVolume(volume, join(aside, "data"), context));
-    if (await hasOwnData(path, volumesDirectory)) {
+    if (await containsBrambleData(path, volumesDirectory)) {
       throw new Error(`${path} contains the board's own data: remove what you no longer need by hand`);
     }
     const mounted = await mounts.mountBelow(path);
@@ -41,14 +41,18 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
 }
 
 /** Whether the path has files of Bramble itself. Paths below the volumes directory have none. */
-async function hasOwnData(path: string, volumesDirectory: string): Promise<boolean> {
+async function containsBrambleData(path: string, volumesDirectory: string): Promise<boolean> {
   const volumes = await realpath(volumesDirectory);
   const data = await realpath(dirname(volumesDirectory));
-  return contains(path, volumes) || contains(path, data) || (contains(data, path) && !contains(volumes, path));
+  return (
+    containsPath(path, volumes) ||
+    containsPath(path, data) ||
+    (containsPath(data, path) && !containsPath(volumes, path))
+  );
 }
 
-/** Also true if both are the same directory. */
-function contains(directory: string, path: string): boolean {
+/** Whether `path` is `directory` itself or lies below it. */
+function containsPath(directory: string, path: string): boolean {
   const [first] = relative(directory, path).split("/");
   return first !== "..";
 }

@@ -25,8 +25,8 @@ export class VolumeReclaimer {
   }
 
   /**
-   * Removes or empties the directories of volumes that are not `used`, one after another. `isConfirmed`: a voter has confirmed
-   * that the slice is current.
+   * Removes or empties the directories of volumes that are not `used`, one after another. `isConfirmed`: a voter has
+   * confirmed that the slice is current.
    */
   check(used: ReadonlySet<string>, isConfirmed: boolean): void {
     for (const volume of this.#context.slice().persistentVolumes) {
@@ -34,7 +34,7 @@ export class VolumeReclaimer {
       // An outdated slice may ask for a reclaim that is done, and a remote directory may serve another claim by now.
       const isReclaimed = isConfirmed && boardsToReclaim(volume).includes(this.#context.node);
       if (used.has(name) || !(isReclaimed || deletionTimestamp !== undefined)) continue;
-      const id = isReclaimed ? idOf(volume) : uid;
+      const id = isReclaimed ? reclaimKey(volume) : uid;
       if (this.#reported.has(id)) continue;
       this.#reported.add(id);
       this.#pending = this.#pending.then(() => (isReclaimed ? this.#reclaim(volume, id) : this.#remove(volume)));
@@ -46,7 +46,7 @@ export class VolumeReclaimer {
     const { name, uid = "" } = volume.metadata;
     // Reclaiming the other volumes may have taken long, and a user may have given this one to another claim since.
     const current = slice().persistentVolume(name);
-    const isDue = current !== undefined && idOf(current) === id && boardsToReclaim(current).includes(node);
+    const isDue = current !== undefined && reclaimKey(current) === id && boardsToReclaim(current).includes(node);
     if (!isDue) {
       this.#reported.delete(id);
       return;
@@ -86,7 +86,7 @@ export class VolumeReclaimer {
   }
 }
 
-/** A volume can be recycled again after its next claim. */
-function idOf({ metadata, spec }: PersistentVolume): string {
+/** Includes the claim's uid, because a volume can be recycled again after its next claim. */
+function reclaimKey({ metadata, spec }: PersistentVolume): string {
   return `${metadata.uid} ${spec.claimRef?.uid}`;
 }

@@ -1,6 +1,6 @@
 /**
- * The one way to create, replace and give up the directory of a volume. A directory is created once, each change of it is
- * durable, and none is removed: it goes to the trash (`docs/design/trash.md`).
+ * The one way to create, replace and give up the directory of a volume. A directory is created once, each change of it
+ * is durable, and none is removed: it goes to the trash (`docs/design/trash.md`).
  */
 
 import { rename, stat } from "node:fs/promises";
@@ -16,18 +16,18 @@ import { Feed } from "../../../lib/feed.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { copyPrefix, incomingPrefix, replacedPrefix, trashName } from "../contract/directory-names.ts";
-import { defaultTrashMs, trashMsOf } from "../contract/trash-time.ts";
+import { defaultTrashMs, trashRetentionMs } from "../contract/trash-time.ts";
 import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
-import { originOf } from "../contract/volume-origin.ts";
+import { buildVolumeOrigin } from "../contract/volume-origin.ts";
 import type { TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
-import { ownDirectory, ownPath } from "./own-directory.ts";
+import { ownDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { lacksReserve, type TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
-import { knownMarker, markerPrefix, readMarker, type VolumeMarker } from "./volume-marker.ts";
+import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
 
 export interface VolumeDirectoriesOptions {
   /** `<data directory>/volumes` */
@@ -73,7 +73,7 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   directoryOf(place: VolumePlace): string | undefined {
-    return ownPath(place, this.volumesDirectory);
+    return resolveProvisionedPath(place, this.volumesDirectory);
   }
 
   async open(directory: string): Promise<boolean> {
@@ -93,18 +93,20 @@ export class VolumeDirectories implements DirectoryAccess {
     }
   }
 
-  /** Also adds the marker that a directory from an earlier release lacks. Rejects if the disk is missing. */
+  /**
+   * Returns the directory's state, and adds a marker if an earlier release wrote none. Rejects if the disk is missing.
+   */
   stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
-    return this.#turns.run(directory, () => this.#stateOf(volume, directory));
+    return this.#turns.run(directory, () => this.#readState(volume, directory));
   }
 
   /** Creates the directory of a `new` volume, and returns the state afterwards. */
   create(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     return this.#turns.run(directory, async () => {
-      const state = await this.#stateOf(volume, directory);
+      const state = await this.#readState(volume, directory);
       if (state !== "new") return state;
-      await this.#makeEmpty(directory);
-      await this.#mark(volume, directory, undefined);
+      await this.#createIfMissing(directory);
+      await this.#updateMarker(volume, directory, undefined);
       return "present";
     });
   }
@@ -112,8 +114,8 @@ export class VolumeDirectories implements DirectoryAccess {
   /** Carries out the order `id`: the volume gets the directory `source`, or else keeps its own or starts empty. */
   begin(volume: PersistentVolume, directory: string, id: string, source: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
-      if (source === undefined) await this.#makeEmpty(directory);
-      const marker = markerOf(volume, { id, inode: await inodeOf(source ?? directory) });
+      if (source === undefined) await this.#createIfMissing(directory);
+      const marker = buildMarker(volume, { id, inode: await readInode(source ?? directory) });
       await this.#writeMarker(directory, marker);
       if (source !== undefined) await this.#replace(directory, source);
       this.changes.send({ type: "changed" });
@@ -137,7 +139,7 @@ export class VolumeDirectories implements DirectoryAccess {
    * Finishes or undoes a replacement that a power cut has interrupted. Call this before reading a volume's directory.
    */
   settle(directory: string): Promise<void> {
-    return this.#turns.run(directory, () => this.#settle(directory));
+    return this.#turns.run(directory, () => this.#finishOrUndoReplacement(directory));
   }
 
   /** Moves a volume's directory, or a copy of it, to the trash. Does nothing if it is gone. */
@@ -145,7 +147,7 @@ export class VolumeDirectories implements DirectoryAccess {
     const name = basename(path);
     const directory = join(dirname(path), name.startsWith(copyPrefix) ? name.slice(copyPrefix.length) : name);
     return this.#turns.run(directory, async () => {
-      await this.#settle(directory);
+      await this.#finishOrUndoReplacement(directory);
       if (await isThere(path)) await this.#putInTrash(path, directory, reason);
       // Release 0.6.0 left this name behind when it could not finish a removal.
       await this.calls.removeTree(`${path}.removed`);
@@ -174,22 +176,22 @@ export class VolumeDirectories implements DirectoryAccess {
     return `the volume needs ${megabytes(bytes)} MB, and this board has ${megabytes(freeBytes)} MB free: free some space`;
   }
 
-  async #stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
+  async #readState(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     await this.disks.require(dirname(directory));
-    await this.#settle(directory);
+    await this.#finishOrUndoReplacement(directory);
     const marker = await readMarker(directory);
     const own = typeof marker !== "string" && marker.uid === volume.metadata.uid ? marker : undefined;
     const isPresent = await isThere(directory);
     const order = volume.metadata.annotations?.[beginWithAnnotation];
-    if (order !== undefined && !(await hasBegun(directory, order, own))) return "ordered";
+    if (order !== undefined && !(await isOrderDone(directory, order, own))) return "ordered";
     if (!isPresent) return wasCreated(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
     // A full or read-only disk must not keep a pod from its data. The PersistentVolume has the same record.
-    await this.#mark(volume, directory, own).catch(() => {});
+    await this.#updateMarker(volume, directory, own).catch(() => {});
     return "present";
   }
 
-  async #mark(volume: PersistentVolume, directory: string, before: VolumeMarker | undefined): Promise<void> {
-    const wanted = markerOf(volume, before?.begun);
+  async #updateMarker(volume: PersistentVolume, directory: string, before: VolumeMarker | undefined): Promise<void> {
+    const wanted = buildMarker(volume, before?.begun);
     // A volume that is being prepared for another claim names no claim for a while.
     const marker = { ...wanted, origin: wanted.origin ?? before?.origin };
     if (sameJson(marker, before)) return;
@@ -205,35 +207,35 @@ export class VolumeDirectories implements DirectoryAccess {
   }
 
   /** Syncs the directory before its marker; otherwise a new volume could count as missing after a power cut. */
-  async #makeEmpty(directory: string): Promise<void> {
+  async #createIfMissing(directory: string): Promise<void> {
     if (await makeDirectory(directory, 0o777)) await this.calls.syncDirectory(dirname(directory));
   }
 
   async #replace(directory: string, source: string): Promise<void> {
-    await this.#settle(directory);
+    await this.#finishOrUndoReplacement(directory);
     if (await isThere(directory)) await this.#rename(directory, besides(directory, replacedPrefix));
     await this.#rename(source, directory);
-    await this.#settle(directory);
+    await this.#finishOrUndoReplacement(directory);
     this.changes.send({ type: "changed" });
   }
 
-  async #settle(directory: string): Promise<void> {
+  async #finishOrUndoReplacement(directory: string): Promise<void> {
     const former = besides(directory, replacedPrefix);
     if (!(await isThere(former))) return;
     if (await isThere(directory)) await this.#putInTrash(former, directory, "replaced");
     else await this.#rename(former, directory);
   }
 
-  /** `directory`: the directory of the volume to which `path` belongs. */
+  /** `directory` is the directory of the volume to which `path` belongs. */
   async #putInTrash(path: string, directory: string, reason: TrashReason): Promise<void> {
     const volume = this.#volumes().find((each) => ownDirectory(each, this.volumesDirectory) === directory);
     await this.disks.remember(dirname(path));
     await this.trash.put(path, {
       name: basename(directory),
       ...(basename(path).startsWith(copyPrefix) && { isCopy: true }),
-      origin: (volume && originOf(volume)) ?? (await knownMarker(directory))?.origin,
+      origin: (volume && buildVolumeOrigin(volume)) ?? (await readValidMarker(directory))?.origin,
       reason,
-      keepMs: volume === undefined ? defaultTrashMs : trashMsOf(volume),
+      keepMs: volume === undefined ? defaultTrashMs : trashRetentionMs(volume),
     });
   }
 
@@ -244,16 +246,16 @@ export class VolumeDirectories implements DirectoryAccess {
 }
 
 /** An empty start is carried out only once. Any other order is done when its rename has happened. */
-async function hasBegun(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
+async function isOrderDone(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
   if (marker?.begun?.id !== order) return false;
   if (order.startsWith(emptyStartPrefix)) return true;
-  return (await isThere(directory)) && marker.begun.inode === (await inodeOf(directory));
+  return (await isThere(directory)) && marker.begun.inode === (await readInode(directory));
 }
 
-function markerOf(volume: PersistentVolume, begun: VolumeMarker["begun"]): VolumeMarker {
-  return { uid: volume.metadata.uid ?? "", origin: originOf(volume), begun };
+function buildMarker(volume: PersistentVolume, begun: VolumeMarker["begun"]): VolumeMarker {
+  return { uid: volume.metadata.uid ?? "", origin: buildVolumeOrigin(volume), begun };
 }
 
-export async function inodeOf(path: string): Promise<string> {
+export async function readInode(path: string): Promise<string> {
   return `${(await stat(path, { bigint: true })).ino}`;
 }

@@ -44,7 +44,7 @@ export class VolumeGauge {
     this.#options = options;
   }
 
-  /** A count that takes long shows in a later reading. */
+  /** Returns the usage of each volume. The result of a slow measurement appears in a later call. */
   async read(): Promise<readonly VolumeUse[]> {
     if (this.#options.volumes().length === 0) return [];
     this.#measuring ??= this.#measureAll().finally(() => {
@@ -66,7 +66,9 @@ export class VolumeGauge {
       const known = this.#counts.get(metadata.name);
       const sizeBytes = quantityValue(spec.capacity?.["storage"] ?? "0");
       const count =
-        known !== undefined && this.#isCountCurrent(known, space, sizeBytes) ? known : await this.#count(path, space);
+        known !== undefined && this.#isCountCurrent(known, space, sizeBytes)
+          ? known
+          : await this.#measureDirectory(path, space);
       counts.set(metadata.name, count);
       uses.push({ volume: metadata.name, usedBytes: count.usedBytes, freeBytes: space.freeBytes });
     }
@@ -81,7 +83,7 @@ export class VolumeGauge {
     return changeBytes < sizeBytes * changeShare && ageMs < countMsMax;
   }
 
-  async #count(path: string, { freeBytes }: DiskSpace): Promise<Count> {
+  async #measureDirectory(path: string, { freeBytes }: DiskSpace): Promise<Count> {
     const { clock, directoryUse } = this.#options;
     const atMs = clock.monotonicMs();
     const { bytes } = await directoryUse(path);

@@ -13,8 +13,8 @@ const markerSchema = z.object({
   uid: z.string(),
   origin: volumeOriginSchema.optional(),
   /**
-   * The last order of `beginWithAnnotation`. It is written before the rename that carries it out, so the order is done only if
-   * the volume's directory has this inode.
+   * The last order of `beginWithAnnotation`. It is written before the rename that carries it out, so the order is done
+   * only if the volume's directory has this inode.
    */
   begun: z.object({ id: z.string(), inode: z.string() }).optional(),
 });
@@ -31,7 +31,7 @@ export async function readMarker(directory: string): Promise<VolumeMarker | "abs
 }
 
 /** The marker's content, if there is a readable one. */
-export async function knownMarker(directory: string): Promise<VolumeMarker | undefined> {
+export async function readValidMarker(directory: string): Promise<VolumeMarker | undefined> {
   const marker = await readMarker(directory);
   return typeof marker === "string" ? undefined : marker;
 }

@@ -12,9 +12,9 @@ import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
 import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 import { splitGroupWarning } from "./claim-siblings.ts";
-import { assign, claimCalled, volumeOf } from "./copy-volume.ts";
-import { request } from "./volume-requests.ts";
-import { podsOf } from "./without-pods.ts";
+import { assignVolume, readClaim, readVolumeAndBoard } from "./copy-volume.ts";
+import { annotateVolume } from "./volume-requests.ts";
+import { listPodsUsingClaims } from "./without-pods.ts";
 
 const beginMsMax = 180_000;
 
@@ -28,8 +28,8 @@ export interface StartEmptyFlags {
 /** `bramble volume start-empty`. Only a volume without a directory starts empty, so this never hides data. */
 export async function startEmpty(session: ObjectSession, name: string, flags: StartEmptyFlags): Promise<void> {
   const { io } = session;
-  const claim = await claimCalled(session, name);
-  const { volume, board } = await volumeOf(session, claim);
+  const claim = await readClaim(session, name);
+  const { volume, board } = await readVolumeAndBoard(session, claim);
   if (findCondition(claim.status.conditions, dataMissingCondition) === undefined)
     throw new UsageError(
       `the data of ${name} is not missing, as far as the fleet knows: to begin anew, delete the claim and create it again`,
@@ -43,11 +43,13 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   await requireReady(session, to);
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
-  await io.interruptible((signal) => beginWith(session, volume, { board: to, id }, signal));
+  await io.interruptible((signal) => assignVolumeWithData(session, volume, { board: to, id }, signal));
   const apart = await splitGroupWarning(session, claim, to);
   io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
   if (apart !== undefined) io.err(apart);
-  for (const { metadata } of (await podsOf(session, claim)).filter(({ status }) => status.phase === "Running"))
+  for (const { metadata } of (await listPodsUsingClaims(session, claim)).filter(
+    ({ status }) => status.phase === "Running",
+  ))
     io.err(`Warning: pod ${metadata.name} still has the lost directory: delete the pod, so that it starts again\n`);
 }
 
@@ -71,22 +73,22 @@ export interface Beginning {
 }
 
 /** Assigns the volume to that board, with that data. The order is withdrawn when the command ends. */
-export async function beginWith(
+export async function assignVolumeWithData(
   session: ObjectSession,
   volume: PersistentVolume,
   { board, id }: Beginning,
   signal: AbortSignal,
 ): Promise<void> {
-  await insist(session, () => assign(session, volume, board, { [beginWithAnnotation]: id }));
+  await insist(session, () => assignVolume(session, volume, board, { [beginWithAnnotation]: id }));
   try {
-    await untilBegun(session, volume.metadata.name, { board, id }, signal);
+    await waitForVolumeData(session, volume.metadata.name, { board, id }, signal);
   } finally {
-    await request(session, volume, { [beginWithAnnotation]: null });
+    await annotateVolume(session, volume, { [beginWithAnnotation]: null });
   }
 }
 
-/** Throws `UsageError` with the board's reason. */
-export async function untilBegun(
+/** Waits until the board has carried out the order. Throws `UsageError` with the board's reason if it cannot. */
+export async function waitForVolumeData(
   session: ObjectSession,
   name: string,
   { board, id }: Beginning,

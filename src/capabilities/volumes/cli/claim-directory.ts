@@ -18,15 +18,15 @@ import { collectionPath } from "../../../client/resource-path.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { requireReadablePlan } from "../contract/copy-plan.ts";
-import { isBeforeTrash } from "../contract/trash-time.ts";
+import { isTooOldForTrash } from "../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
-import { beginWith, untilBegun } from "./begin-volume.ts";
+import { assignVolumeWithData, waitForVolumeData } from "./begin-volume.ts";
 import { splitGroupWarning } from "./claim-siblings.ts";
-import { removeOldDirectory, type TransferArchive, volumeOf } from "./copy-volume.ts";
+import { readVolumeAndBoard, removeOldDirectory, type TransferArchive } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
-import { request } from "./volume-requests.ts";
-import { withoutPods } from "./without-pods.ts";
+import { annotateVolume } from "./volume-requests.ts";
+import { withPodsStopped } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {
   /** By default the claim's former namespace. */
@@ -49,7 +49,7 @@ export async function createClaimFromDirectory(
   const namespace = flags.namespace ?? origin?.namespace ?? session.namespace ?? "default";
   await requireReady(session, board);
   // After a downgrade, the Node keeps the last report of the later release.
-  if (isBeforeTrash(await read(session, nodeResource, board)))
+  if (isTooOldForTrash(await read(session, nodeResource, board)))
     throw new UsageError(
       `${board} has gone back to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
     );
@@ -78,17 +78,17 @@ async function replaceData(
   flags: VolumeFlags,
   transfer: TransferArchive,
 ): Promise<void> {
-  const { volume, board: from } = await volumeOf(session, claim);
+  const { volume, board: from } = await readVolumeAndBoard(session, claim);
   requireReadablePlan(volume);
   const { name } = volume.metadata;
   // Earlier releases wrote the whole path for a volume on the board's own disk.
-  const paths = [pathOf(name, disk), pathOf(name, disk ?? `${defaultDataDir}/volumes`)];
+  const paths = [localVolumePath(name, disk), localVolumePath(name, disk ?? `${defaultDataDir}/volumes`)];
   if (!paths.includes(volume.spec.local?.path ?? ""))
     throw new UsageError(
       `the volume of ${claim.metadata.name} belongs on another disk than that data: delete the claim first, or use --as`,
     );
-  await withoutPods(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
-    beginWith(session, volume, { board, id }, signal),
+  await withPodsStopped(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
+    assignVolumeWithData(session, volume, { board, id }, signal),
   );
   const isRemoved = (await new ApiClient(session.api).find(nodeResource, { name: from })) === undefined;
   if (from !== board && !isRemoved) await removeOldDirectory(session, name, from, transfer);
@@ -129,7 +129,7 @@ async function createClaim(
 
 const unknownOrigin: Partial<VolumeOrigin> = {};
 
-/** For a claim without a volume. The volume counts as created, so it never begins empty if the board fails to fill it. */
+/** Creates the claim's volume. It is marked as created, so it never begins empty if the board fails to fill it. */
 async function addVolume(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
@@ -157,7 +157,7 @@ async function addVolume(
       claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", name, namespace, uid },
       persistentVolumeReclaimPolicy: origin?.reclaimPolicy ?? "Delete",
       mountOptions: origin?.mountOptions,
-      local: { path: pathOf(volumeName, disk) },
+      local: { path: localVolumePath(volumeName, disk) },
       nodeAffinity: affinityTo(board),
     },
   };
@@ -166,9 +166,9 @@ async function addVolume(
     await session.ask({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
     throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
-  await untilBegun(session, volumeName, { board, id }, session.io.signal);
+  await waitForVolumeData(session, volumeName, { board, id }, session.io.signal);
   // A leader of 0.6.0 does not remove the order, which would block the pods after the volume's next move or restore.
-  await request(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
+  await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });
   await annotate(session, claim, { [beginWithAnnotation]: null });
 }
 
@@ -176,6 +176,6 @@ function newVolumeName(): string {
   return `pvc-${randomUUID()}`;
 }
 
-function pathOf(volume: string, disk: string | undefined): string {
+function localVolumePath(volume: string, disk: string | undefined): string {
   return disk === undefined ? volume : `${disk}/${volume}`;
 }

@@ -28,8 +28,11 @@ export async function readClaims(session: ObjectSession): Promise<readonly Claim
   return (await readOverview(session)).claims ?? [];
 }
 
-/** Undefined if no data is on a board. */
-export function lossesTable({ claims = [], paths = [] }: Pick<Overview, "claims" | "paths">): string | undefined {
+/** Returns the table of `bramble volume status`, or undefined if no data is on a board. */
+export function formatDataLossTable({
+  claims = [],
+  paths = [],
+}: Pick<Overview, "claims" | "paths">): string | undefined {
   const ofPaths = paths.map(({ namespaces, path, ...rest }) => ({
     ...rest,
     namespace: namespaces.join(),
@@ -39,10 +42,10 @@ export function lossesTable({ claims = [], paths = [] }: Pick<Overview, "claims"
   const rows = [...claims, ...ofPaths].map((claim) => [
     claim.namespace,
     claim.name,
-    boardText(claim),
-    copiesText(claim),
+    describeBoard(claim),
+    describeCopies(claim),
     claim.backupAgeMs === undefined ? "none" : `${shortDuration(claim.backupAgeMs)} old`,
-    lossText(claim),
+    describeDataLoss(claim),
   ]);
   if (rows.length === 0) return undefined;
   const name = paths.length === 0 ? "CLAIM" : "CLAIM OR PATH";
@@ -61,17 +64,17 @@ export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies
 }
 
 /** Describes the changes that a copy of that age lacks. An offline board is assumed to have made no more changes. */
-export function lostChangesText({ offlineMs }: ClaimOverview, ageMs: number): string {
+export function describeLostChanges({ offlineMs }: ClaimOverview, ageMs: number): string {
   if (!offlineMs) return `the changes of the last ${shortDuration(ageMs)}`;
   return `the changes of the ${shortDuration(Math.max(1_000, ageMs - offlineMs))} before it went offline`;
 }
 
-function boardText({ node = "-", offlineMs, isMissing }: ClaimOverview): string {
+function describeBoard({ node = "-", offlineMs, isMissing }: ClaimOverview): string {
   if (offlineMs !== undefined) return `${node} (offline)`;
   return isMissing ? `${node} (data missing)` : node;
 }
 
-function copiesText({ copies }: ClaimOverview): string {
+function describeCopies({ copies }: ClaimOverview): string {
   const texts = copies.map(({ node, state, ageMs, isOnline, damage }) => {
     const age = ageMs === undefined ? [] : [`${shortDuration(ageMs)} old`];
     const notes = [
@@ -85,10 +88,11 @@ function copiesText({ copies }: ClaimOverview): string {
   return texts.join(", ") || "none";
 }
 
-function lossText(claim: ClaimOverview): string {
+function describeDataLoss(claim: ClaimOverview): string {
   const [newest] = completeCopies(claim);
   if (newest === undefined)
-    return claim.backupAgeMs === undefined ? "everything" : lostChangesText(claim, claim.backupAgeMs);
-  const changes = newest.ageMs === undefined ? "the changes since its last copy" : lostChangesText(claim, newest.ageMs);
+    return claim.backupAgeMs === undefined ? "everything" : describeLostChanges(claim, claim.backupAgeMs);
+  const changes =
+    newest.ageMs === undefined ? "the changes since its last copy" : describeLostChanges(claim, newest.ageMs);
   return newest.damage === undefined ? changes : `${changes}, and the damaged files`;
 }

@@ -21,20 +21,25 @@ export interface PlacedClaim extends BoundClaim {
   readonly board: string;
 }
 
-/** Only claims whose volumes Bramble has created. */
-export async function siblingsOf(session: ObjectSession, { metadata }: PersistentVolumeClaim): Promise<PlacedClaim[]> {
+/** Returns the other claims of the same pods, but only those whose volumes Bramble has created. */
+export async function findSiblingClaims(
+  session: ObjectSession,
+  { metadata }: PersistentVolumeClaim,
+): Promise<PlacedClaim[]> {
   const { name, namespace = "default" } = metadata;
   const client = new ApiClient(session.api);
   const pods = (await client.list(podResource, { namespace })).items.filter((pod) => !isPodFinished(pod));
   const claims = (await client.list(persistentVolumeClaimResource, { namespace })).items;
   const volumes = (await client.list(persistentVolumeResource)).items;
-  const placed = (wanted: string) => {
+  const findPlacedClaim = (wanted: string) => {
     const claim = claims.find((one) => one.metadata.name === wanted);
     const volume = volumeOfClaim(claim, (named) => volumes.find((one) => one.metadata.name === named));
     const board = volume?.metadata.labels?.[boardLabel];
     return claim && volume && board !== undefined ? { claim, volume, board } : undefined;
   };
-  return siblingNames({ namespace, name }, pods, (other) => placed(other)?.volume).flatMap((one) => placed(one) ?? []);
+  return siblingNames({ namespace, name }, pods, (other) => findPlacedClaim(other)?.volume).flatMap(
+    (one) => findPlacedClaim(one) ?? [],
+  );
 }
 
 /** The warning for a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
@@ -43,14 +48,14 @@ export async function splitGroupWarning(
   claim: PersistentVolumeClaim,
   board: string,
 ): Promise<string | undefined> {
-  const siblings = await siblingsOf(session, claim);
+  const siblings = await findSiblingClaims(session, claim);
   const other = siblings.find((sibling) => sibling.board !== board)?.board;
   if (other === undefined) return undefined;
-  const names = namesOf(siblings.filter((sibling) => sibling.board === other));
+  const names = joinClaimNames(siblings.filter((sibling) => sibling.board === other));
   const move = `bramble volume move ${claim.metadata.name} -n ${claim.metadata.namespace} --to ${other}`;
   return `Warning: its pods wait, because they also need ${names} on ${other}: restore that data on ${board} too, or run \`${move}\`\n`;
 }
 
-export function namesOf(claims: readonly BoundClaim[]): string {
+export function joinClaimNames(claims: readonly BoundClaim[]): string {
   return claims.map(({ claim }) => claim.metadata.name).join(", ");
 }

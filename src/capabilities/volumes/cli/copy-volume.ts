@@ -20,7 +20,7 @@ import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
 import { retryUntilReady } from "./volume-requests.ts";
-import { withoutPods, withoutPodsOfAll } from "./without-pods.ts";
+import { withPodsOfClaimsStopped, withPodsStopped } from "./without-pods.ts";
 
 /** Transfers an archive, and prints the progress. */
 export type TransferArchive = (request: ArchiveRequest, signal: AbortSignal) => Promise<readonly string[]>;
@@ -40,32 +40,32 @@ export async function moveAsArchives(
   const { from, to } = move;
   const claims = bound.map(({ claim }) => claim);
   const volumes = bound.map(({ volume }) => volume);
-  await withoutPodsOfAll(session, claims, { why: movingTo(to), board: to }, move, async (signal) => {
+  await withPodsOfClaimsStopped(session, claims, { why: movingTo(to), board: to }, move, async (signal) => {
     const arrived: string[] = [];
     try {
       for (const { metadata } of volumes) {
         await transfer({ volume: metadata.name, from, to }, signal);
         arrived.push(metadata.name);
       }
-      for (const claim of claims) await requireHeld(session, claim);
+      for (const claim of claims) await requireClaimStillHeld(session, claim);
     } catch (thrown) {
       for (const name of arrived) await removeOldDirectory(session, name, to, transfer);
       throw thrown;
     }
-    await assignAll(session, volumes, move);
+    await assignAllVolumes(session, volumes, move);
   });
   for (const { metadata } of volumes) await removeOldDirectory(session, metadata.name, from, transfer);
 }
 
-/** After a failure, the volumes that have changed their board go back. */
-async function assignAll(
+/** Assigns all volumes to the new board. After a failure, those already assigned go back. */
+async function assignAllVolumes(
   session: ObjectSession,
   volumes: readonly PersistentVolume[],
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   for (const [index, volume] of volumes.entries()) {
-    await insist(session, () => assign(session, volume, to)).catch(async (thrown: unknown) => {
-      for (const moved of volumes.slice(0, index)) await insist(session, () => assign(session, moved, from));
+    await insist(session, () => assignVolume(session, volume, to)).catch(async (thrown: unknown) => {
+      for (const moved of volumes.slice(0, index)) await insist(session, () => assignVolume(session, moved, from));
       throw thrown;
     });
   }
@@ -78,13 +78,13 @@ export async function saveVolume(
   flags: VolumeFlags & { readonly live: boolean; readonly partial: boolean },
   transfer: TransferArchive,
 ): Promise<void> {
-  const claim = await claimCalled(session, claimName);
-  const { volume, board: from } = await volumeOf(session, claim);
+  const claim = await readClaim(session, claimName);
+  const { volume, board: from } = await readVolumeAndBoard(session, claim);
   await requireReady(session, from);
   const request = { volume: volume.metadata.name, from, file, partial: flags.partial || flags.live, live: flags.live };
   const problems = flags.live
     ? await session.io.interruptible((signal) => transfer(request, signal))
-    : await withoutPods(session, claim, { why: `saving to a file` }, flags, (signal) => transfer(request, signal));
+    : await withPodsStopped(session, claim, { why: `saving to a file` }, flags, (signal) => transfer(request, signal));
   for (const problem of problems) session.io.err(`Warning: not saved completely: ${problem}\n`);
   session.io.out(`${file} holds the volume of ${claimName}. Keep ${file}.sha256 with it.\n`);
 }
@@ -96,22 +96,22 @@ export async function restoreVolume(
   flags: VolumeFlags & { readonly to?: string },
   transfer: TransferArchive,
 ): Promise<void> {
-  let claim = await claimCalled(session, claimName);
+  let claim = await readClaim(session, claimName);
   if (claim.spec.volumeName === undefined) {
     if (flags.to === undefined) {
       throw new UsageError(`${claimName} has no volume yet: name the board that gets it, with --to`);
     }
     await requireReady(session, flags.to);
-    claim = await bindTo(session, claim, flags.to);
+    claim = await bindClaimOnBoard(session, claim, flags.to);
   }
-  const { volume, board: from } = await volumeOf(session, claim);
+  const { volume, board: from } = await readVolumeAndBoard(session, claim);
   requireReadablePlan(volume);
   const to = flags.to ?? from;
   await requireReady(session, to);
   const { name } = volume.metadata;
-  await withoutPods(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
+  await withPodsStopped(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
     await transfer({ volume: name, to, file }, signal);
-    if (to !== from) await insist(session, () => assign(session, volume, to));
+    if (to !== from) await insist(session, () => assignVolume(session, volume, to));
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   if (to === from) return;
@@ -121,7 +121,7 @@ export async function restoreVolume(
     session.io.out(`If ${from} returns, it puts its data aside in a claim of its own. That may have newer changes.\n`);
 }
 
-export function claimCalled(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
+export function readClaim(session: ObjectSession, name: string): Promise<PersistentVolumeClaim> {
   return read(session, persistentVolumeClaimResource, name, session.namespace ?? "default");
 }
 
@@ -136,7 +136,7 @@ export async function readVolumeOf(session: ObjectSession, claim: PersistentVolu
   return volume;
 }
 
-export async function volumeOf(
+export async function readVolumeAndBoard(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
 ): Promise<{ volume: PersistentVolume; board: string }> {
@@ -149,7 +149,7 @@ export async function volumeOf(
 }
 
 /** Throws `UsageError` if another command has released the claim during the transfer. */
-async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
+async function requireClaimStillHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
   const { metadata } = await insist(session, () => read(session, persistentVolumeClaimResource, name, namespace));
   if (metadata.annotations?.[copyingAnnotation] !== undefined) return;
@@ -160,7 +160,7 @@ async function requireHeld(session: ObjectSession, claim: PersistentVolumeClaim)
  * One write decides where the volume is. If the present board is offline, the volume gets a plan, which makes that
  * board put its directory aside when it returns.
  */
-export async function assign(
+export async function assignVolume(
   session: ObjectSession,
   { metadata }: PersistentVolume,
   board: string,
@@ -181,7 +181,7 @@ export async function assign(
 }
 
 /** Gives the claim a volume on that board, without a pod. */
-async function bindTo(
+async function bindClaimOnBoard(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   board: string,
@@ -190,12 +190,12 @@ async function bindTo(
   const { name } = claim.metadata;
   const timeoutError = () => new UsageError(`${name} gets no volume: see \`bramble describe pvc ${name}\``);
   return poll(session.io, { everyMs: askEveryMs, timeoutMs: bindingMsMax, timeoutError }, async () => {
-    const now = await claimCalled(session, name);
+    const now = await readClaim(session, name);
     return now.status.phase === "Bound" && now;
   });
 }
 
-/** The move is complete without this, so a failure is only a warning. */
+/** Moves the old directory to the trash. The move is complete without this, so a failure is only a warning. */
 export async function removeOldDirectory(
   session: ObjectSession,
   volume: string,

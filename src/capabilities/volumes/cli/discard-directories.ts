@@ -1,4 +1,7 @@
-/** `bramble volume trash empty` and `bramble volume discard`: asks the boards by an annotation of their Nodes, and waits. */
+/**
+ * `bramble volume trash empty` and `bramble volume discard`: asks the boards by an annotation of their Nodes, and
+ * waits.
+ */
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
@@ -32,26 +35,26 @@ export async function emptyTrash(session: ObjectSession, ids: readonly string[],
   io.out(trashTable(chosen, io.nowMs()));
   if (!flags.yes && (await io.ask?.("Remove this data for good?")) !== true)
     throw new UsageError("nothing was removed: confirm with --yes");
-  await discard(session, chosen);
+  await discardDirectories(session, chosen);
   io.out(`Removed ${chosen.length} ${chosen.length === 1 ? "directory" : "directories"} from the trash.\n`);
 }
 
 export async function discardStray(session: ObjectSession, id: string): Promise<void> {
   const stray = findStray(await readStrays(session), id);
-  await discard(session, [stray]);
+  await discardDirectories(session, [stray]);
   session.io.out(`The directory is in the trash of ${stray.board} now.\n`);
 }
 
 /** Throws `UsageError` for boards that are offline, after the others are done. */
-async function discard(session: ObjectSession, directories: readonly OnBoard[]): Promise<void> {
+async function discardDirectories(session: ObjectSession, directories: readonly OnBoard[]): Promise<void> {
   const online = directories.filter(({ isOnline }) => isOnline);
   await session.io.interruptible(async (signal) => {
     for (const [board, own] of Map.groupBy(online, (directory) => directory.board)) {
       const ids = own.map(({ id }) => id);
       try {
-        await untilDiscarded(session, board, ids, signal);
+        await waitUntilDiscarded(session, board, ids, signal);
       } finally {
-        await order(session, board, null);
+        await setDiscardAnnotation(session, board, null);
       }
     }
   });
@@ -60,7 +63,7 @@ async function discard(session: ObjectSession, directories: readonly OnBoard[]):
     throw new UsageError(`nothing was changed on ${[...offline].join(", ")}: run this again when it is online`);
 }
 
-async function untilDiscarded(
+async function waitUntilDiscarded(
   session: ObjectSession,
   board: string,
   ids: readonly string[],
@@ -74,12 +77,12 @@ async function untilDiscarded(
     // Another command may have removed this order together with its own, or was killed and left its own behind.
     const ordered = node.metadata.annotations?.[discardAnnotation]?.split(",") ?? [];
     const unordered = ids.filter((id) => !ordered.includes(id));
-    if (unordered.length > 0) await order(session, board, [...ordered, ...unordered].join(","));
+    if (unordered.length > 0) await setDiscardAnnotation(session, board, [...ordered, ...unordered].join(","));
     return false;
   });
 }
 
-function order(session: ObjectSession, board: string, ids: string | null): Promise<void> {
+function setDiscardAnnotation(session: ObjectSession, board: string, ids: string | null): Promise<void> {
   const body = { metadata: { annotations: { [discardAnnotation]: ids } } };
   return insist(session, () => patch(session, nodeResource, { name: board }, body));
 }

@@ -12,9 +12,9 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { byteText } from "../../../lib/byte-text.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { straysOf } from "../contract/stray-directories.ts";
+import { findStrayDirectories } from "../contract/stray-directories.ts";
 import {
-  isSpare,
+  isRedundantData,
   type LooseDirectory,
   type Trashed,
   trashReasonText,
@@ -36,7 +36,7 @@ export async function readTrash(session: ObjectSession): Promise<OnBoard<Trashed
 
 export async function readStrays(session: ObjectSession): Promise<OnBoard[]> {
   const volumes = await list(session, persistentVolumeResource);
-  return readFromBoards(session, (report) => straysOf(report, volumes));
+  return readFromBoards(session, (report) => findStrayDirectories(report, volumes));
 }
 
 async function readFromBoards<T extends LooseDirectory>(
@@ -56,8 +56,8 @@ async function readFromBoards<T extends LooseDirectory>(
   });
 }
 
-/** A claim that was just deleted reaches the trash once its volume is gone. An offline board keeps the volume. */
-export async function untilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
+/** Waits until the volume of a just-deleted claim is gone, and so in the trash. An offline board keeps the volume. */
+export async function waitUntilTrashed(session: ObjectSession, claim: string, namespace: string): Promise<void> {
   const claims = await list(session, persistentVolumeClaimResource, { fieldSelector: `metadata.name=${claim}` });
   const isLeaving = ({ metadata, spec }: PersistentVolume) =>
     spec.claimRef?.name === claim &&
@@ -77,7 +77,7 @@ export async function untilTrashed(session: ObjectSession, claim: string, namesp
   await session.io.pause(2 * askEveryMs);
 }
 
-/** For a claim that is not in the trash. Throws `UsageError` if the fleet still has its volume. */
+/** Throws `UsageError` if the fleet still has the volume of a claim that was not found in the trash. */
 async function requireNoVolume(session: ObjectSession, claim: string, namespace: string): Promise<void> {
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name: claim });
   if (present?.metadata.deletionTimestamp !== undefined)
@@ -105,7 +105,8 @@ export async function findInTrash(session: ObjectSession, name: string, namespac
   if (byId !== undefined) return byId;
   const named = trash.filter(({ origin }) => origin?.claim === name && origin.namespace === namespace);
   if (named.length === 0) await requireNoVolume(session, name, namespace);
-  const rankOf = (entry: Trashed) => (isSpare(entry) || entry.reason === "reassigned" ? 2 : entry.isCopy ? 1 : 0);
+  const rankOf = (entry: Trashed) =>
+    isRedundantData(entry) || entry.reason === "reassigned" ? 2 : entry.isCopy ? 1 : 0;
   const bestRank = Math.min(...named.map(rankOf));
   const [best, ...equals] = named.filter((entry) => rankOf(entry) === bestRank);
   if (best === undefined)
@@ -137,17 +138,17 @@ export function trashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): s
   const rows = trash.map((entry) => {
     const { timeMs, keepMs } = entry;
     const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
-    return [...cellsOf(entry), age, shortDuration(keepMs), trashReasonText(entry)];
+    return [...directoryTableCells(entry), age, shortDuration(keepMs), trashReasonText(entry)];
   });
   return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
 }
 
 export function straysTable(strays: readonly OnBoard[]): string {
   const pathOf = ({ disk, name }: LooseDirectory) => oneLine(disk === undefined ? name : `${disk}/${name}`, 400);
-  return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...cellsOf(stray), pathOf(stray)])]);
+  return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...directoryTableCells(stray), pathOf(stray)])]);
 }
 
-function cellsOf({ id, name, origin, isCopy, board, isOnline, bytes }: OnBoard): string[] {
+function directoryTableCells({ id, name, origin, isCopy, board, isOnline, bytes }: OnBoard): string[] {
   const cells = [
     id,
     origin?.namespace ?? "-",

@@ -14,12 +14,12 @@ import { untilAborted } from "../../../lib/until-aborted.ts";
 import { requireMovable, type VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
-import { forMove, isBeforeVerifiedCopies, isVerified } from "../contract/copy-verification.ts";
+import { forMove, isTooOldToVerifyCopies, isVerified } from "../contract/copy-verification.ts";
 import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volume-names.ts";
-import { type BoundClaim, namesOf, siblingsOf } from "./claim-siblings.ts";
-import { claimCalled, moveAsArchives, type TransferArchive, volumeOf } from "./copy-volume.ts";
-import { reportOn, request } from "./volume-requests.ts";
-import { podsOf, release, withoutPodsOfAll } from "./without-pods.ts";
+import { type BoundClaim, findSiblingClaims, joinClaimNames } from "./claim-siblings.ts";
+import { moveAsArchives, readClaim, readVolumeAndBoard, type TransferArchive } from "./copy-volume.ts";
+import { annotateVolume, readCopyReport } from "./volume-requests.ts";
+import { listPodsUsingClaims, releaseClaim, withPodsOfClaimsStopped } from "./without-pods.ts";
 
 export interface Move extends VolumeFlags {
   readonly from: string;
@@ -45,26 +45,26 @@ export async function moveVolume(
   flags: Omit<Move, "from">,
   transfer: TransferArchive,
 ): Promise<void> {
-  const claim = await claimCalled(session, name);
+  const claim = await readClaim(session, name);
   const { to } = flags;
   await requireReady(session, to);
-  const own = { claim, ...(await volumeOf(session, claim)) };
-  const group = [own, ...(await siblingsOf(session, claim))];
+  const own = { claim, ...(await readVolumeAndBoard(session, claim)) };
+  const group = [own, ...(await findSiblingClaims(session, claim))];
   for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
     // An earlier command was killed after the volume had moved.
-    if (arrived.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await release(session, arrived);
+    if (arrived.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await releaseClaim(session, arrived);
   }
   if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
   else await requireReady(session, own.board);
   const online = (await list(session, nodeResource)).filter(isNodeReady).map(({ metadata }) => metadata.name);
   const moving = group.filter(({ board }) => board !== to && (board === own.board || online.includes(board)));
   const others = moving.filter((one) => one !== own);
-  if (others.length > 0) session.io.err(`also moving ${namesOf(others)}, which the same pods use\n`);
+  if (others.length > 0) session.io.err(`also moving ${joinClaimNames(others)}, which the same pods use\n`);
   for (const [from, claims] of Map.groupBy(moving, ({ board }) => board))
     await moveClaims(session, claims, { ...flags, from }, transfer);
 }
 
-/** For claims of the same pods. If anything goes wrong, all stay where they are, and the pods start again. */
+/** Moves claims that the same pods use. If anything goes wrong, all stay where they are, and the pods start again. */
 export function moveClaims(
   session: ObjectSession,
   claims: readonly BoundClaim[],
@@ -75,11 +75,11 @@ export function moveClaims(
   return session.io.interruptible(async (signal) => {
     const held = claims.map(({ claim }) => claim);
     for (const { volume } of claims) requireReadablePlan(volume);
-    for (const pod of await podsOf(session, ...held)) requireMovable(pod, reason, move);
+    for (const pod of await listPodsUsingClaims(session, ...held)) requireMovable(pod, reason, move);
     let isAsked = move.archive !== true;
-    const withdraw = async () => {
+    const withdrawMoveRequests = async () => {
       for (const { volume } of isAsked ? claims : [])
-        await request(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
+        await annotateVolume(session, volume, { [moveToAnnotation]: null, [moveWithAnnotation]: null });
       isAsked = false;
     };
     // Withdraws the requests before releasing the claims, so that no late step of the leader affects a running pod.
@@ -87,22 +87,23 @@ export function moveClaims(
       try {
         await awaitLastPass(session, claims, move, signal);
       } finally {
-        await withdraw();
+        await withdrawMoveRequests();
       }
     };
     try {
       // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
       for (const claim of move.archive ? [] : held)
-        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo(""))) await release(session, claim);
+        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo("")))
+          await releaseClaim(session, claim);
       const isAhead = move.archive !== true && (await copyBeforeStop(session, claims, move, signal));
-      if (!isAhead) await withdraw();
+      if (!isAhead) await withdrawMoveRequests();
       for (const each of isAhead ? [] : claims) await requireNoBetterCopy(session, each);
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
-      if (isAhead) await withoutPodsOfAll(session, held, reason, move, lastPass);
+      if (isAhead) await withPodsOfClaimsStopped(session, held, reason, move, lastPass);
       else await moveAsArchives(session, claims, move, transfer);
     } finally {
-      await withdraw();
-      if (signal.aborted) await printHandover(session, claims, move);
+      await withdrawMoveRequests();
+      if (signal.aborted) await warnIfAlreadyMoved(session, claims, move);
     }
     for (const { metadata } of held)
       session.io.out(`The volume of ${metadata.name} has moved from ${move.from} to ${move.to}.\n`);
@@ -110,7 +111,7 @@ export function moveClaims(
 }
 
 /** The leader completes a move whose last pass has ended, even if the command is killed. */
-async function printHandover(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
+async function warnIfAlreadyMoved(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
   for (const { claim, volume } of claims) {
     const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
     if (copyPlanOf(present)?.source === to)
@@ -123,7 +124,7 @@ async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: Bo
   const { name, namespace } = claim.metadata;
   const plan = copyPlanOf(volume);
   for (const keeper of plan?.keepers ?? []) {
-    const copy = (await reportOn(session, keeper, volume))?.copy;
+    const copy = (await readCopyReport(session, keeper, volume))?.copy;
     if (copy?.sourceDamage === undefined || copy.epoch !== plan?.epoch) continue;
     throw new UsageError(
       `the volume of ${name} is damaged (${copy.sourceDamage}), and its copy on ${keeper} is not. Move it there first, without --archive: bramble volume move ${name} -n ${namespace} --to ${keeper}`,
@@ -142,14 +143,14 @@ async function copyBeforeStop(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { io } = session;
-  if (isBeforeVerifiedCopies(await read(session, nodeResource, move.to))) {
+  if (isTooOldToVerifyCopies(await read(session, nodeResource, move.to))) {
     io.err(`${move.to} has an earlier release, which cannot verify a copy: the pods stop for the whole copy\n`);
     return false;
   }
   for (const each of claims) await endEarlierMove(session, each, move, signal);
   const moveWith = claims.length > 1 ? claims.map(({ claim }) => claim.metadata.name).join() : null;
   for (const { claim, volume } of claims) {
-    await request(session, volume, { [moveToAnnotation]: move.to, [moveWithAnnotation]: moveWith });
+    await annotateVolume(session, volume, { [moveToAnnotation]: move.to, [moveWithAnnotation]: moveWith });
     io.err(`copying ${claim.metadata.name} to ${move.to} and verifying it, while its pods run\n`);
   }
   const dueMs = io.nowMs() + answerMsMax;
@@ -178,9 +179,9 @@ async function endEarlierMove(
   { to }: Move,
   signal: AbortSignal,
 ): Promise<void> {
-  const isLeft = async () => (await reportOn(session, to, volume))?.copy?.verified?.includes(forMove) === true;
+  const isLeft = async () => (await readCopyReport(session, to, volume))?.copy?.verified?.includes(forMove) === true;
   if (!(await isLeft())) return;
-  await request(session, volume, { [moveToAnnotation]: null });
+  await annotateVolume(session, volume, { [moveToAnnotation]: null });
   const polling = { everyMs: askEveryMs, timeoutMs: answerMsMax, signal };
   await poll(session.io, polling, async (isLate) => isLate() || !(await isLeft()));
 }
@@ -200,7 +201,7 @@ async function awaitLastPass(
   });
 }
 
-type MoveState = Awaited<ReturnType<typeof readMove>>;
+type MoveState = Awaited<ReturnType<typeof readMoveState>>;
 
 /** Polls until `judge` returns an answer, or one of the claims cannot move. */
 async function watchMove<T extends string | true>(
@@ -220,7 +221,7 @@ async function watchMove<T extends string | true>(
     return isLasting ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk` : undefined;
   };
   return poll(io, { everyMs: askEveryMs, signal }, async () => {
-    const states = await insist(session, () => Promise.all(claims.map((each) => readMove(session, each, move))));
+    const states = await insist(session, () => Promise.all(claims.map((each) => readMoveState(session, each, move))));
     const answer = judge(states);
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
@@ -238,7 +239,7 @@ async function watchMove<T extends string | true>(
   });
 }
 
-async function readMove(session: ObjectSession, bound: BoundClaim, { from, to }: Move) {
+async function readMoveState(session: ObjectSession, bound: BoundClaim, { from, to }: Move) {
   const { name } = bound.volume.metadata;
   const volume = await read(session, persistentVolumeResource, name);
   const nodes = [await read(session, nodeResource, from), await read(session, nodeResource, to)];

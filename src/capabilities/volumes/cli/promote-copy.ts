@@ -18,14 +18,14 @@ import {
   hasUnreadableReport,
   unreadableReportText,
 } from "../contract/copy-report.ts";
-import { asideClaimsOf, remedyWithoutCopy } from "../contract/lost-data.ts";
-import { canRun, ranked } from "../contract/suited-boards.ts";
+import { findAsideClaims, remedyWithoutCopy } from "../contract/lost-data.ts";
+import { canRunPodsOn, sortByPenalties } from "../contract/suited-boards.ts";
 import { promoteDamagedAnnotation, promoteToAnnotation } from "../contract/volume-names.ts";
-import { completeCopies, lostChangesText, readClaims } from "./claim-losses.ts";
-import { type BoundClaim, namesOf, type PlacedClaim, siblingsOf } from "./claim-siblings.ts";
-import { claimCalled, volumeOf } from "./copy-volume.ts";
-import { reportOn, request } from "./volume-requests.ts";
-import { podsOf } from "./without-pods.ts";
+import { completeCopies, describeLostChanges, readClaims } from "./claim-losses.ts";
+import { type BoundClaim, findSiblingClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
+import { readClaim, readVolumeAndBoard } from "./copy-volume.ts";
+import { annotateVolume, readCopyReport } from "./volume-requests.ts";
+import { listPodsUsingClaims } from "./without-pods.ts";
 
 export interface PromoteFlags {
   readonly to?: string;
@@ -49,56 +49,56 @@ interface Member extends PlacedClaim {
 
 export async function promoteCopy(session: ObjectSession, name: string, flags: PromoteFlags): Promise<void> {
   const { io } = session;
-  const claim = await claimCalled(session, name);
-  const { volume, board } = await volumeOf(session, claim);
+  const claim = await readClaim(session, name);
+  const { volume, board } = await readVolumeAndBoard(session, claim);
   requireNotHeld({ claim, volume });
   const overview = await readClaims(session);
-  const own = await memberOf(session, { claim, volume, board }, overview);
-  const placed = (await siblingsOf(session, claim)).filter((sibling) => sibling.board === board);
-  const siblings = await Promise.all(placed.map((sibling) => memberOf(session, sibling, overview)));
+  const own = await readGroupMember(session, { claim, volume, board }, overview);
+  const placed = (await findSiblingClaims(session, claim)).filter((sibling) => sibling.board === board);
+  const siblings = await Promise.all(placed.map((sibling) => readGroupMember(session, sibling, overview)));
   const isLost = [own, ...siblings].some((member) => member.isLost);
   const hasArrived = !isLost && siblings.length > 0 && (copyPlanOf(volume)?.epoch ?? 1) > 1;
   const asksForNoOther = flags.to === undefined ? !flags.force || own.copies.length === 0 : flags.to === board;
   if (hasArrived && asksForNoOther)
     return io.out(
-      `The volume of ${name} is on ${board} already, together with ${namesOf(siblings)}. There is nothing to promote.\n`,
+      `The volume of ${name} is on ${board} already, together with ${joinClaimNames(siblings)}. There is nothing to promote.\n`,
     );
   const copy = chooseCopy(own, siblings, flags.to);
-  if (copy === undefined) throw new UsageError(await whyNoCopy(session, claim, volume, board, flags.to));
+  if (copy === undefined) throw new UsageError(await explainMissingCopy(session, claim, volume, board, flags.to));
   const to = copy.node;
   if (!isLost && !flags.force) {
     throw new UsageError(
       `${board} is online and has the data of ${name}: \`bramble volume move ${name} --to ${to}\` loses nothing. To go back to the copy nevertheless, use --force`,
     );
   }
-  const along = siblings.filter((sibling) => copyOn(sibling, to) !== undefined);
+  const along = siblings.filter((sibling) => findCopyOnBoard(sibling, to) !== undefined);
   const left = siblings.filter((sibling) => !along.includes(sibling));
   const members = [own, ...along];
   for (const member of members) requirePromotable(session, member, to, flags);
   await printSiblings(session, own, along, left, to);
-  io.out(consequencesText(own.known, copy, board, io.nowMs()));
-  await warnOfPods(session, members, to);
+  io.out(describePromotionLoss(own.known, copy, board, io.nowMs()));
+  await warnAboutPodsThatCannotStart(session, members, to);
   if (!flags.yes && (await io.ask?.(along.length === 0 ? "Promote the copy?" : "Promote the copies?")) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
   await io.interruptible((signal) => promoteAll(session, members, to, signal));
-  const volumes = along.length === 0 ? `The volume of ${name} is` : `The volumes of ${namesOf(members)} are`;
-  const pods = `${along.length === 0 ? "its" : "their"} pods ${left.length === 0 ? "start there" : `wait for ${namesOf(left)}`}`;
+  const volumes = along.length === 0 ? `The volume of ${name} is` : `The volumes of ${joinClaimNames(members)} are`;
+  const pods = `${along.length === 0 ? "its" : "their"} pods ${left.length === 0 ? "start there" : `wait for ${joinClaimNames(left)}`}`;
   io.out(`${volumes} on ${to} now, and ${pods}.\n`);
 }
 
-async function memberOf(
+async function readGroupMember(
   session: ObjectSession,
   placed: PlacedClaim,
   overview: readonly ClaimOverview[],
 ): Promise<Member> {
   const { name, namespace } = placed.claim.metadata;
   const known = overview.find((one) => one.namespace === namespace && one.name === name);
-  const isMissing = (await reportOn(session, placed.board, placed.volume))?.isMissing === true;
+  const isMissing = (await readCopyReport(session, placed.board, placed.volume))?.isMissing === true;
   const copies = known === undefined ? [] : completeCopies(known);
   return { ...placed, name, known, copies, isLost: known?.offlineMs !== undefined || isMissing };
 }
 
-function copyOn({ copies }: Member, board: string): Copy | undefined {
+function findCopyOnBoard({ copies }: Member, board: string): Copy | undefined {
   return copies.find(({ node }) => node === board);
 }
 
@@ -111,19 +111,19 @@ function requireNotHeld({ claim: { metadata }, volume }: BoundClaim): void {
 
 function requirePromotable({ io }: ObjectSession, member: Member, to: string, { force }: PromoteFlags): void {
   requireNotHeld(member);
-  const damage = copyOn(member, to)?.damage;
+  const damage = findCopyOnBoard(member, to)?.damage;
   if (damage === undefined) return;
-  if (!force) throw damagedCopy(member.name, to, damage);
+  if (!force) throw damagedCopyError(member.name, to, damage);
   io.err(`Warning: the copy of ${member.name} on ${to} is damaged: ${damage}\n`);
 }
 
 /** The newest copy on a board that has the most copies of the group. */
 function chooseCopy(own: Member, siblings: readonly Member[], to: string | undefined): Copy | undefined {
   const copies = own.copies.filter(({ node }) => (to ?? node) === node);
-  const [best] = ranked(copies, ({ node, isOnline, damage }) => [
+  const [best] = sortByPenalties(copies, ({ node, isOnline, damage }) => [
     !isOnline,
-    siblings.filter((sibling) => copyOn(sibling, node) === undefined).length,
-    damage !== undefined || siblings.some((sibling) => copyOn(sibling, node)?.damage !== undefined),
+    siblings.filter((sibling) => findCopyOnBoard(sibling, node) === undefined).length,
+    damage !== undefined || siblings.some((sibling) => findCopyOnBoard(sibling, node)?.damage !== undefined),
   ]);
   if (best === undefined || best.isOnline) return best;
   throw new UsageError(`the copy of ${own.name} is on ${best.node}, which is offline: start it, then run this again`);
@@ -143,7 +143,7 @@ async function printSiblings(
     const moment = areFromSameMoment(new Map(volumes.map((volume) => [volume, reports.get(volume)])))
       ? "The copies show one moment."
       : "The copies may be from different moments, so check that their data fits together.";
-    io.out(`${own.name} is promoted together with ${namesOf(along)}, which the same pods use. ${moment}\n`);
+    io.out(`${own.name} is promoted together with ${joinClaimNames(along)}, which the same pods use. ${moment}\n`);
   }
   for (const { name, claim, isLost } of left) {
     const command = isLost
@@ -155,24 +155,24 @@ async function printSiblings(
   }
 }
 
-/** A leader of release 0.6.0 needs a request for each volume. */
+/** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */
 async function promoteAll(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
   try {
     // Must precede the first request, which applies to the whole group.
     for (const member of members) {
-      const isDamaged = copyOn(member, to)?.damage !== undefined;
-      await request(session, member.volume, { [promoteDamagedAnnotation]: isDamaged ? to : null });
+      const isDamaged = findCopyOnBoard(member, to)?.damage !== undefined;
+      await annotateVolume(session, member.volume, { [promoteDamagedAnnotation]: isDamaged ? to : null });
     }
-    for (const { volume } of members) await request(session, volume, { [promoteToAnnotation]: to });
+    for (const { volume } of members) await annotateVolume(session, volume, { [promoteToAnnotation]: to });
     for (const member of members) await awaitPromotion(session, member, members, to, signal);
   } finally {
     // A request that is left behind would take effect at an unknown time.
     for (const { volume } of members)
-      await request(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
+      await annotateVolume(session, volume, { [promoteToAnnotation]: null, [promoteDamagedAnnotation]: null });
   }
 }
 
-async function whyNoCopy(
+async function explainMissingCopy(
   session: ObjectSession,
   { metadata: { name, namespace = "" } }: PersistentVolumeClaim,
   volume: PersistentVolume,
@@ -189,17 +189,17 @@ async function whyNoCopy(
   }
   const isOnline = (wanted: string) => nodes.some((node) => node.metadata.name === wanted && isNodeReady(node));
   if (to !== undefined) return `${to} has no complete copy of ${name}: see \`bramble volume status\``;
-  const asides = asideClaimsOf(volume, await list(session, persistentVolumeResource));
+  const asides = findAsideClaims(volume, await list(session, persistentVolumeResource));
   const aside = asides.find((one) => isOnline(one.board));
   return `${name} has no complete copy. ${remedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
 }
 
-function damagedCopy(name: string, board: string, damage: string): UsageError {
+function damagedCopyError(name: string, board: string, damage: string): UsageError {
   const remedy = "Use another copy or a backup, or take it as it is: run this again with --force";
   return new UsageError(`the copy of ${name} on ${board} is damaged (${damage}). ${remedy}`);
 }
 
-function consequencesText(
+function describePromotionLoss(
   claim: ClaimOverview | undefined,
   { node, ageMs }: Copy,
   board: string,
@@ -208,16 +208,20 @@ function consequencesText(
   const state =
     ageMs === undefined || claim === undefined
       ? `${node} has not told the age of its copy yet. All changes since that copy are lost.`
-      : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${lostChangesText(claim, ageMs)}.`;
+      : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${describeLostChanges(claim, ageMs)}.`;
   return `${state}\nIf ${board} still has its data, it puts that aside in a claim of its own. Nothing is merged or deleted.\n`;
 }
 
-async function warnOfPods(session: ObjectSession, members: readonly Member[], board: string): Promise<void> {
+async function warnAboutPodsThatCannotStart(
+  session: ObjectSession,
+  members: readonly Member[],
+  board: string,
+): Promise<void> {
   const node = await read(session, nodeResource, board);
-  for (const pod of await podsOf(session, ...members.map(({ claim }) => claim))) {
+  for (const pod of await listPodsUsingClaims(session, ...members.map(({ claim }) => claim))) {
     const warn = (text: string) => session.io.err(`Warning: pod ${pod.metadata.name} ${text}\n`);
     if (controllerOf(pod) === undefined) warn("is deleted, and has no controller that would start it again");
-    else if (!canRun([pod], node))
+    else if (!canRunPodsOn([pod], node))
       warn(`cannot run on ${board}: change the selectors or tolerations of its controller`);
   }
 }
@@ -240,8 +244,8 @@ async function awaitPromotion(
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;
     // The keeper checks its copy once more before it is promoted.
     for (const member of isRefused ? members : []) {
-      const damage = (await reportOn(session, to, member.volume))?.copy?.damage;
-      if (damage !== undefined) throw damagedCopy(member.name, to, damage);
+      const damage = (await readCopyReport(session, to, member.volume))?.copy?.damage;
+      if (damage !== undefined) throw damagedCopyError(member.name, to, damage);
     }
     if (isRefused) throw timeoutError();
     return false;

@@ -16,11 +16,11 @@ import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { list, read } from "../../../cli/objects/typed-requests.ts";
 import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
-import { canRun, isMetered, ranked, suitedBoards } from "../contract/suited-boards.ts";
-import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
+import { canRunPodsOn, isMetered, sortByPenalties, suitedBoards } from "../contract/suited-boards.ts";
+import { type BoundClaim, findSiblingClaims } from "./claim-siblings.ts";
 import type { TransferArchive } from "./copy-volume.ts";
 import { moveClaims } from "./move-claims.ts";
-import { podsOf } from "./without-pods.ts";
+import { listPodsUsingClaims } from "./without-pods.ts";
 
 interface Group {
   readonly claims: readonly BoundClaim[];
@@ -40,16 +40,16 @@ interface Departure {
   readonly deadlineMs?: number;
 }
 
-/** One group after the other, so that each application stops only for its own last pass. */
-async function takeClaimsAlong(
+/** Moves one group after the other, so that each application stops only for its own last pass. */
+async function moveClaimsOffBoard(
   session: ObjectSession,
   from: string,
   { stopPods, ...departure }: Departure,
   transfer: TransferArchive,
 ): Promise<readonly StayingClaims[]> {
   const staying: StayingClaims[] = [];
-  for (const group of await groupsOn(session, from)) {
-    const place = await chooseBoard(session, from, group);
+  for (const group of await listClaimGroupsOnBoard(session, from)) {
+    const place = await chooseTargetBoard(session, from, group);
     if (typeof place !== "string") {
       staying.push({ ...group, ...place });
       continue;
@@ -70,7 +70,12 @@ export async function drainClaims(
   { session, board, deadlineMs, evict, spare }: Drain,
   transfer: TransferArchive,
 ): Promise<void> {
-  for (const staying of await takeClaimsAlong(session, board, { force: true, deadlineMs, stopPods: evict }, transfer)) {
+  for (const staying of await moveClaimsOffBoard(
+    session,
+    board,
+    { force: true, deadlineMs, stopPods: evict },
+    transfer,
+  )) {
     if (staying.cause === "failed") spare(staying.pods, `${staying.why} (--leave-claims drains without moving claims)`);
     else
       session.io.err(
@@ -80,14 +85,14 @@ export async function drainClaims(
 }
 
 /** Runs before `bramble boards remove`. Throws `UsageError` if data would be lost with a connected board. */
-export async function rescueClaims(
+export async function moveClaimsBeforeRemoval(
   fleet: FleetConnection,
   board: string,
   io: CliContext,
   transfer: TransferArchive,
 ): Promise<void> {
   const session = await ObjectSession.open(fleet, { ...io, out: io.err }, {});
-  const staying = await takeClaimsAlong(session, board, { force: false }, transfer);
+  const staying = await moveClaimsOffBoard(session, board, { force: false }, transfer);
   const obstacles = staying.filter(({ cause }) => cause !== "offline").map((one) => `${claimNames(one)}: ${one.why}`);
   if (obstacles.length > 0) {
     const remedy = "Move them with `bramble volume move`, or give them up with --leave-claims";
@@ -106,7 +111,7 @@ function claimNames({ claims }: Group): string {
   return claims.map(({ claim: { metadata } }) => `${metadata.namespace}/${metadata.name}`).join(", ");
 }
 
-async function groupsOn(session: ObjectSession, board: string): Promise<readonly Group[]> {
+async function listClaimGroupsOnBoard(session: ObjectSession, board: string): Promise<readonly Group[]> {
   const query = { labelSelector: `${boardLabel}=${board}` };
   const volumes = await list(session, persistentVolumeResource, query).catch((thrown: unknown) => {
     if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
@@ -123,15 +128,17 @@ async function groupsOn(session: ObjectSession, board: string): Promise<readonly
     if (volumeOfClaim(claim, (named) => (named === volume.metadata.name ? volume : undefined)) === undefined) continue;
     // The claim of an ephemeral volume ends with its pod.
     if (claim.metadata.deletionTimestamp !== undefined || controllerOf(claim)?.kind === "Pod") continue;
-    const siblings = (await siblingsOf(session, claim)).filter((one) => one.board === board && !isTaken(one.volume));
+    const siblings = (await findSiblingClaims(session, claim)).filter(
+      (one) => one.board === board && !isTaken(one.volume),
+    );
     const claims = [{ claim, volume }, ...siblings.filter((one) => one.claim.metadata.deletionTimestamp === undefined)];
-    groups.push({ claims, pods: await podsOf(session, ...claims.map((one) => one.claim)) });
+    groups.push({ claims, pods: await listPodsUsingClaims(session, ...claims.map((one) => one.claim)) });
   }
   return groups;
 }
 
-/** A board that has copies already needs only their last changes. */
-async function chooseBoard(
+/** Prefers a board that already has copies, because it needs only the last changes. */
+async function chooseTargetBoard(
   session: ObjectSession,
   from: string,
   { claims, pods }: Group,
@@ -146,8 +153,8 @@ async function chooseBoard(
     return suitedBoards({ volume, storageClass, pods, nodes, volumes });
   });
   const suited = first.filter((node) => !isMetered(node) && others.every((boards) => boards.includes(node)));
-  const [best] = ranked(
-    suited.filter((node) => canRun(pods, node)),
+  const [best] = sortByPenalties(
+    suited.filter((node) => canRunPodsOn(pods, node)),
     ({ metadata }) => [-claims.filter(({ volume }) => copyPlanOf(volume)?.keepers.includes(metadata.name)).length],
   );
   if (best !== undefined) return best.metadata.name;

@@ -1,4 +1,7 @@
-/** Registers the commands of `bramble volume` for data that has lost its claim, and for claims that have lost their data. */
+/**
+ * Registers the commands of `bramble volume` for data that has lost its claim, and for claims that have lost their
+ * data.
+ */
 import type { Command } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
@@ -13,29 +16,31 @@ import {
   readTrash,
   straysTable,
   trashTable,
-  untilTrashed,
+  waitUntilTrashed,
 } from "./loose-directories.ts";
 import { forceText } from "./without-pods.ts";
 
 export function addTrashCommands(volume: Command, open: Open, transferFor: (flags: Flags) => TransferArchive): void {
   const trash = volume.command("trash").description("the data of deleted claims, which boards keep for a while");
-  onlyNamespace(trash.command("list").description("show the trash of all boards")).action(async (flags: Flags) => {
-    const session = await open(flags);
-    const entries = (await readTrash(session)).filter(
-      ({ origin }) => flags.namespace === undefined || origin?.namespace === flags.namespace,
-    );
-    session.io.out(entries.length === 0 ? "The trash is empty.\n" : trashTable(entries, session.io.nowMs()));
-  });
+  withNamespaceFilter(trash.command("list").description("show the trash of all boards")).action(
+    async (flags: Flags) => {
+      const session = await open(flags);
+      const entries = (await readTrash(session)).filter(
+        ({ origin }) => flags.namespace === undefined || origin?.namespace === flags.namespace,
+      );
+      session.io.out(entries.length === 0 ? "The trash is empty.\n" : trashTable(entries, session.io.nowMs()));
+    },
+  );
   claimCreationCommand(trash.command("restore").description("bring a deleted claim back, with its data"))
     .argument("<claim>", "its name, or an ID from the list")
     .action(async (name: string, flags: Flags & ClaimFlags) => {
       const session = await open(flags);
       const namespace = session.namespace ?? "default";
-      await untilTrashed(session, name, namespace);
+      await waitUntilTrashed(session, name, namespace);
       const entry = await findInTrash(session, name, namespace);
       await createClaimFromDirectory(session, entry, flags, transferFor(flags));
     });
-  onlyNamespace(trash.command("empty").description("remove data from the trash for good"))
+  withNamespaceFilter(trash.command("empty").description("remove data from the trash for good"))
     .argument("[ids...]", "IDs from the list; by default all")
     .option("--board <board>", "only that of this board")
     .option("--yes", "do not ask", false)
@@ -64,7 +69,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
     .action(async (claim: string, flags: Flags & StartEmptyFlags) => startEmpty(await open(flags), claim, flags));
 }
 
-function onlyNamespace(command: Command): Command {
+function withNamespaceFilter(command: Command): Command {
   return administratorOptions(command).option("-n, --namespace <namespace>", "only that of this namespace");
 }
 

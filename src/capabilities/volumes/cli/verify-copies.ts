@@ -8,11 +8,11 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
-import { isBeforeVerifiedCopies } from "../contract/copy-verification.ts";
+import { isTooOldToVerifyCopies } from "../contract/copy-verification.ts";
 import { verifyAnnotation } from "../contract/volume-names.ts";
-import { type BoundClaim, siblingsOf } from "./claim-siblings.ts";
-import { claimCalled, volumeOf } from "./copy-volume.ts";
-import { request } from "./volume-requests.ts";
+import { type BoundClaim, findSiblingClaims } from "./claim-siblings.ts";
+import { readClaim, readVolumeAndBoard } from "./copy-volume.ts";
+import { annotateVolume } from "./volume-requests.ts";
 
 interface Result {
   readonly isSound: boolean;
@@ -29,18 +29,18 @@ interface Question {
 
 export async function verifyCopies(session: ObjectSession, name: string): Promise<void> {
   const { io } = session;
-  const claim = await claimCalled(session, name);
-  const { volume, board } = await volumeOf(session, claim);
+  const claim = await readClaim(session, name);
+  const { volume, board } = await readVolumeAndBoard(session, claim);
   requireReadablePlan(volume);
   const keepers = copyPlanOf(volume)?.keepers ?? [];
   if (keepers.length === 0) throw new UsageError(`${name} has no copy: see \`bramble volume status\``);
   await requireReady(session, board);
-  const siblings = await siblingsOf(session, claim);
+  const siblings = await findSiblingClaims(session, claim);
   const question = { claim: `${name} -n ${claim.metadata.namespace}`, volume, siblings, id: String(io.nowMs()) };
   io.err(`comparing ${name} on ${board} with ${keepers.join(" and ")}, while its pods run\n`);
   let areSound = true;
   await io.interruptible(async (signal) => {
-    await request(session, volume, { [verifyAnnotation]: question.id });
+    await annotateVolume(session, volume, { [verifyAnnotation]: question.id });
     try {
       for (const keeper of keepers) {
         const { isSound, text } = await awaitResult(session, question, keeper, signal);
@@ -48,16 +48,17 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
         areSound &&= isSound;
       }
     } finally {
-      await withdraw(session, question);
+      await withdrawVerifyRequest(session, question);
     }
   });
   if (!areSound) throw new UsageError(`the check of ${name} has not passed: see above`);
 }
 
-/** Leaves the request alone if another command has replaced it. */
-async function withdraw(session: ObjectSession, { volume, id }: Question): Promise<void> {
+/** Does nothing if another command has replaced the request. */
+async function withdrawVerifyRequest(session: ObjectSession, { volume, id }: Question): Promise<void> {
   const { metadata } = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
-  if (metadata.annotations?.[verifyAnnotation] === id) await request(session, volume, { [verifyAnnotation]: null });
+  if (metadata.annotations?.[verifyAnnotation] === id)
+    await annotateVolume(session, volume, { [verifyAnnotation]: null });
 }
 
 async function awaitResult(
@@ -79,9 +80,12 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
     (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
   const source = await nodeNamed(plan?.source);
   const target = await nodeNamed(keeper);
-  const unchecked = (why: string) => ({ isSound: false, text: `The copy on ${keeper} was not checked: ${why}.` });
+  const notCheckedResult = (why: string) => ({
+    isSound: false,
+    text: `The copy on ${keeper} was not checked: ${why}.`,
+  });
   if (plan?.keepers.includes(keeper) !== true) return { isSound: true, text: `${keeper} no longer keeps a copy.` };
-  if (target === undefined || !isNodeReady(target)) return unchecked(`${keeper} is not connected`);
+  if (target === undefined || !isNodeReady(target)) return notCheckedResult(`${keeper} is not connected`);
   const { copy, problem } = copyReportsOf(target).get(name) ?? {};
   if (copy?.verified?.includes(question.id)) {
     if (copy.damage !== undefined)
@@ -93,25 +97,26 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
     const state = copy.repaired === undefined ? "is sound" : `was damaged, and is repaired: ${copy.repaired}`;
     return { isSound: true, text: `The copy on ${keeper} ${state}.` };
   }
-  if (isBeforeVerifiedCopies(target)) return unchecked(`upgrade ${keeper} to release 0.7.0 or later`);
-  if (source === undefined || !isNodeReady(source)) return unchecked(`${plan.source} is not connected`);
-  if (volume.metadata.annotations?.[verifyAnnotation] !== question.id) return unchecked("another check has begun");
-  if (plan.stage !== undefined) return unchecked("another command holds the claim; try again when it has ended");
+  if (isTooOldToVerifyCopies(target)) return notCheckedResult(`upgrade ${keeper} to release 0.7.0 or later`);
+  if (source === undefined || !isNodeReady(source)) return notCheckedResult(`${plan.source} is not connected`);
+  if (volume.metadata.annotations?.[verifyAnnotation] !== question.id)
+    return notCheckedResult("another check has begun");
+  if (plan.stage !== undefined) return notCheckedResult("another command holds the claim; try again when it has ended");
   const unreadable = [source, target].find((node) => hasUnreadableReport(node, name));
-  if (unreadable !== undefined) return unchecked(unreadableReportText(unreadable.metadata.name));
+  if (unreadable !== undefined) return notCheckedResult(unreadableReportText(unreadable.metadata.name));
   const sent = copyReportsOf(source).get(name);
-  if (sent?.isMissing) return unchecked(`${plan.source} no longer has the volume's directory`);
+  if (sent?.isMissing) return notCheckedResult(`${plan.source} no longer has the volume's directory`);
   const failure = sent?.failures?.find((one) => one.keeper === keeper)?.message ?? sent?.problem ?? problem;
-  if (failure !== undefined) return unchecked(failure);
+  if (failure !== undefined) return notCheckedResult(failure);
   for (const sibling of plan.group?.keepers.includes(keeper) ? question.siblings : []) {
-    const why = await whyGroupWaits(session, sibling, source, keeper);
-    if (why !== undefined) return unchecked(`it is copied together with ${sibling.claim.metadata.name}, ${why}`);
+    const why = await explainBlockedGroup(session, sibling, source, keeper);
+    if (why !== undefined) return notCheckedResult(`it is copied together with ${sibling.claim.metadata.name}, ${why}`);
   }
   return undefined;
 }
 
 /** The source starts no pass of a group while it cannot send one of its volumes. */
-async function whyGroupWaits(
+async function explainBlockedGroup(
   session: ObjectSession,
   sibling: BoundClaim,
   source: Node,

@@ -5,7 +5,7 @@ import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
-import { lossesTable, readOverview } from "./claim-losses.ts";
+import { formatDataLossTable, readOverview } from "./claim-losses.ts";
 import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
 import { type PromoteFlags, promoteCopy } from "./promote-copy.ts";
@@ -25,7 +25,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
       .command("status")
       .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
   ).action(async (flags: Flags) => {
-    io.out(lossesTable(await readOverview(await open(flags))) ?? "No claim has a volume on a board.\n");
+    io.out(formatDataLossTable(await readOverview(await open(flags))) ?? "No claim has a volume on a board.\n");
   });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
     .argument("<claim>")
@@ -52,7 +52,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     )
     .option("--force", forceText, false)
     .action(async (claim: string, flags: Flags & Pick<Move, "to" | "archive" | "force">) =>
-      moveVolume(await open(flags), claim, flags, archiveTransferWith(actions, flags, io)),
+      moveVolume(await open(flags), claim, flags, createArchiveTransfer(actions, flags, io)),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
     .argument("<claim>")
@@ -67,7 +67,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
         flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
       ) => {
         await actions.checkVolumeFile(file, "save");
-        await saveVolume(await open(flags), claim, file, flags, archiveTransferWith(actions, flags, io));
+        await saveVolume(await open(flags), claim, file, flags, createArchiveTransfer(actions, flags, io));
       },
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
@@ -77,12 +77,12 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     .option("--force", forceText, false)
     .action(async (claim: string, file: string, flags: Flags & { readonly to?: string; readonly force: boolean }) => {
       await actions.checkVolumeFile(file, "restore");
-      await restoreVolume(await open(flags), claim, file, flags, archiveTransferWith(actions, flags, io));
+      await restoreVolume(await open(flags), claim, file, flags, createArchiveTransfer(actions, flags, io));
     });
-  addTrashCommands(volume, open, (flags) => archiveTransferWith(actions, flags, io));
+  addTrashCommands(volume, open, (flags) => createArchiveTransfer(actions, flags, io));
 }
 
-export function archiveTransferWith(
+export function createArchiveTransfer(
   actions: VolumeActions,
   flags: AdministratorFiles,
   io: CliContext,

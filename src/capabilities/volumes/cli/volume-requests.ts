@@ -11,13 +11,13 @@ import { copyReportsOf } from "../contract/copy-report.ts";
 const timeoutMs = 60_000;
 
 /** A board's report on the volume's copies; undefined also for a board that was removed. */
-export async function reportOn(session: ObjectSession, board: string, { metadata }: PersistentVolume) {
+export async function readCopyReport(session: ObjectSession, board: string, { metadata }: PersistentVolume) {
   const node = (await list(session, nodeResource, { fieldSelector: `metadata.name=${board}` }))[0];
   return node && copyReportsOf(node).get(metadata.name);
 }
 
 /** Sets annotations of the volume that the leader acts on; `null` withdraws one. */
-export function request(
+export function annotateVolume(
   session: ObjectSession,
   { metadata }: { readonly metadata: { readonly name: string } },
   annotations: Readonly<Record<string, string | null>>,

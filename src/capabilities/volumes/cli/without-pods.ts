@@ -22,18 +22,18 @@ export const forceText = "also stop pods that no controller starts again, and po
  * Stops the pods that use the claim while `action` runs, also if it fails or is interrupted. Controllers start them
  * again afterwards.
  */
-export function withoutPods<T>(
+export function withPodsStopped<T>(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   reason: HoldReason,
   flags: VolumeFlags,
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  return withoutPodsOfAll(session, [claim], reason, flags, action);
+  return withPodsOfClaimsStopped(session, [claim], reason, flags, action);
 }
 
-/** Like `withoutPods`, for several claims of one namespace. Each pod is stopped once. */
-export async function withoutPodsOfAll<T>(
+/** Like `withPodsStopped`, for several claims of one namespace. Each pod is stopped once. */
+export async function withPodsOfClaimsStopped<T>(
   session: ObjectSession,
   claims: readonly PersistentVolumeClaim[],
   reason: HoldReason,
@@ -41,9 +41,9 @@ export async function withoutPodsOfAll<T>(
   action: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   return session.io.interruptible(async (signal) => {
-    const pods = await podsOf(session, ...claims);
+    const pods = await listPodsUsingClaims(session, ...claims);
     for (const pod of pods) requireMovable(pod, reason, flags);
-    const away = await Promise.all(pods.map((pod) => isOnAbsentBoard(session, pod, flags)));
+    const away = await Promise.all(pods.map((pod) => isOnOfflineBoard(session, pod, flags)));
     const held: PersistentVolumeClaim[] = [];
     try {
       for (const claim of claims) {
@@ -53,13 +53,13 @@ export async function withoutPodsOfAll<T>(
       await Promise.all(pods.map((pod, index) => stopPod(session, pod, away[index] === true, signal)));
       return await retryUntilReady(session, signal, () => action(signal));
     } finally {
-      if (reason.outlasts !== true) for (const claim of held) await release(session, claim);
+      if (reason.outlasts !== true) for (const claim of held) await releaseClaim(session, claim);
     }
   });
 }
 
 /** Lets pods use the claim again. */
-export async function release(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
+export async function releaseClaim(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
   await insist(session, () => annotate(session, claim, { [copyingAnnotation]: null })).catch((thrown: unknown) => {
     if (isNotFound(thrown)) return;
@@ -69,7 +69,7 @@ export async function release(session: ObjectSession, claim: PersistentVolumeCla
 }
 
 /** The pods that use any of the claims, which are of one namespace. */
-export async function podsOf(
+export async function listPodsUsingClaims(
   session: ObjectSession,
   ...claims: readonly PersistentVolumeClaim[]
 ): Promise<readonly Pod[]> {
@@ -82,7 +82,7 @@ export async function podsOf(
 }
 
 /** Throws `UsageError` for a pod on an offline board, unless the pod is to be stopped by force. */
-async function isOnAbsentBoard(
+async function isOnOfflineBoard(
   session: ObjectSession,
   { metadata: { name }, spec }: Pod,
   { force }: VolumeFlags,

@@ -17,7 +17,7 @@ export interface ClaimName {
  * caller decides whether finished ones count. A claim of an ephemeral volume ends with its pod, and stays alone.
  */
 export function claimGroupOf({ namespace, name }: ClaimName, pods: readonly Pod[]): readonly string[] {
-  const uses = pods.filter(({ metadata }) => metadata.namespace === namespace).map(lastingClaimsOf);
+  const uses = pods.filter(({ metadata }) => metadata.namespace === namespace).map(nonEphemeralClaimNames);
   const group = new Set([name]);
   // The loop also visits the names that it adds.
   for (const member of group) {
@@ -41,7 +41,9 @@ export function siblingNames(
   pods: readonly Pod[],
   volumeOf: (claim: string) => PersistentVolume | undefined,
 ): readonly string[] {
-  const used = new Set(pods.filter(({ metadata }) => metadata.namespace === claim.namespace).flatMap(lastingClaimsOf));
+  const used = new Set(
+    pods.filter(({ metadata }) => metadata.namespace === claim.namespace).flatMap(nonEphemeralClaimNames),
+  );
   if (used.has(claim.name)) return claimGroupOf(claim, pods).filter((name) => name !== claim.name);
   const planOf = (name: string) => {
     const volume = volumeOf(name);
@@ -51,6 +53,6 @@ export function siblingNames(
   return planOf(claim.name)?.group?.claims.filter((name) => !used.has(name) && agrees(name)) ?? [];
 }
 
-function lastingClaimsOf(pod: Pod): readonly string[] {
+function nonEphemeralClaimNames(pod: Pod): readonly string[] {
   return claimsOfPod(pod).flatMap(({ name, isEphemeral }) => (isEphemeral ? [] : [name]));
 }

@@ -25,21 +25,21 @@ interface HookedPod {
 
 /** Throws for an annotation that cannot be read. */
 export function copyHooksOf({ metadata: { annotations = {} }, spec }: HookedPod): CopyHooks {
-  const textOf = (key: string) => annotations[key]?.trim() || undefined;
-  const timeout = textOf(hookTimeoutAnnotation);
+  const readAnnotation = (key: string) => annotations[key]?.trim() || undefined;
+  const timeout = readAnnotation(hookTimeoutAnnotation);
   const timeoutMs = timeout === undefined ? defaultTimeoutMs : (durationMsOf(timeout) ?? 0);
   if (timeoutMs === 0 || timeoutMs > timeoutMsMax)
     throw new Error(`the annotation ${hookTimeoutAnnotation} must be a time from 1s to 10m, such as 30s`);
   return {
-    container: textOf(hookContainerAnnotation) ?? spec.containers[0]?.name ?? "",
-    before: commandOf(beforeCopyAnnotation, textOf(beforeCopyAnnotation)),
-    after: commandOf(afterCopyAnnotation, textOf(afterCopyAnnotation)),
+    container: readAnnotation(hookContainerAnnotation) ?? spec.containers[0]?.name ?? "",
+    before: parseHookCommand(beforeCopyAnnotation, readAnnotation(beforeCopyAnnotation)),
+    after: parseHookCommand(afterCopyAnnotation, readAnnotation(afterCopyAnnotation)),
     timeoutMs,
   };
 }
 
 /** A JSON list is a program with its arguments; any other text is for the container's shell. */
-function commandOf(key: string, text: string | undefined): readonly string[] | undefined {
+function parseHookCommand(key: string, text: string | undefined): readonly string[] | undefined {
   if (text === undefined) return undefined;
   if (!/^\[\s*"[^"]*"\s*[,\]]/.test(text)) return ["/bin/sh", "-c", text];
   try {

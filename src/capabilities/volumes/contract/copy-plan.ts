@@ -67,7 +67,7 @@ export type CopyPlan = Readonly<z.infer<typeof copyPlanSchema>>;
 export const copyPlanOrder = defineJsonAnnotation(copyPlanAnnotation, copyPlanSchema);
 const readPlan = memoize(copyPlanOrder.read);
 
-/** Undefined also for a plan that cannot be read: see `hasUnreadablePlan`. */
+/** Returns the plan; undefined if there is none, or if it cannot be read (see `hasUnreadablePlan`). */
 export function copyPlanOf(volume: PersistentVolume): CopyPlan | undefined {
   return readPlan(volume).value;
 }
@@ -102,8 +102,8 @@ export function asideName(name: string, { board, epoch }: Pick<FormerBoard, "boa
   return `${name}-aside-${board}-${epoch}`;
 }
 
-/** Why no container of this board may begin to use the volume now. */
-export function whyWithheld(volume: PersistentVolume, board: string | undefined): string | undefined {
+/** Returns why no container of this board may start to use the volume now; undefined if it may. */
+export function explainUnusableVolume(volume: PersistentVolume, board: string | undefined): string | undefined {
   const plan = copyPlanOf(volume);
   if (hasUnreadablePlan(volume)) return `cannot be used: ${unreadablePlanText(volume.metadata.name)}`;
   if (plan === undefined) return undefined;
@@ -113,7 +113,7 @@ export function whyWithheld(volume: PersistentVolume, board: string | undefined)
   return plan.takeover === undefined ? undefined : "is being made of its copy";
 }
 
-/** Before a command changes the volume's board or data. Throws `UsageError`. */
+/** Throws `UsageError` for an unreadable plan. Call this before changing the volume's board or data. */
 export function requireReadablePlan(volume: PersistentVolume): void {
   if (hasUnreadablePlan(volume)) throw new UsageError(unreadablePlanText(volume.metadata.name));
 }

@@ -1,4 +1,7 @@
-/** A board's report on its part in each volume's plan. It is an annotation of the Node, so it holds only slow-changing facts. */
+/**
+ * A board's report on its part in each volume's plan. It is an annotation of the Node, so it holds only slow-changing
+ * facts.
+ */
 
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
@@ -96,7 +99,7 @@ export function unreadableReportText(board: string): string {
   return `the annotation ${copyReportsAnnotation} of the Node ${board} is damaged or from a later release, so the volume and its copies stay as they are. Upgrade all boards to the same release, or run systemctl restart bramble on ${board}`;
 }
 
-/** `reports`: the reports of one keeper, by volume name. */
+/** Whether all copies show the same moment. `reports` are those of one keeper, by volume name. */
 export function areFromSameMoment(reports: ReadonlyMap<string, CopyReport | undefined>): boolean {
   const volumes = [...reports.keys()];
   return volumes.every((one) =>

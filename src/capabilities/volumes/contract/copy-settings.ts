@@ -36,11 +36,11 @@ interface Annotated {
 interface Setting<T> {
   readonly key: string;
   readonly rule: string;
-  /** Undefined for a text that breaks the rule. */
+  /** Parses the value. Returns undefined for a text that breaks the rule. */
   read(text: string): T | undefined;
 }
 
-function timeOf(text: string): number | undefined {
+function parseIntervalMs(text: string): number | undefined {
   const ms = durationMsOf(text) ?? 0;
   return ms >= 10_000 && ms <= 7 * 86_400_000 ? ms : undefined;
 }
@@ -53,12 +53,12 @@ const copies: Setting<number> = {
 const interval: Setting<number> = {
   key: intervalAnnotation,
   rule: "must be a time from 10s to 7d, such as 5m",
-  read: timeOf,
+  read: parseIntervalMs,
 };
 const promoteAfter: Setting<number> = {
   key: promoteAfterAnnotation,
   rule: 'must be a time from 10s to 7d, such as 2m, or "never"',
-  read: (text) => (text === "never" ? 0 : timeOf(text)),
+  read: (text) => (text === "never" ? 0 : parseIntervalMs(text)),
 };
 const boards: Setting<readonly string[]> = {
   key: copyBoardsAnnotation,
@@ -72,7 +72,7 @@ const mayBeEmpty: Setting<boolean> = {
 };
 
 /** An empty value counts as absent. */
-function textOf(object: Annotated | undefined, key: string): string | undefined {
+function readAnnotation(object: Annotated | undefined, key: string): string | undefined {
   return object?.metadata.annotations?.[key]?.trim().toLowerCase() || undefined;
 }
 
@@ -84,21 +84,22 @@ export const noCopies: CopySettings = {
   mayBeEmpty: false,
 };
 
-/** The claim's annotations take precedence. `unset` applies where neither has one. */
+/** Reads each setting from the claim's annotations, or else from those of the StorageClass, or else from `unset`. */
 export function copySettingsOf(claim: Annotated, storageClass: Annotated | undefined, unset = noCopies): CopySettings {
-  const of = <T>({ key, read }: Setting<T>) => read(textOf(claim, key) ?? textOf(storageClass, key) ?? "");
+  const readSetting = <T>({ key, read }: Setting<T>) =>
+    read(readAnnotation(claim, key) ?? readAnnotation(storageClass, key) ?? "");
   return {
-    copies: of(copies) ?? unset.copies,
-    intervalMs: of(interval) ?? unset.intervalMs,
-    promoteAfterMs: (of(promoteAfter) ?? unset.promoteAfterMs) || undefined,
-    boards: of(boards) ?? unset.boards,
-    mayBeEmpty: of(mayBeEmpty) ?? unset.mayBeEmpty,
+    copies: readSetting(copies) ?? unset.copies,
+    intervalMs: readSetting(interval) ?? unset.intervalMs,
+    promoteAfterMs: (readSetting(promoteAfter) ?? unset.promoteAfterMs) || undefined,
+    boards: readSetting(boards) ?? unset.boards,
+    mayBeEmpty: readSetting(mayBeEmpty) ?? unset.mayBeEmpty,
   };
 }
 
 export function validateCopySettings(object: Annotated): Cause[] {
   return [copies, interval, promoteAfter, boards, mayBeEmpty].flatMap(({ key, rule, read }) => {
-    const text = textOf(object, key);
+    const text = readAnnotation(object, key);
     if (text === undefined || read(text) !== undefined) return [];
     return [invalid(`metadata.annotations[${key}]`, text.slice(0, 100), rule)];
   });

@@ -24,6 +24,6 @@ export function isVerified(copy: KeptCopy | undefined, request: string): boolean
 }
 
 /** Whether the board is too old to check its copies of volumes. */
-export function isBeforeVerifiedCopies(node: Node): boolean {
+export function isTooOldToVerifyCopies(node: Node): boolean {
   return runsReleaseBefore(node, "0.7.0");
 }

@@ -20,14 +20,14 @@ interface Creator {
   create<T extends ApiObject>(resource: Resource<T>, object: T, signal: AbortSignal): Promise<T>;
 }
 
-/** Idempotent. Resolves with the location of the data, for messages. */
+/** Creates the volume and the claim unless they exist. Returns where the data is, for messages. */
 export async function keepAside(
   client: Creator,
   of: PersistentVolume,
   former: FormerBoard,
   signal: AbortSignal,
 ): Promise<string> {
-  const { volume, claim } = asideObjects(of, former);
+  const { volume, claim } = buildAsideVolumeAndClaim(of, former);
   await client.create(persistentVolumeResource, volume, signal).catch((error: unknown) => {
     if (!isAlreadyExists(error)) throw error;
   });
@@ -45,7 +45,7 @@ function isAlreadyExists(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "AlreadyExists";
 }
 
-function asideObjects(
+function buildAsideVolumeAndClaim(
   { metadata, spec }: PersistentVolume,
   former: FormerBoard,
 ): { readonly volume: PersistentVolume; readonly claim: PersistentVolumeClaim } {

@@ -9,8 +9,8 @@ export interface AsideClaim {
   readonly board: string;
 }
 
-/** Newest first. `volumes`: all volumes of the fleet. */
-export function asideClaimsOf(of: PersistentVolume, volumes: readonly PersistentVolume[]): readonly AsideClaim[] {
+/** Returns the claims with data put aside from the volume `of`, newest first. `volumes` are all of the fleet. */
+export function findAsideClaims(of: PersistentVolume, volumes: readonly PersistentVolume[]): readonly AsideClaim[] {
   const epochOf = ({ metadata }: PersistentVolume) => Number(metadata.name.split("-").at(-1));
   return volumes
     .filter(({ metadata }) => metadata.name.startsWith(`${of.metadata.name}-aside-`))
@@ -19,7 +19,7 @@ export function asideClaimsOf(of: PersistentVolume, volumes: readonly Persistent
     .map(({ metadata, spec }) => ({ name: spec.claimRef?.name ?? "", board: metadata.labels?.[boardLabel] ?? "" }));
 }
 
-/** `aside` is on a board that is online. `isBoardThere`: the volume's own board is online, too. */
+/** Returns advice for the user. `aside` must be on an online board; `isBoardThere`: the volume's board is online. */
 export function remedyWithoutCopy(claim: ClaimName, aside: AsideClaim | undefined, isBoardThere: boolean): string {
   const { name, namespace } = claim;
   const restore = `bramble backup restore claim ${name} -n ${namespace}${isBoardThere ? "" : " --to BOARD --force"}`;

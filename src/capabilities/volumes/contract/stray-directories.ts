@@ -4,7 +4,10 @@ import { boardLabel } from "../../../api/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
 
 /** A board sees a manually created volume only while one of its pods uses it, so it may report too many strays. */
-export function straysOf(report: VolumeReport | undefined, volumes: readonly PersistentVolume[]): LooseDirectory[] {
+export function findStrayDirectories(
+  report: VolumeReport | undefined,
+  volumes: readonly PersistentVolume[],
+): LooseDirectory[] {
   const isNamed = ({ name }: LooseDirectory) =>
     volumes.some(
       ({ metadata, spec }) =>

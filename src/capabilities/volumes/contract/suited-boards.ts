@@ -38,9 +38,9 @@ export function suitedBoards({ volume, storageClass, pods, nodes, volumes }: Des
     !isConditionTrue(node.status.conditions, "DiskPressure") &&
     diskBytes(node) >= neededBytes &&
     (storageClass === undefined || allowsNode(storageClass, node));
-  return ranked(nodes.filter(isSuited), (node) => [
+  return sortByPenalties(nodes.filter(isSuited), (node) => [
     isMetered(node),
-    !canRun(pods, node),
+    !canRunPodsOn(pods, node),
     leftBytes(node) < neededBytes,
     node.metadata.labels?.[siteLabel] !== source?.metadata.labels?.[siteLabel],
     node.status.nodeInfo.kubeletVersion !== source?.status.nodeInfo.kubeletVersion,
@@ -54,7 +54,7 @@ export function isMetered({ metadata }: Node): boolean {
 }
 
 /** Whether the pods' selectors and tolerations allow the board. Temporary taints, such as a cordon, are ignored. */
-export function canRun(pods: readonly Pod[], node: Node): boolean {
+export function canRunPodsOn(pods: readonly Pod[], node: Node): boolean {
   const taints = node.spec.taints?.filter(({ key }) => !key.startsWith("node.kubernetes.io/"));
   return pods.every(
     ({ spec }) =>
@@ -63,8 +63,11 @@ export function canRun(pods: readonly Pod[], node: Node): boolean {
   );
 }
 
-/** Sorts by the first flaw in which two items differ, the smaller one first. Equal items keep their order. */
-export function ranked<T>(items: readonly T[], flawsOf: (item: T) => readonly (boolean | number)[]): readonly T[] {
+/** Sorts by the first penalty in which two items differ, the smaller one first. Equal items keep their order. */
+export function sortByPenalties<T>(
+  items: readonly T[],
+  flawsOf: (item: T) => readonly (boolean | number)[],
+): readonly T[] {
   return items
     .map((item) => ({ item, flaws: flawsOf(item).map(Number) }))
     .sort((one, other) => one.flaws.reduce((order, flaw, at) => order || flaw - (other.flaws[at] ?? 0), 0))

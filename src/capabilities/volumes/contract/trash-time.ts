@@ -11,33 +11,33 @@ export const trashTimeAnnotation = "bramble.io/trash-time";
 
 export const defaultTrashMs = 7 * 86_400_000;
 
-/** Undefined if the object has no such annotation, or an empty one. */
-export function trashTimeOf({ metadata }: ApiObject): string | undefined {
+/** Returns the trash time as text; undefined if the annotation is absent or empty. */
+export function readTrashTimeAnnotation({ metadata }: ApiObject): string | undefined {
   return metadata.annotations?.[trashTimeAnnotation]?.trim().toLowerCase() || undefined;
 }
 
-export function trashMsOf(volume: ApiObject): number {
-  return msOf(trashTimeOf(volume) ?? "") ?? defaultTrashMs;
+export function trashRetentionMs(volume: ApiObject): number {
+  return parseTrashTimeMs(readTrashTimeAnnotation(volume) ?? "") ?? defaultTrashMs;
 }
 
 export function validateTrashTime(storageClass: ApiObject): Cause[] {
-  const text = trashTimeOf(storageClass);
-  if (text === undefined || msOf(text) !== undefined) return [];
+  const text = readTrashTimeAnnotation(storageClass);
+  if (text === undefined || parseTrashTimeMs(text) !== undefined) return [];
   const rule = 'must be a time such as 12h or 30d, or "0s" to keep nothing';
   return [invalid(`metadata.annotations[${trashTimeAnnotation}]`, text.slice(0, 100), rule)];
 }
 
 /** Warns of this annotation on a claim. Users expect it to work there, because the annotations for copies do. */
 export function trashTimeWarnings(claim: ApiObject): string[] {
-  if (trashTimeOf(claim) === undefined) return [];
+  if (readTrashTimeAnnotation(claim) === undefined) return [];
   return [`${trashTimeAnnotation} has no effect on a claim: an administrator sets it on the claim's StorageClass`];
 }
 
-function msOf(text: string): number | undefined {
+function parseTrashTimeMs(text: string): number | undefined {
   return text === "0" ? 0 : durationMsOf(text);
 }
 
 /** Whether the board is too old to have a trash. */
-export function isBeforeTrash(node: Node): boolean {
+export function isTooOldForTrash(node: Node): boolean {
   return runsReleaseBefore(node, "0.7.0");
 }

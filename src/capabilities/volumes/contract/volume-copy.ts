@@ -38,6 +38,6 @@ export type NoteOf<Type extends VolumeNote["type"]> = Extract<VolumeNote, { read
 export const encodeNote: (note: VolumeNote) => Uint8Array = jsonLine;
 
 /** The notes of a board's stream. Throws for anything else. */
-export async function* notesIn(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<VolumeNote, void, undefined> {
+export async function* readNotes(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<VolumeNote, void, undefined> {
   for await (const line of jsonLines(chunks, Number.POSITIVE_INFINITY)) yield volumeNoteSchema.parse(line);
 }

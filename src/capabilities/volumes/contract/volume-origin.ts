@@ -33,8 +33,8 @@ export const volumeOriginSchema = claimMetadataSchema.extend({
 });
 export type VolumeOrigin = z.infer<typeof volumeOriginSchema>;
 
-/** Undefined for a volume that names no claim. */
-export function originOf({ metadata, spec }: PersistentVolume): VolumeOrigin | undefined {
+/** Returns the data needed to recreate the volume's claim; undefined if the volume names no claim. */
+export function buildVolumeOrigin({ metadata, spec }: PersistentVolume): VolumeOrigin | undefined {
   const { namespace, name } = spec.claimRef ?? {};
   if (namespace === undefined || name === undefined) return undefined;
   return {
@@ -55,7 +55,10 @@ const sourceLengthMax = 800;
 /** These annotations describe one binding or one manifest, and would be wrong on another claim. */
 const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
 
-/** The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left out. */
+/**
+ * The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left
+ * out.
+ */
 export function claimMetadataText({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
   const annotations = Object.entries(metadata.annotations ?? {})

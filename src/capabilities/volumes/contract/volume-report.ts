@@ -1,4 +1,7 @@
-/** A board's report on the directories of its volumes. It is an annotation of the Node, so it holds only slow-changing facts. */
+/**
+ * A board's report on the directories of its volumes. It is an annotation of the Node, so it holds only slow-changing
+ * facts.
+ */
 
 import { z } from "zod";
 import { type AnnotatedObject, defineBoardReport } from "../../../api/meta/json-annotation.ts";
@@ -43,7 +46,7 @@ export const trashedSchema = looseDirectorySchema.extend({
 export type Trashed = z.infer<typeof trashedSchema>;
 
 const volumeReportSchema = z.object({
-  /** The newest first. */
+  /** The trashed directories, the newest first. */
   trash: z.array(trashedSchema).default([]),
   /** Directories that no volume of the board names. */
   strays: z.array(looseDirectorySchema).default([]),
@@ -60,7 +63,7 @@ export type VolumeReport = Readonly<z.infer<typeof volumeReportSchema>>;
 
 const volumeReport = defineBoardReport(volumeReportAnnotation, volumeReportSchema);
 
-/** Undefined if the report cannot be read. A board of an earlier release has an empty one. */
+/** Returns the board's report, or undefined if it is unreadable. A board of an earlier release has an empty one. */
 export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | undefined => {
   const { state, value } = volumeReport.read(node);
   return state === "absent" ? volumeReportSchema.parse({}) : value;
@@ -69,16 +72,16 @@ export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | un
 /** Limits the lists of directories: each change of the Node writes the whole report to the voters' disks. */
 const listLengthMax = 48_000;
 
-/** Empty if there is nothing to report. */
+/** Serializes the report for the Node's annotation. Returns an empty string if there is nothing to report. */
 export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string {
   let length = 0;
   const fits = (directory: LooseDirectory) => {
     length += JSON.stringify(directory).length;
     return length <= listLengthMax;
   };
-  const unique = [...report.trash.filter((each) => !isSpare(each)), ...report.strays];
+  const unique = [...report.trash.filter((each) => !isRedundantData(each)), ...report.strays];
   const listed = new Set(
-    [...interleaveByNamespace(unique), ...interleaveByNamespace(report.trash.filter(isSpare))].filter(fits),
+    [...interleaveByNamespace(unique), ...interleaveByNamespace(report.trash.filter(isRedundantData))].filter(fits),
   );
   const lists = Object.entries({
     ...report,
@@ -100,7 +103,7 @@ function interleaveByNamespace(directories: readonly LooseDirectory[]): LooseDir
 }
 
 /** Whether the fleet had the same data elsewhere when the directory went to the trash. */
-export function isSpare({ reason }: Pick<Trashed, "reason">): boolean {
+export function isRedundantData({ reason }: Pick<Trashed, "reason">): boolean {
   return reason === "moved" || reason === "dropped";
 }
 

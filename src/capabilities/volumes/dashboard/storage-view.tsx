@@ -25,7 +25,7 @@ function StorageView() {
   const all = sorted(claims.value.values(), ({ key }) => key);
   const measured = Array.from(boards.value.values())
     .filter(({ metrics }) => metrics !== undefined)
-    .sort((one, other) => fullness(other) - fullness(one));
+    .sort((one, other) => diskUsageShare(other) - diskUsageShare(one));
   return (
     <Page title="Storage">
       <section class="card" aria-labelledby="claims">
@@ -49,7 +49,7 @@ const columns: readonly Column<ClaimState>[] = [
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
   { key: "state", words: "Status", sortBy: ({ phase }) => phase },
   { key: "used", words: "Used", sortBy: ({ usedBytes }) => usedBytes, isLargestFirst: true },
-  { key: "size", words: "Capacity", sortBy: sizeOf, isLargestFirst: true },
+  { key: "size", words: "Capacity", sortBy: claimSizeBytes, isLargestFirst: true },
   { key: "board", words: "Node", sortBy: ({ node }) => node },
   { key: "copies", words: "Copies", sortBy: ({ copies = [] }) => copies.length },
   { key: "backup", words: "Backup", sortBy: ({ backupTime }) => backupTime },
@@ -58,7 +58,7 @@ const columns: readonly Column<ClaimState>[] = [
 ];
 
 /** The volume's capacity, or the requested one while there is no volume. */
-function sizeOf({ capacityBytes, requestedBytes }: ClaimState): number | undefined {
+function claimSizeBytes({ capacityBytes, requestedBytes }: ClaimState): number | undefined {
   return capacityBytes ?? requestedBytes;
 }
 
@@ -83,7 +83,7 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
               <Used claim={claim} />
             </td>
             <td class="cell-number cell-size" data-label="Capacity">
-              {sizeOrDash(sizeOf(claim))}
+              {sizeOrDash(claimSizeBytes(claim))}
             </td>
             <td class="cell-board" data-label="Node">
               {claim.node === undefined ? (
@@ -160,6 +160,6 @@ function Disks({ boards }: { readonly boards: readonly BoardState[] }) {
   );
 }
 
-function fullness({ metrics }: BoardState): number {
+function diskUsageShare({ metrics }: BoardState): number {
   return metrics === undefined ? 0 : shareOf(metrics.disk);
 }

@@ -12,7 +12,7 @@ export interface TrashedOnBoard extends Trashed {
   readonly node: string;
 }
 
-/** The newest first. */
+/** Returns the trash of all boards, the newest entry first. */
 export async function listTrash(api: KubeApi): Promise<TrashedOnBoard[]> {
   const nodes = await listAll(api, "nodes", undefined, nodeSchema);
   return nodes

@@ -7,7 +7,7 @@ import { localClassName } from "../../../api/rules/volumes/storage-class-name.ts
 import { localProvisioner } from "../../../api/volume-names.ts";
 import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
 import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
-import { trashTimeOf, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
+import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
 import { openArchiveTransfer } from "./archives/serve-volume-copy.ts";
 
@@ -34,7 +34,7 @@ export const volumesApiPlugin: ApiPlugin = {
       name: "times in the trash",
       since: "0.7.0",
       onOlderBoards: "they remove deleted volumes at once",
-      isUsedBy: (object) => object.kind === "StorageClass" && trashTimeOf(object) !== undefined,
+      isUsedBy: (object) => object.kind === "StorageClass" && readTrashTimeAnnotation(object) !== undefined,
     },
   ],
   firstObjects: () => [

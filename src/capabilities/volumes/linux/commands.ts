@@ -3,12 +3,12 @@ import { Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { sessionOpener } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { lossesTable } from "../cli/claim-losses.ts";
-import { assign, readVolumeOf } from "../cli/copy-volume.ts";
-import { drainClaims, rescueClaims } from "../cli/take-claims-along.ts";
+import { formatDataLossTable } from "../cli/claim-losses.ts";
+import { assignVolume, readVolumeOf } from "../cli/copy-volume.ts";
+import { drainClaims, moveClaimsBeforeRemoval } from "../cli/take-claims-along.ts";
 import type { VolumeActions } from "../cli/volume-actions.ts";
-import { addVolumeCommands, archiveTransferWith } from "../cli/volume-commands.ts";
-import { podsOf, release, withoutPodsOfAll } from "../cli/without-pods.ts";
+import { addVolumeCommands, createArchiveTransfer } from "../cli/volume-commands.ts";
+import { listPodsUsingClaims, releaseClaim, withPodsOfClaimsStopped } from "../cli/without-pods.ts";
 import type { ClaimOperations } from "../contract/claim-operations.ts";
 
 const leaveClaims = (description: string) => new Option("--leave-claims", description).default(false);
@@ -24,25 +24,26 @@ export const volumeCommands: CommandSet<VolumeActions> = {
     beforeDrain: {
       option: leaveClaims("do not move claims to other boards: their pods wait for this one"),
       async run(drain, flags) {
-        if (!flags["leaveClaims"]) await drainClaims(drain, archiveTransferWith(actions, flags, io));
+        if (!flags["leaveClaims"]) await drainClaims(drain, createArchiveTransfer(actions, flags, io));
       },
     },
     beforeBoardRemoval: {
       option: leaveClaims("cut it off at once, without moving its claims first; for a board that was stolen"),
       async run({ fleet, board }, flags) {
-        if (!flags["leaveClaims"]) await rescueClaims(fleet, board, io, archiveTransferWith(actions, flags, io));
+        if (!flags["leaveClaims"])
+          await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io));
       },
     },
-    statusSection: lossesTable,
+    statusSection: formatDataLossTable,
   }),
 };
 
 export function claimOperations(session: ObjectSession): ClaimOperations {
   return {
     volumeOf: (claim) => readVolumeOf(session, claim),
-    podsOf: (claim) => podsOf(session, claim),
-    withoutPods: (claims, reason, flags, action) => withoutPodsOfAll(session, claims, reason, flags, action),
-    release: (claim) => release(session, claim),
-    assign: (volume, board) => assign(session, volume, board),
+    podsOf: (claim) => listPodsUsingClaims(session, claim),
+    withoutPods: (claims, reason, flags, action) => withPodsOfClaimsStopped(session, claims, reason, flags, action),
+    release: (claim) => releaseClaim(session, claim),
+    assign: (volume, board) => assignVolume(session, volume, board),
   };
 }

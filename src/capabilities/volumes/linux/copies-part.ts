@@ -6,7 +6,7 @@ import { podsService, trafficFeed } from "../../../agent/agent-services.ts";
 import { Lazy } from "../../../lib/lazy.ts";
 import { definePart } from "../../../platform/board/board-part.ts";
 import { claimsService } from "../board/board-claims.ts";
-import { hasDuty } from "../board/copies/plan.ts";
+import { hasRoleInPlan } from "../board/copies/plan.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
 
@@ -21,7 +21,9 @@ export const copiesPart = definePart({
     const work = new Lazy(async () => new (await import("./copy-work.ts")).CopyWork(context, recordsDirectory));
     desired.followSlice(({ view }) => {
       if (work.started !== undefined) return;
-      const isAsked = view.persistentVolumes.map(copyPlanOf).some((plan) => plan !== undefined && hasDuty(plan, node));
+      const isAsked = view.persistentVolumes
+        .map(copyPlanOf)
+        .some((plan) => plan !== undefined && hasRoleInPlan(plan, node));
       if (isAsked || hasRecords || view.node(node)?.metadata.annotations?.[copyReportsAnnotation]) work.start(onError);
     });
     return work;

@@ -13,7 +13,7 @@ import type { ArchiveRequest } from "../cli/volume-actions.ts";
 import type { NoteOf, VolumeNote } from "../contract/volume-copy.ts";
 import { type ClientEnds, requestArchiveTransfer } from "./volume-client.ts";
 
-/** Two blocks of zeros. */
+/** The length of a tar file's end mark: two blocks of zeros. */
 const endMarkBytes = 1024;
 
 type Progress = (bytes: number, of: number) => void;
@@ -36,9 +36,9 @@ export async function transferArchive(
       onNote,
       signal,
     );
-  if (file !== undefined && boards.from !== undefined) return save(file, ask, progress);
+  if (file !== undefined && boards.from !== undefined) return saveToFile(file, ask, progress);
   if (file !== undefined) {
-    await restore(file, ask, progress);
+    await restoreFromFile(file, ask, progress);
     return [];
   }
   let size = 0;
@@ -53,11 +53,11 @@ export async function transferArchive(
 export async function checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void> {
   if (purpose === "save") return requireNewFile(path);
   await sizeOfArchive(path);
-  const expected = await expectedSum(path);
+  const expected = await readExpectedChecksum(path);
   if (expected === undefined) return;
   const sum = new ArchiveSummer();
   for await (const chunk of readLargeFile(path)) sum.add(chunk);
-  requireSum(path, expected, sum.result().sha256);
+  requireMatchingChecksum(path, expected, sum.result().sha256);
 }
 
 type Ask = (
@@ -66,7 +66,7 @@ type Ask = (
   more?: Readonly<Record<string, string>>,
 ) => Promise<void>;
 
-async function save(path: string, ask: Ask, progress: Progress): Promise<readonly string[]> {
+async function saveToFile(path: string, ask: Ask, progress: Progress): Promise<readonly string[]> {
   await requireNewFile(path);
   const aside = `${path}.part`;
   try {
@@ -94,7 +94,7 @@ async function save(path: string, ask: Ask, progress: Progress): Promise<readonl
     }
     const { sha256 } = sum.result();
     if (whole?.sha256 !== sha256) throw new UsageError("the volume did not arrive complete: run the command again");
-    await writeFile(sumPath(path), `${sha256}  ${basename(path)}\n`, { mode: 0o600 });
+    await writeFile(checksumFilePath(path), `${sha256}  ${basename(path)}\n`, { mode: 0o600 });
     await rename(aside, path);
     await syncDirectory(dirname(path));
     return whole.problems ?? [];
@@ -107,9 +107,9 @@ async function save(path: string, ask: Ask, progress: Progress): Promise<readonl
   }
 }
 
-async function restore(path: string, ask: Ask, progress: Progress): Promise<void> {
+async function restoreFromFile(path: string, ask: Ask, progress: Progress): Promise<void> {
   const size = await sizeOfArchive(path);
-  const expected = await expectedSum(path);
+  const expected = await readExpectedChecksum(path);
   const sum = new ArchiveSummer();
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
     for await (const chunk of readLargeFile(path)) {
@@ -121,7 +121,7 @@ async function restore(path: string, ask: Ask, progress: Progress): Promise<void
   const whole = (): NoteOf<"whole"> => {
     const result = sum.result();
     // The board discards an archive that its sender does not confirm.
-    requireSum(path, expected, result.sha256);
+    requireMatchingChecksum(path, expected, result.sha256);
     return { type: "whole", ...result };
   };
   await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
@@ -146,18 +146,18 @@ async function sizeOfArchive(path: string): Promise<number> {
   throw new UsageError(`${path} is not a complete tar file: it is cut short, or compressed (unpack it first)`);
 }
 
-/** Undefined for an archive without a checksum beside it. */
-async function expectedSum(path: string): Promise<string | undefined> {
-  const [expected] = (await readFile(sumPath(path), "utf8").catch(() => "")).split(" ");
+/** Returns undefined if the archive has no checksum file beside it. */
+async function readExpectedChecksum(path: string): Promise<string | undefined> {
+  const [expected] = (await readFile(checksumFilePath(path), "utf8").catch(() => "")).split(" ");
   return expected || undefined;
 }
 
-function requireSum(path: string, expected: string | undefined, found: string): void {
+function requireMatchingChecksum(path: string, expected: string | undefined, found: string): void {
   if (expected === undefined || expected === found) return;
-  throw new UsageError(`${path} is damaged: it does not match ${sumPath(path)}. The volume is unchanged`);
+  throw new UsageError(`${path} is damaged: it does not match ${checksumFilePath(path)}. The volume is unchanged`);
 }
 
 /** The checksum file, in the format of sha256sum(1). */
-function sumPath(path: string): string {
+function checksumFilePath(path: string): string {
   return `${path}.sha256`;
 }

@@ -71,10 +71,10 @@ export class CopyWork {
 
   async #reconcile(): Promise<Outcome> {
     const { node, desired, reporter } = this.#context;
-    this.#copies ??= await this.#open();
+    this.#copies ??= await this.#openBoardCopies();
     const copies = this.#copies;
     if (copies.damagedRecords.length > 0) await copies.readRecords();
-    const volumes = this.#volumes();
+    const volumes = this.#plannedVolumes();
     const unreadable = desired.slice.value.view.persistentVolumes.filter(hasUnreadablePlan);
     copies.update(
       volumes,
@@ -85,18 +85,18 @@ export class CopyWork {
     if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
     this.#reported = text;
     const againMs = this.#sendAges(copies);
-    await this.#listen(
+    await this.#updateListener(
       copies,
       volumes.some(({ plan }) => plan.keepers.includes(node)),
     );
     const damaged = copies.damagedRecords.slice(0, 1).map((name) => join(this.#recordsDirectory, `${name}.json`));
     return {
-      faults: [...copies.orphans.slice(0, 1).map(orphaned), ...damaged.map(damagedRecord)],
+      faults: [...copies.orphans.slice(0, 1).map(orphanedCopyFault), ...damaged.map(damagedRecordFault)],
       againMs: damaged.length > 0 ? recordsEveryMs : againMs,
     };
   }
 
-  #open(): Promise<BoardCopies> {
+  #openBoardCopies(): Promise<BoardCopies> {
     const { node, board, clock, log, desired, services } = this.#context;
     const { claims } = services;
     const { directories } = claims;
@@ -118,7 +118,7 @@ export class CopyWork {
     });
   }
 
-  #volumes(): readonly PlannedVolume[] {
+  #plannedVolumes(): readonly PlannedVolume[] {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
       const plan = copyPlanOf(volume);
       const directory = ownDirectory(volume, this.#context.services.claims.directories.volumesDirectory);
@@ -142,22 +142,22 @@ export class CopyWork {
     reporter.events.recordOf({ kind: "PersistentVolumeClaim", namespace, name, uid }, "Warning", reason, message);
   }
 
-  #addressOf(board: string): string | undefined {
+  #meshAddressOf(board: string): string | undefined {
     const range = this.#context.desired.slice.value.view.node(board)?.spec.podCIDR;
     return range === undefined ? undefined : gatewayOf(range).address;
   }
 
   async #dial(name: string, signal: AbortSignal): Promise<CopyLink> {
     const { node, board } = this.#context;
-    const address = this.#addressOf(name);
-    const localAddress = this.#addressOf(node);
+    const address = this.#meshAddressOf(name);
+    const localAddress = this.#meshAddressOf(node);
     if (address === undefined || localAddress === undefined) throw new Error("it has no address there");
     return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
   }
 
-  async #listen(copies: BoardCopies, isKeeper: boolean): Promise<void> {
+  async #updateListener(copies: BoardCopies, isKeeper: boolean): Promise<void> {
     const { node, board } = this.#context;
-    const address = isKeeper ? this.#addressOf(node) : undefined;
+    const address = isKeeper ? this.#meshAddressOf(node) : undefined;
     if (address === this.#server?.address) return;
     this.#server?.listener[Symbol.dispose]();
     this.#server = undefined;
@@ -182,7 +182,7 @@ export class CopyWork {
   }
 }
 
-function damagedRecord(path: string): Fault {
+function damagedRecordFault(path: string): Fault {
   return {
     reason: "CopyRecordDamaged",
     message: `${path} is damaged or from a later release, so the board leaves that volume and its copy as they are`,
@@ -191,7 +191,7 @@ function damagedRecord(path: string): Fault {
   };
 }
 
-function orphaned(place: string): Fault {
+function orphanedCopyFault(place: string): Fault {
   return {
     reason: "CopyWithoutVolume",
     message: `${place} is the copy of a volume that the fleet no longer has`,

@@ -3,7 +3,7 @@
 import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
 import type { RequestOf, StreamServers } from "../../../../agent/streams/stream-servers.ts";
 import type { StreamEndpoint } from "../../../../protocol/board-streams/stream-endpoint.ts";
-import { encodeNote, notesIn } from "../../contract/volume-copy.ts";
+import { encodeNote, readNotes } from "../../contract/volume-copy.ts";
 import { ArchiveSummer } from "./archive-sum.ts";
 import { VolumeArchives, type VolumeArchivesOptions } from "./volume-archives.ts";
 
@@ -13,8 +13,8 @@ const problemsMax = 50;
 export function archiveServers(options: VolumeArchivesOptions): StreamServers {
   const archives = new VolumeArchives(options);
   return {
-    volumeRead: (stream, request, signal) => send(archives, stream, request, signal),
-    volumeWrite: (stream, request, signal) => receive(archives, stream, request, signal),
+    volumeRead: (stream, request, signal) => sendArchive(archives, stream, request, signal),
+    volumeWrite: (stream, request, signal) => receiveArchive(archives, stream, request, signal),
     async volumeRemove(stream, request) {
       await archives.remove(request);
       stream.accept();
@@ -22,8 +22,8 @@ export function archiveServers(options: VolumeArchivesOptions): StreamServers {
   };
 }
 
-/** The archive is on channel 1, and notes about it on channel 2. */
-async function send(
+/** Sends the archive on channel 1, and notes about it on channel 2. */
+async function sendArchive(
   archives: VolumeArchives,
   stream: StreamEndpoint,
   request: RequestOf<"volumeRead">,
@@ -45,7 +45,7 @@ async function send(
 }
 
 /** The archive is on channel 0, the answer on channel 1, and the decision to keep the archive on channel 2. */
-async function receive(
+async function receiveArchive(
   archives: VolumeArchives,
   stream: StreamEndpoint,
   request: RequestOf<"volumeWrite">,
@@ -56,7 +56,7 @@ async function receive(
     stream.accept();
     const sum = await copy.unpack(stream.read(0));
     await stream.write(1, encodeNote({ type: "received", ...sum }));
-    const { value: decision } = await notesIn(stream.read(2)).next();
+    const { value: decision } = await readNotes(stream.read(2)).next();
     if (decision?.type !== "keep") throw new StreamRefusal("Unavailable", "the copy was interrupted");
     await copy.keep();
   } finally {

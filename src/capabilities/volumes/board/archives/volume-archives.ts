@@ -11,7 +11,7 @@ import { besides, makeDirectories, makeDirectory } from "../../../../agent/volum
 import { messageOf } from "../../../../lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
 import type { VolumePlace } from "../../contract/volume-access.ts";
-import { ownPath } from "../own-directory.ts";
+import { resolveProvisionedPath } from "../own-directory.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
 import { type ArchiveSum, ArchiveSummer } from "./archive-sum.ts";
 
@@ -42,7 +42,7 @@ export class VolumeArchives {
     signal: AbortSignal,
     onProblem?: (message: string) => void,
   ) {
-    const directory = await this.#directoryOf(source);
+    const directory = await this.#resolveDirectory(source);
     if (!source.live) this.#requireUnused(source);
     await this.#options.directories.settle(directory);
     if (!(await isThere(directory))) {
@@ -57,7 +57,7 @@ export class VolumeArchives {
    * files. Throws `StreamRefusal`, before anything is read, if the volume is in use or the disk too full.
    */
   async receive(target: VolumePlace, sizeBytes: number, signal: AbortSignal): Promise<IncomingArchive> {
-    const directory = await this.#directoryOf(target);
+    const directory = await this.#resolveDirectory(target);
     this.#requireUnused(target);
     const other = this.#arriving.get(directory);
     if (other?.signal.aborted === true) await other.ended;
@@ -102,9 +102,12 @@ export class VolumeArchives {
     };
   }
 
-  /** Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still here. */
+  /**
+   * Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still
+   * here.
+   */
   async remove(source: VolumePlace): Promise<void> {
-    const directory = await this.#directoryOf(source);
+    const directory = await this.#resolveDirectory(source);
     this.#requireUnused(source);
     if (this.#options.isHere(source.volume)) {
       throw new StreamRefusal("Unavailable", `persistentvolume "${source.volume}" still belongs to this board`);
@@ -113,10 +116,10 @@ export class VolumeArchives {
     await this.#options.directories.giveUp(directory, "reassigned");
   }
 
-  async #directoryOf(place: VolumePlace): Promise<string> {
+  async #resolveDirectory(place: VolumePlace): Promise<string> {
     const { volume, path } = place;
     const { volumesDirectory, calls } = this.#options.directories;
-    const directory = ownPath(place, volumesDirectory);
+    const directory = resolveProvisionedPath(place, volumesDirectory);
     if (directory !== undefined) {
       await calls.requireAnswer(dirname(directory)).catch((thrown: unknown) => {
         throw new StreamRefusal("Unavailable", messageOf(thrown));

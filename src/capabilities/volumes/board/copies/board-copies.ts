@@ -8,7 +8,7 @@ import type { CopyLink } from "../transfer/ports.ts";
 import { CopySenders } from "./copy-senders.ts";
 import { offerSchema, readLine, writeLine } from "./greeting.ts";
 import { Moments } from "./moments.ts";
-import { hasDuty, refusalOf } from "./plan.ts";
+import { hasRoleInPlan, passRefusalReason } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { VolumeDuty } from "./volume-duty.ts";
 
@@ -46,7 +46,7 @@ export class BoardCopies {
   async readRecords(): Promise<void> {
     const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
     for (const [name, record] of records)
-      if (record !== undefined) this.#add(name, record, this.#options.reports.get(name));
+      if (record !== undefined) this.#addDuty(name, record, this.#options.reports.get(name));
     this.#damaged = records.flatMap(([name, record]) => (record === undefined ? name : []));
   }
 
@@ -61,7 +61,8 @@ export class BoardCopies {
     this.#unreadable = unreadable;
     this.#senders.follow(volumes);
     for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
-      if (!this.#duties.has(name) && hasDuty(plan, this.#options.node)) this.#add(name, { directory }, undefined);
+      if (!this.#duties.has(name) && hasRoleInPlan(plan, this.#options.node))
+        this.#addDuty(name, { directory }, undefined);
     for (const [name, duty] of this.#duties) {
       if (duty.report === undefined && !byName.has(name)) this.#duties.delete(name);
       else duty.update(byName.get(name), isInStep && !unreadable.includes(name));
@@ -75,7 +76,8 @@ export class BoardCopies {
       const { message: offer, rest } = await readLine(link, offerSchema, { clock, timeoutMs: offerMsMax });
       const duty = this.#duties.get(offer.volume);
       if (duty !== undefined) await duty.receive(from, offer, rest);
-      else await writeLine(link, { refusal: refusalOf(undefined, node, { name: from, epoch: offer.epoch }, 0) });
+      else
+        await writeLine(link, { refusal: passRefusalReason(undefined, node, { name: from, epoch: offer.epoch }, 0) });
     } catch (thrown) {
       log.debug("a pass of a copy has failed", { from, reason: messageOf(thrown) });
     } finally {
@@ -110,7 +112,7 @@ export class BoardCopies {
     await Promise.all([this.#senders.stop(), ...Array.from(this.#duties.values(), (duty) => duty.stop())]);
   }
 
-  #add(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
+  #addDuty(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
     const { onChange } = this.#options;
     this.#duties.set(
       name,

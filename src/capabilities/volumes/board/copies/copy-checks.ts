@@ -9,7 +9,7 @@ import { oneLine } from "../../../../lib/one-line.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
 import { forMove, verificationRequests } from "../../contract/copy-verification.ts";
 import type { CheckScope, PassChecks, PassFindings } from "../transfer/ports.ts";
-import { readEveryMs, shareBetween, statusEveryMs } from "./check-times.ts";
+import { dueEntryRange, readEveryMs, statusCheckIntervalMs } from "./check-times.ts";
 import type { Offer } from "./greeting.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 
@@ -33,7 +33,7 @@ export class CopyChecks {
   #repaired: string | undefined;
   #checkedRound: number | undefined;
 
-  /** `earlier`: the report of an earlier process. It is valid until a check has another result. */
+  /** `earlier` is the report of an earlier process. It is valid until a check has another result. */
   constructor(context: CopyContext, place: string, earlier: KeptCopy | undefined, onChange: () => void) {
     this.#context = context;
     this.#place = place;
@@ -70,7 +70,7 @@ export class CopyChecks {
     if (!isComplete || volume?.plan.keepers.includes(node) !== true) return this.stop();
     if (this.#running === undefined) {
       const ending = new AbortController();
-      const loops = [this.#checkStatus(ending.signal), this.#readContent(ending.signal)];
+      const loops = [this.#runStatusChecks(ending.signal), this.#runContentChecks(ending.signal)];
       this.#running = { ending, ended: Promise.allSettled(loops) };
     }
     const { stage, round } = volume.plan;
@@ -114,21 +114,25 @@ export class CopyChecks {
     return result;
   }
 
-  async #checkStatus(signal: AbortSignal): Promise<never> {
+  async #runStatusChecks(signal: AbortSignal): Promise<never> {
     const { clock } = this.#context;
     for (;;) {
       const startMs = clock.monotonicMs();
       await this.#check({}, signal);
-      await delay(clock, statusEveryMs(this.#volume?.plan.intervalMs ?? 0, clock.monotonicMs() - startMs), signal);
+      await delay(
+        clock,
+        statusCheckIntervalMs(this.#volume?.plan.intervalMs ?? 0, clock.monotonicMs() - startMs),
+        signal,
+      );
     }
   }
 
-  async #readContent(signal: AbortSignal): Promise<never> {
+  async #runContentChecks(signal: AbortSignal): Promise<never> {
     const { clock } = this.#context;
     await delay(clock, firstReadMs, signal);
     // Includes the entries that were due while the board restarted.
     for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
-      const next = shareBetween(untilMs, clock.nowMs());
+      const next = dueEntryRange(untilMs, clock.nowMs());
       await this.#check({ share: next.share }, signal);
       untilMs = next.untilMs;
     }

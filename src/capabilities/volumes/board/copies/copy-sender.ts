@@ -75,9 +75,9 @@ export class CopySender {
     for (;;) {
       const startMs = clock.monotonicMs();
       try {
-        await (isMove ? this.#pass() : this.#passInTurn(passes));
+        await (isMove ? this.#runPass() : this.#runQueuedPass(passes));
         [failing, reason] = [undefined, undefined];
-        this.#note(undefined);
+        this.#recordFailure(undefined);
       } catch (thrown) {
         signal.throwIfAborted();
         if (!(thrown instanceof PassError)) throw thrown;
@@ -85,7 +85,7 @@ export class CopySender {
         const next = thrown.cause instanceof CopyError ? thrown.cause.reason : "";
         if (clock.monotonicMs() - failing.sinceMs >= (isMove ? quietMs.move : quietMs.copy) && next !== reason) {
           reason = next;
-          this.#note(thrown);
+          this.#recordFailure(thrown);
         }
       }
       // A pass that takes longer than the interval must not keep the disk busy all the time.
@@ -96,10 +96,10 @@ export class CopySender {
   }
 
   /** Stopping the sender cancels the wait for a turn, but waits for a pass that has begun. */
-  async #passInTurn(passes: Semaphore): Promise<void> {
+  async #runQueuedPass(passes: Semaphore): Promise<void> {
     let pass: Promise<void> | undefined;
     const turn = passes.run(() => {
-      pass = this.#pass();
+      pass = this.#runPass();
       return pass;
     });
     try {
@@ -110,7 +110,7 @@ export class CopySender {
   }
 
   /** If one volume fails, the passes of all volumes end. Rejects with a `PassError`. */
-  async #pass(): Promise<void> {
+  async #runPass(): Promise<void> {
     const { clock, holdStill } = this.#context;
     const { volumes } = this.#options.shipment;
     const failing = new AbortController();
@@ -121,12 +121,16 @@ export class CopySender {
     const group = joint && { id: `${volumes[0]?.name} ${clock.nowMs()} ${clock.monotonicMs()}`, size: volumes.length };
     const options = { signal, holdStill: joint?.holdStill ?? hold, all: joint?.all };
     const send = (volume: PlannedVolume) =>
-      this.#send(volume, group, options).catch((cause: unknown) => failing.abort(new PassError(volume, cause)));
+      this.#sendVolume(volume, group, options).catch((cause: unknown) => failing.abort(new PassError(volume, cause)));
     await Promise.all(volumes.map(send));
     failing.signal.throwIfAborted();
   }
 
-  async #send(volume: PlannedVolume, group: Offer["group"], options: Omit<SendOptions, "mayBeEmpty">): Promise<void> {
+  async #sendVolume(
+    volume: PlannedVolume,
+    group: Offer["group"],
+    options: Omit<SendOptions, "mayBeEmpty">,
+  ): Promise<void> {
     const { clock, copier, dial, isUsed } = this.#context;
     const { name, directory, plan } = volume;
     const { keeper } = this.#options.shipment;
@@ -135,13 +139,13 @@ export class CopySender {
     const lastPass = plan.stage === "lastPass" ? plan.round : undefined;
     if (lastPass !== undefined && isUsed(name)) throw new Error("a pod still uses the volume");
     const verify = verificationRequests(plan, volume.verify, keeper);
-    const link = await dial(keeper, signal).catch(unreachable);
+    const link = await dial(keeper, signal).catch(throwLinkLost);
     try {
       const greet = async () => {
         await writeLine(link, { volume: name, epoch: plan.epoch, lastPass, verify, group, nowMs: clock.nowMs() });
         return readLine(link, answerSchema, { clock, timeoutMs: answerMsMax });
       };
-      const { message, rest } = await untilAborted(greet(), signal).catch(unreachable);
+      const { message, rest } = await untilAborted(greet(), signal).catch(throwLinkLost);
       if (message.refusal !== undefined) throw new CopyError("TargetFailed", message.refusal);
       await copier.send(directory, rest, { ...options, mayBeEmpty: plan.mayBeEmpty });
     } finally {
@@ -149,12 +153,12 @@ export class CopySender {
     }
   }
 
-  #note(error: PassError | undefined): void {
+  #recordFailure(error: PassError | undefined): void {
     if (error === undefined && this.failures.size === 0) return;
     const { shipment, onChange } = this.#options;
     this.failures.clear();
     if (error !== undefined) {
-      const failure = failureOf(shipment.keeper, error.cause);
+      const failure = toSendFailure(shipment.keeper, error.cause);
       const message = `it is copied together with ${error.volume.claim.name}, which fails: ${failure.message}`;
       for (const volume of shipment.volumes)
         this.failures.set(volume.name, volume === error.volume ? failure : { ...failure, message });
@@ -173,12 +177,12 @@ class PassError extends Error {
   }
 }
 
-function unreachable(cause: unknown): never {
+function throwLinkLost(cause: unknown): never {
   const message = `the board does not answer through the tunnel (${messageOf(cause)}): see bramble doctor, and check that it runs the same release`;
   throw new CopyError("LinkLost", message, { cause });
 }
 
-function failureOf(keeper: string, thrown: unknown): SendFailure {
+function toSendFailure(keeper: string, thrown: unknown): SendFailure {
   const reason = thrown instanceof CopyError ? thrown.reason : undefined;
   const message =
     reason === "SourceEmpty"

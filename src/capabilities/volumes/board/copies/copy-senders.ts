@@ -4,7 +4,7 @@ import { Semaphore } from "../../../../lib/semaphore.ts";
 import type { SendFailure } from "../../contract/copy-report.ts";
 import { CopySender } from "./copy-sender.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
-import { shipmentKey, shipmentsOf } from "./shipments.ts";
+import { planShipments, shipmentKey } from "./shipments.ts";
 
 /** More than one, so that a first copy that takes hours does not block the others. */
 const passesAtOnce = 2;
@@ -19,16 +19,16 @@ export class CopySenders {
   readonly #present = new Set<string>();
   #volumes: readonly PlannedVolume[] = [];
 
-  /** `onChange`: the volume's `failuresOf` may have changed. */
+  /** `onChange` is called when the result of `failuresOf` may have changed for a volume. */
   constructor(context: CopyContext, onChange: (volume: string) => void) {
     this.#context = context;
     this.#onChange = onChange;
   }
 
-  /** `volumes`: all volumes of the slice that have a plan. */
+  /** Starts and stops senders to match `volumes`: all volumes of the slice that have a plan. */
   follow(volumes: readonly PlannedVolume[]): void {
     this.#volumes = volumes;
-    const shipments = shipmentsOf(volumes, this.#context.node, this.#present);
+    const shipments = planShipments(volumes, this.#context.node, this.#present);
     const wanted = new Map(shipments.map((shipment) => [shipmentKey(shipment), shipment]));
     for (const [key, sender] of this.#senders) {
       if (wanted.has(key)) continue;
@@ -39,7 +39,7 @@ export class CopySenders {
     }
     for (const [key, shipment] of wanted) {
       if (this.#senders.has(key)) continue;
-      const after = Promise.all(shipment.volumes.map(({ name }) => this.#ended(name)));
+      const after = Promise.all(shipment.volumes.map(({ name }) => this.#waitForStoppingSenders(name)));
       const options = { shipment, after, passes: this.#passes, onChange: this.#onChange };
       this.#senders.set(key, new CopySender(this.#context, options));
     }
@@ -50,7 +50,7 @@ export class CopySenders {
     if (isThere) this.#present.add(volume);
     else this.#present.delete(volume);
     this.follow(this.#volumes);
-    await this.#ended(volume);
+    await this.#waitForStoppingSenders(volume);
   }
 
   failuresOf(volume: string): SendFailure[] {
@@ -63,7 +63,7 @@ export class CopySenders {
     await Promise.all(Array.from(this.#ending, (sender) => sender.stop()));
   }
 
-  #ended(volume: string): Promise<unknown> {
+  #waitForStoppingSenders(volume: string): Promise<unknown> {
     return Promise.all([...this.#ending].filter((sender) => sender.sends(volume)).map((sender) => sender.stop()));
   }
 }

@@ -28,7 +28,7 @@ export function writeLine(link: CopyLink, message: Offer | z.infer<typeof answer
   return link.write(jsonLine(message));
 }
 
-/** `rest` is the link without that line. Closes the link if none arrives in time. */
+/** Reads one JSON line; `rest` is the link after that line. Closes the link if no line arrives in time. */
 export async function readLine<T>(
   link: CopyLink,
   schema: z.ZodType<T>,

@@ -1,4 +1,6 @@
-/** This board's copy of one volume, and how old it is. Ages stay in memory, so a pass without changes writes nothing. */
+/**
+ * This board's copy of one volume, and how old it is. Ages stay in memory, so a pass without changes writes nothing.
+ */
 import { basename, dirname, join } from "node:path";
 import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
@@ -19,7 +21,7 @@ export interface KeptOptions {
 
 /** Calls of the asynchronous methods must not overlap. */
 export class KeptVolume {
-  /** Beside the volume's directory, so that a promotion is a rename. */
+  /** The copy's directory. It is beside the volume's directory, so that a promotion is a rename. */
   readonly place: string;
   readonly checks: CopyChecks;
   readonly #context: CopyContext;
@@ -62,7 +64,7 @@ export class KeptVolume {
     this.#moments.note(this.#name, undefined);
   }
 
-  /** `offeredMs`: when the offer has arrived, by the monotonic clock. */
+  /** Receives one pass. `offeredMs` is when the offer arrived, by the monotonic clock. */
   async receive(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
     const { copier, clock } = this.#context;
     const { group } = offer;
@@ -83,7 +85,7 @@ export class KeptVolume {
     return (this.#confirmed?.atMs ?? this.#startedMs) + staleAfterMs - this.#context.clock.monotonicMs();
   }
 
-  /** Undefined without a complete copy. */
+  /** The copy's time and age; undefined if there is no complete copy. */
   get age(): Omit<CopyAge, "volume"> | undefined {
     if (this.#state === undefined) return undefined;
     if (this.#confirmed === undefined) return { time: this.#state.time };
@@ -91,7 +93,7 @@ export class KeptVolume {
     return { time, ageMs: Math.round(this.#context.clock.monotonicMs() - atMs) };
   }
 
-  /** Only the facts that do not change with each pass. */
+  /** Returns the copy's report, with only the facts that do not change with each pass. */
   report(epoch: number, staleAfterMs: number): KeptCopy | undefined {
     if (this.#state === undefined) return undefined;
     return {

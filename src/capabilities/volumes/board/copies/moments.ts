@@ -30,10 +30,10 @@ export class Moments {
 
   /** The time of the volume's copy at the last pass of its group. */
   timeOf(volume: string): number | undefined {
-    return this.#momentOf(volume)?.[volume];
+    return this.#findMoment(volume)?.[volume];
   }
 
-  /** `time`: the time of the copy on the disk; undefined if there is no copy. */
+  /** Compares the time of the copy on the disk with the record. `time` is undefined if there is no copy. */
   note(volume: string, time: number | undefined): void {
     const recorded = this.timeOf(volume);
     if (recorded === undefined || recorded === time) this.#differing.delete(volume);
@@ -42,7 +42,7 @@ export class Moments {
 
   /** The other volumes whose copies show the same moment. */
   sharedWith(volume: string): readonly string[] {
-    const names = Object.keys(this.#momentOf(volume) ?? {}).filter((name) => !this.#differing.has(name));
+    const names = Object.keys(this.#findMoment(volume) ?? {}).filter((name) => !this.#differing.has(name));
     return names.includes(volume) ? names.filter((name) => name !== volume).sort() : [];
   }
 
@@ -63,7 +63,7 @@ export class Moments {
     if (times.size < size) this.#pendingPasses.set(id, pending);
     else {
       this.#pendingPasses.delete(id);
-      decision.resolve(this.#writes.run(() => this.#record(times)));
+      decision.resolve(this.#writes.run(() => this.#recordCopyTimes(times)));
     }
     signal.addEventListener("abort", giveUp);
     await decision.promise.finally(() => signal.removeEventListener("abort", giveUp));
@@ -72,29 +72,30 @@ export class Moments {
   /** Call this when the board no longer has a copy of the volume. */
   forget(volume: string): Promise<void> {
     return this.#writes.run(async () => {
-      if (this.timeOf(volume) !== undefined) await this.#write(without(this.#moments, [volume]));
+      if (this.timeOf(volume) !== undefined) await this.#saveMoments(withoutVolumes(this.#moments, [volume]));
       this.#differing.delete(volume);
     });
   }
 
-  #momentOf(volume: string): Moment | undefined {
+  #findMoment(volume: string): Moment | undefined {
     return this.#moments.find((moment) => Object.hasOwn(moment, volume));
   }
 
   /** Writes nothing if no volume has changed. */
-  async #record(times: ReadonlyMap<string, number>): Promise<void> {
+  async #recordCopyTimes(times: ReadonlyMap<string, number>): Promise<void> {
     const isKnown = this.#moments.some((moment) => [...times].every(([volume, time]) => moment[volume] === time));
-    if (!isKnown) await this.#write([...without(this.#moments, [...times.keys()]), Object.fromEntries(times)]);
+    if (!isKnown)
+      await this.#saveMoments([...withoutVolumes(this.#moments, [...times.keys()]), Object.fromEntries(times)]);
     for (const volume of times.keys()) this.#differing.delete(volume);
   }
 
-  async #write(moments: readonly Moment[]): Promise<void> {
+  async #saveMoments(moments: readonly Moment[]): Promise<void> {
     await this.#files.writeMoments(moments);
     this.#moments = moments;
   }
 }
 
-function without(moments: readonly Moment[], volumes: readonly string[]): readonly Moment[] {
+function withoutVolumes(moments: readonly Moment[], volumes: readonly string[]): readonly Moment[] {
   return moments
     .map((moment) => Object.entries(moment).filter(([volume]) => !volumes.includes(volume)))
     .filter((entries) => entries.length > 1)

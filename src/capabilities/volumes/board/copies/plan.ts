@@ -2,8 +2,8 @@
 import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 
-/** Whether the board has anything to do, or to report. */
-export function hasDuty(plan: CopyPlan, board: string): boolean {
+/** Whether the plan gives the board anything to do or to report. */
+export function hasRoleInPlan(plan: CopyPlan, board: string): boolean {
   if (plan.source === board && (plan.keepers.length > 0 || plan.takeover !== undefined)) return true;
   return boardsOfPlan(plan).includes(board);
 }
@@ -11,19 +11,22 @@ export function hasDuty(plan: CopyPlan, board: string): boolean {
 export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
 
 /** The state of the volume's directory, as the source reports it. */
-export function presenceOf({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
+export function directoryPresence({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
   if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
   return wasCopied ? { isMissing: true } : {};
 }
 
 /** The keepers that the board sends to now. */
-export function receiversOf({ source, takeover, stage, keepers, moveTo }: CopyPlan, board: string): readonly string[] {
+export function keepersToSendTo(
+  { source, takeover, stage, keepers, moveTo }: CopyPlan,
+  board: string,
+): readonly string[] {
   if (source !== board || takeover !== undefined) return [];
   return keepers.filter((keeper) => stage === undefined || (stage === "lastPass" && keeper === moveTo));
 }
 
-/** Why the board refuses passes from `sender`. `keptEpoch` is the epoch of the board's copy. */
-export function refusalOf(
+/** Returns why the board refuses passes from `sender`, if it does. `keptEpoch` is the epoch of the board's copy. */
+export function passRefusalReason(
   plan: CopyPlan | undefined,
   board: string,
   sender: { readonly name: string; readonly epoch: number },

@@ -38,10 +38,10 @@ export const momentsSchema = z.array(z.record(z.string(), z.number()));
 
 /** Each change is durable once it resolves. */
 export interface CopyFiles {
-  /** By the names of the volumes. Undefined for a record that is damaged, or from a later release. */
+  /** Returns the records by volume name. A record that is damaged or from a later release is undefined. */
   readRecords(): Promise<ReadonlyMap<string, VolumeRecord | undefined>>;
   writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
-  /** Empty if the file is unreadable: until the next pass, no copies then count as being from the same moment. */
+  /** Returns an empty list if the file is unreadable: until the next pass, no two copies count as simultaneous. */
   readMoments(): Promise<readonly Moment[]>;
   writeMoments(moments: readonly Moment[]): Promise<void>;
   /** Rejects if the disk for a volume's directory is missing. */

@@ -1,6 +1,6 @@
 /** Decides which volumes a board sends together, and to which keepers. Pure. */
 import { verificationRequests } from "../../contract/copy-verification.ts";
-import { receiversOf } from "./plan.ts";
+import { keepersToSendTo } from "./plan.ts";
 import type { PlannedVolume } from "./ports.ts";
 
 /** Volumes that go to one keeper in one pass, with one pause. */
@@ -13,32 +13,37 @@ export interface Shipment {
  * `present`: the volumes whose directories exist. A group waits while one of its volumes cannot be sent: after a pass
  * of the others, the keeper's copies would no longer be from the same moment.
  */
-export function shipmentsOf(
+export function planShipments(
   volumes: readonly PlannedVolume[],
   board: string,
   present: ReadonlySet<string>,
 ): Shipment[] {
   const own = volumes.filter(({ plan, isDeleted }) => plan.source === board && !isDeleted);
   const isDue = ({ name, plan }: PlannedVolume, keeper: string) =>
-    present.has(name) && receiversOf(plan, board).includes(keeper);
+    present.has(name) && keepersToSendTo(plan, board).includes(keeper);
   return own
     .flatMap((volume) => volume.plan.keepers.map((keeper) => ({ volume, keeper })))
     .flatMap(({ volume, keeper }) => {
-      const group = groupOf(volume, own, keeper);
+      const group = volumesSentTogether(volume, own, keeper);
       return group[0] === volume && group.every((member) => isDue(member, keeper)) ? [{ keeper, volumes: group }] : [];
     });
 }
 
-/** Sorted by name. Plans are written one by one, so two volumes belong together if either plan names the other. */
-function groupOf(volume: PlannedVolume, volumes: readonly PlannedVolume[], keeper: string): PlannedVolume[] {
+/** Returns the group sorted by name. Plans are written one by one, so it is enough that one plan names the other. */
+function volumesSentTogether(
+  volume: PlannedVolume,
+  volumes: readonly PlannedVolume[],
+  keeper: string,
+): PlannedVolume[] {
   const hasJoined = ({ plan }: PlannedVolume) => plan.group?.keepers.includes(keeper) === true;
   if (!hasJoined(volume)) return [volume];
-  const names = (one: PlannedVolume, { claim }: PlannedVolume) =>
+  const listsInGroup = (one: PlannedVolume, { claim }: PlannedVolume) =>
     one.claim.namespace === claim.namespace && one.plan.group?.claims.includes(claim.name) === true;
   const group = new Set([volume]);
   // The loop also visits the volumes that it adds.
   for (const member of group) {
-    for (const other of volumes.filter(hasJoined)) if (names(member, other) || names(other, member)) group.add(other);
+    for (const other of volumes.filter(hasJoined))
+      if (listsInGroup(member, other) || listsInGroup(other, member)) group.add(other);
   }
   return [...group].sort((one, other) => (one.name < other.name ? -1 : 1));
 }

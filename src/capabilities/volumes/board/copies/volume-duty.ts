@@ -12,7 +12,7 @@ import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
 import type { Moments } from "./moments.ts";
-import { hasDuty, type Presence, presenceOf, refusalOf } from "./plan.ts";
+import { directoryPresence, hasRoleInPlan, type Presence, passRefusalReason } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { planRemovals, type Removals } from "./removals/plan.ts";
 
@@ -34,7 +34,7 @@ export interface DutyOptions {
 
 export class VolumeDuty {
   readonly kept: KeptVolume;
-  /** Undefined once the board has nothing of the volume's copies any more. */
+  /** The report for the leader; undefined once the board has no role and no copy for this volume. */
   report: CopyReport | undefined;
   /** There is a complete copy of a volume that the fleet no longer names. */
   isOrphan = false;
@@ -54,7 +54,7 @@ export class VolumeDuty {
   #presence: Presence = {};
   /** Why the files of the copy cannot be found. */
   #absence: string | undefined;
-  /** Undefined until the disk has been read. */
+  /** The epochs whose data was put aside; undefined until the disk has been read. */
   #aside: readonly number[] | undefined;
 
   constructor(context: CopyContext, options: DutyOptions) {
@@ -76,13 +76,13 @@ export class VolumeDuty {
     this.#loop = new PartLoop({ ...part, reconcile: () => this.#reconcile() }, { ...context, health });
   }
 
-  /** `isInStep`: a voter has confirmed the slice. Nothing is removed or put aside without that. */
+  /** Sets the desired state. Nothing is removed or put aside unless a voter has confirmed the slice (`isInStep`). */
   update(volume: PlannedVolume | undefined, isInStep: boolean): void {
     if (this.#hasBegun && isInStep === this.#isInStep && sameJson(volume, this.#volume)) return;
     this.#hasBegun = true;
     this.#volume = volume;
     this.#isInStep = isInStep;
-    const refusal = this.#incoming && this.#refusal(this.#incoming.from, this.#incoming.epoch);
+    const refusal = this.#incoming && this.#refusalReason(this.#incoming.from, this.#incoming.epoch);
     if (refusal !== undefined) this.#incoming?.ending.abort(new Error(refusal));
     this.#loop.wake();
   }
@@ -94,14 +94,14 @@ export class VolumeDuty {
   /** Answers the offer, and receives the pass. Every failure is sent to the source, which reports it. */
   async receive(from: string, offer: Offer, link: CopyLink): Promise<void> {
     const offeredMs = this.#context.clock.monotonicMs();
-    const refusal = this.#refusal(from, offer.epoch);
+    const refusal = this.#refusalReason(from, offer.epoch);
     if (refusal !== undefined) return writeLine(link, { refusal });
     // The source makes one pass at a time, so an earlier link is dead.
     this.#incoming?.ending.abort(new Error("the source has begun another pass"));
     const incoming = { from, epoch: offer.epoch, ending: new AbortController() };
     this.#incoming = incoming;
     try {
-      await this.#turns.run(() => this.#take(offer, offeredMs, link, incoming.ending.signal));
+      await this.#turns.run(() => this.#receivePass(offer, offeredMs, link, incoming.ending.signal));
     } finally {
       if (this.#incoming === incoming) this.#incoming = undefined;
       this.#loop.wake();
@@ -117,15 +117,15 @@ export class VolumeDuty {
     await this.#turns.run(async () => {});
   }
 
-  #refusal(name: string, epoch: number): string | undefined {
-    return refusalOf(this.#volume?.plan, this.#context.node, { name, epoch }, this.#record.copy?.epoch ?? 0);
+  #refusalReason(name: string, epoch: number): string | undefined {
+    return passRefusalReason(this.#volume?.plan, this.#context.node, { name, epoch }, this.#record.copy?.epoch ?? 0);
   }
 
-  async #take(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
+  async #receivePass(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
     try {
       signal.throwIfAborted();
       await this.#context.files.requireDisk(this.#record.directory);
-      await this.#remember({ copy: this.#record.copy ?? { epoch: 0 } });
+      await this.#updateRecord({ copy: this.#record.copy ?? { epoch: 0 } });
       if (!this.#isOpen) await this.kept.open();
     } catch (thrown) {
       return writeLine(link, { refusal: oneLine(messageOf(thrown), 400) });
@@ -135,59 +135,60 @@ export class VolumeDuty {
     await this.kept.receive(offer, offeredMs, link, signal);
     this.#isOpen = true;
     this.#absence = undefined;
-    await this.#remember({ copy: { epoch: offer.epoch } });
+    await this.#updateRecord({ copy: { epoch: offer.epoch } });
   }
 
   async #reconcile(): Promise<Outcome> {
     const volume = this.#volume;
     try {
-      const sendMs = await this.#send(volume);
+      const sendMs = await this.#updateSourceState(volume);
       // A pass may take hours, and wakes the loop at its end. Meanwhile the copy may become stale.
       const isReceiving = this.#incoming?.ending.signal.aborted === false;
-      if (!isReceiving) await this.#turns.run(() => this.#settle(volume, this.#isInStep));
-      if (this.#isOpen || this.kept.isComplete) this.#publish(volume, this.#absence);
+      if (!isReceiving) await this.#turns.run(() => this.#reconcileDirectories(volume, this.#isInStep));
+      if (this.#isOpen || this.kept.isComplete) this.#publishReport(volume, this.#absence);
       if (this.#absence !== undefined) return { againMs: diskEveryMs };
       const staleMs = volume && this.kept.isComplete ? this.kept.freshMs(staleAfterMs(volume.plan)) : 0;
       return { againMs: sendMs ?? (this.isOrphan ? orphanEveryMs : staleMs > 0 ? staleMs : undefined) };
     } catch (thrown) {
-      this.#publish(volume, oneLine(messageOf(thrown), 400));
+      this.#publishReport(volume, oneLine(messageOf(thrown), 400));
       throw thrown;
     }
   }
 
   /** Checks for the senders whether the volume's directory exists. Returns when to check again. */
-  async #send(volume: PlannedVolume | undefined): Promise<number | undefined> {
+  async #updateSourceState(volume: PlannedVolume | undefined): Promise<number | undefined> {
     const { node, files } = this.#context;
     const isSource = volume?.plan.source === node && volume.plan.takeover === undefined && !volume.isDeleted;
     const isThere = isSource && (await files.isThere(volume.directory));
     // A restore replaces the directory in two steps.
-    if (!isSource || volume.plan.stage !== "held") this.#presence = isSource ? presenceOf(volume.plan, isThere) : {};
+    if (!isSource || volume.plan.stage !== "held")
+      this.#presence = isSource ? directoryPresence(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
-    if (!isSource || !hasDuty(volume.plan, node)) return undefined;
+    if (!isSource || !hasRoleInPlan(volume.plan, node)) return undefined;
     if (!isThere && volume.plan.moveTo !== undefined) throw new Error("it has no data of the volume");
     return isThere ? volume.plan.intervalMs : directoryEveryMs;
   }
 
-  async #settle(volume: PlannedVolume | undefined, isInStep: boolean): Promise<void> {
+  async #reconcileDirectories(volume: PlannedVolume | undefined, isInStep: boolean): Promise<void> {
     const { node } = this.#context;
     const removals = planRemovals({ board: node, volume, isInStep, cleared: this.#record.cleared ?? 0 });
     const isKeeper = volume?.plan.keepers.includes(node) === true;
     const mustRead =
       !this.#isOpen || this.isOrphan || this.#absence !== undefined || (isKeeper && !this.kept.isComplete);
     if (this.#record.copy !== undefined && mustRead) await this.#requireDisk();
-    if (volume !== undefined) this.#aside = await this.#asideEpochs(volume.directory, volume.plan);
+    if (volume !== undefined) this.#aside = await this.#findAsideEpochs(volume.directory, volume.plan);
     if (removals.copy === "drop") await this.#removeCopy();
-    if (mustRead) await this.#open(isKeeper);
+    if (mustRead) await this.#loadCopyState(isKeeper);
     await this.kept.checks.follow(volume, this.kept.isComplete);
     if (volume !== undefined && isInStep) {
-      await this.#clear(volume, removals.directory);
+      await this.#clearFormerDirectories(volume, removals.directory);
       if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
     }
-    this.#freeze(volume?.plan);
+    this.#freezeCopyReport(volume?.plan);
     this.isOrphan = isInStep && volume === undefined && this.kept.isComplete;
     if (removals.copy !== "unnamed") return;
     if (!this.kept.isComplete) await this.#removeCopy();
-    if (this.#record.copy === undefined) await this.#forget();
+    if (this.#record.copy === undefined) await this.#deleteRecord();
   }
 
   async #requireDisk(): Promise<void> {
@@ -198,10 +199,10 @@ export class VolumeDuty {
   }
 
   /** Reads the copy. A keeper also finds a copy whose record is lost. */
-  async #open(isKeeper: boolean): Promise<void> {
+  async #loadCopyState(isKeeper: boolean): Promise<void> {
     const { place } = this.kept;
     const isGone = isKeeper && !(await this.#context.files.isThere(place));
-    if (isKeeper && !isGone) await this.#remember({ copy: this.#record.copy ?? { epoch: 0 } });
+    if (isKeeper && !isGone) await this.#updateRecord({ copy: this.#record.copy ?? { epoch: 0 } });
     // A mount point without its disk is an empty directory.
     const wasComplete = (this.#record.copy?.epoch ?? 0) > 0;
     this.#absence = isGone && wasComplete ? `${place} is missing: if its disk is not mounted, mount it` : undefined;
@@ -209,7 +210,7 @@ export class VolumeDuty {
     this.#isOpen = true;
   }
 
-  async #clear({ name, directory, plan }: PlannedVolume, due: Removals["directory"]): Promise<void> {
+  async #clearFormerDirectories({ name, directory, plan }: PlannedVolume, due: Removals["directory"]): Promise<void> {
     const { files, log } = this.#context;
     for (const { entry, fate } of due) {
       if (fate !== "keep") await files.requireDisk(directory);
@@ -219,12 +220,12 @@ export class VolumeDuty {
         log.warn("the data of a volume was put aside", { volume: name, path: asideName(directory, entry) });
       }
       // Must precede the write of `cleared`, after which the leader drops the entry.
-      this.#aside = await this.#asideEpochs(directory, plan);
-      await this.#remember({ cleared: entry.epoch });
+      this.#aside = await this.#findAsideEpochs(directory, plan);
+      await this.#updateRecord({ cleared: entry.epoch });
     }
   }
 
-  async #asideEpochs(directory: string, { former }: CopyPlan): Promise<readonly number[]> {
+  async #findAsideEpochs(directory: string, { former }: CopyPlan): Promise<readonly number[]> {
     const own = former.filter(({ board }) => board === this.#context.node);
     const found = await Promise.all(own.map((entry) => this.#context.files.isThere(asideName(directory, entry))));
     return own.filter((_, index) => found[index]).map(({ epoch }) => epoch);
@@ -234,16 +235,16 @@ export class VolumeDuty {
     if (this.#took === epoch) return;
     if (this.#record.taking !== epoch && !this.kept.isComplete)
       throw new Error("it has no complete copy of the volume");
-    await this.#remember({ taking: epoch });
+    await this.#updateRecord({ taking: epoch });
     await this.#context.copier.promote(this.kept.place, directory);
     this.kept.forget();
     await this.#options.moments.forget(this.#options.name);
-    await this.#remember({ copy: undefined });
+    await this.#updateRecord({ copy: undefined });
     this.#took = epoch;
   }
 
   /** Freezes the copy's report in the stage `choosing`. No pass runs then, so the copy's time is final. */
-  #freeze(plan: CopyPlan | undefined): void {
+  #freezeCopyReport(plan: CopyPlan | undefined): void {
     const copy =
       plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#copyReport(plan) : undefined;
     if (copy === undefined || this.#frozen?.round !== plan?.round)
@@ -257,17 +258,17 @@ export class VolumeDuty {
     this.kept.forget();
     await this.#context.files.giveUp(this.kept.place, this.#volume?.isDeleted ? "deleted" : "dropped");
     await this.#options.moments.forget(this.#options.name);
-    await this.#remember({ copy: undefined });
+    await this.#updateRecord({ copy: undefined });
   }
 
-  async #remember(change: Partial<VolumeRecord>): Promise<void> {
+  async #updateRecord(change: Partial<VolumeRecord>): Promise<void> {
     const record = { ...this.#record, ...change };
     if (sameJson(record, this.#record)) return;
     await this.#context.files.writeRecord(this.#options.name, record);
     this.#record = record;
   }
 
-  async #forget(): Promise<void> {
+  async #deleteRecord(): Promise<void> {
     await this.#context.files.writeRecord(this.#options.name, undefined);
     this.#record = { directory: this.#record.directory };
   }
@@ -276,10 +277,10 @@ export class VolumeDuty {
     return this.kept.report(this.#record.copy?.epoch ?? 0, plan ? staleAfterMs(plan) : Number.POSITIVE_INFINITY);
   }
 
-  #publish(volume: PlannedVolume | undefined, problem: string | undefined): void {
+  #publishReport(volume: PlannedVolume | undefined, problem: string | undefined): void {
     const { copy, cleared } = this.#record;
     const failures = this.#options.senders.failuresOf(this.#options.name);
-    const isOver = this.#isInStep && copy === undefined && !(volume && hasDuty(volume.plan, this.#context.node));
+    const isOver = this.#isInStep && copy === undefined && !(volume && hasRoleInPlan(volume.plan, this.#context.node));
     const report = {
       ...(this.#aside !== undefined && { cleared }),
       problem,

@@ -4,7 +4,7 @@ import { boardDiskCalls } from "../../linux/board-disk-calls.ts";
 import { boundVolume, claimVolume, type PersistentVolumeContext } from "../persistent-volume.ts";
 import { VolumeDirectories, type VolumeDirectoriesOptions } from "../volume-directories.ts";
 
-/** On the real disk, with defaults for all that a test does not care about. */
+/** Creates `VolumeDirectories` on the real disk, with defaults for the options that the test omits. */
 export function testDirectories(
   volumesDirectory: string,
   given: Partial<VolumeDirectoriesOptions> = {},

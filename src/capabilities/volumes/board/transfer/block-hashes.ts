@@ -1,4 +1,7 @@
-/** Files are read in segments, and compared in blocks. A block of zeros, a hole and a block past the end are all the same. */
+/**
+ * Files are read in segments, and compared in blocks. A block of zeros, a hole and a block past the end are all the
+ * same.
+ */
 import { hash } from "node:crypto";
 
 export const blockBytes = 4_096;

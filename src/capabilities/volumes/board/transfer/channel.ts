@@ -3,7 +3,7 @@ import { type Clock, deadline, endsWithin } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { untilAborted } from "../../../../lib/until-aborted.ts";
-import { badPeer, CopyError } from "./copy-error.ts";
+import { badPeerError, CopyError } from "./copy-error.ts";
 import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts";
 import { type Message, type Received, wireVersion } from "./messages.ts";
 import type { CopyLink } from "./ports.ts";
@@ -38,7 +38,7 @@ export class Channel {
     this.#clock = clock;
     this.signal = AbortSignal.any([signal, this.#failure.signal]);
     this.#sendHeartbeats(Buffer.concat([greeting, Uint8Array.of(wireVersion)]));
-    this.#reading = this.#read().catch((thrown: unknown) => this.#fail(thrown));
+    this.#reading = this.#runReadLoop().catch((thrown: unknown) => this.#fail(thrown));
   }
 
   /** Writes bytes of frames. */
@@ -50,7 +50,7 @@ export class Channel {
       this.#link.write(bytes).catch(async (thrown: unknown) => {
         // The other board's last message may contain the cause.
         await endsWithin(this.#clock, lingerMs, this.#reading);
-        throw linkLost(thrown);
+        throw linkLostError(thrown);
       }),
       this.signal,
     );
@@ -68,7 +68,7 @@ export class Channel {
 
   async expect<Type extends Message["type"]>(...types: readonly Type[]): Promise<Received<Type>> {
     const received = await this.next();
-    if (!isOneOf(received, types)) throw badPeer(`the message ${received.type} in place of ${types.join(" or ")}`);
+    if (!isOneOf(received, types)) throw badPeerError(`the message ${received.type} in place of ${types.join(" or ")}`);
     return received;
   }
 
@@ -99,7 +99,7 @@ export class Channel {
     this.#cancelBeat = this.#clock.after(heartbeatMs, () => this.#sendHeartbeats(emptyFrame));
   }
 
-  async #read(): Promise<void> {
+  async #runReadLoop(): Promise<void> {
     const chunks = this.#link[Symbol.asyncIterator]();
     const reader = new ByteReader(() => this.#nextChunk(chunks));
     const first = await reader.read(greeting.length + 1);
@@ -111,7 +111,7 @@ export class Channel {
       if (!this.#isClosing) this.#taker = Promise.withResolvers();
       take(received);
     }
-    throw linkLost("it was closed");
+    throw linkLostError("it was closed");
   }
 
   #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
@@ -123,7 +123,7 @@ export class Channel {
   }
 
   #fail(thrown: unknown): void {
-    this.#failure.abort(thrown instanceof CopyError ? thrown : linkLost(thrown));
+    this.#failure.abort(thrown instanceof CopyError ? thrown : linkLostError(thrown));
   }
 }
 
@@ -132,12 +132,13 @@ function isOneOf<Type extends Message["type"]>(received: Received, types: readon
 }
 
 function requireGreeting(bytes: Buffer): void {
-  if (!bytes.subarray(0, -1).equals(greeting)) throw badPeer("something that is not a copy of a volume");
+  if (!bytes.subarray(0, -1).equals(greeting)) throw badPeerError("something that is not a copy of a volume");
   const version = bytes.at(-1);
-  if (version !== wireVersion) throw badPeer(`version ${version} of the copy format, and this one has ${wireVersion}`);
+  if (version !== wireVersion)
+    throw badPeerError(`version ${version} of the copy format, and this one has ${wireVersion}`);
 }
 
-function linkLost(cause: unknown): CopyError {
+function linkLostError(cause: unknown): CopyError {
   return new CopyError(
     "LinkLost",
     `the link to the other board was lost: ${messageOf(cause)}. Check that board and its network`,

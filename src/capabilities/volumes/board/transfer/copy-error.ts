@@ -3,7 +3,7 @@ import { OperationalError } from "../../../../lib/errors.ts";
 export const copyFailures = [
   /** The source has no files, and the copy has some. */
   "SourceEmpty",
-  /** The source changed while it was held still. */
+  /** The source changed while its pods were paused. */
   "SourceChanging",
   "SourceFailed",
   "HoldTooLong",
@@ -27,7 +27,7 @@ export class CopyError extends OperationalError {
   }
 }
 
-export function badPeer(what: string, cause?: unknown): CopyError {
+export function badPeerError(what: string, cause?: unknown): CopyError {
   const remedy = "Check that both boards run the same release";
   return new CopyError("BadPeer", `the other board sent ${what}. ${remedy}`, { cause });
 }

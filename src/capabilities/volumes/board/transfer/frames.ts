@@ -4,7 +4,7 @@
  */
 import { promisify } from "node:util";
 import { constants, zstdCompress, zstdDecompress } from "node:zlib";
-import { badPeer } from "./copy-error.ts";
+import { badPeerError } from "./copy-error.ts";
 import { type Message, message, type Received } from "./messages.ts";
 
 const batchBytes = 256 * 1024;
@@ -29,7 +29,7 @@ export class MessageWriter {
   /** The caller may overwrite `payload` afterwards. */
   async put(sent: Message, payload: Uint8Array = new Uint8Array()): Promise<void> {
     const json = Buffer.from(JSON.stringify(sent));
-    const bytes = Buffer.concat([lengthOf(json), lengthOf(payload), json, payload]);
+    const bytes = Buffer.concat([encodeLength(json), encodeLength(payload), json, payload]);
     this.#batch.push(bytes);
     this.#bytes += bytes.length;
     if (this.#bytes >= batchBytes) await this.flush();
@@ -41,11 +41,11 @@ export class MessageWriter {
     this.#batch = [];
     this.#bytes = 0;
     const packed = await promisify(zstdCompress)(batch, { ...packing, chunkSize });
-    await this.#write(Buffer.concat([lengthOf(packed), packed]));
+    await this.#write(Buffer.concat([encodeLength(packed), packed]));
   }
 }
 
-function lengthOf({ length }: Uint8Array): Buffer {
+function encodeLength({ length }: Uint8Array): Buffer {
   const bytes = Buffer.allocUnsafe(4);
   bytes.writeUInt32BE(length);
   return bytes;
@@ -60,7 +60,7 @@ export class ByteReader {
     this.#next = next;
   }
 
-  /** Undefined if the chunks end first. */
+  /** Returns exactly `length` bytes, or undefined if the input ends first. */
   async read(length: number): Promise<Buffer | undefined> {
     const bytes = Buffer.allocUnsafe(length);
     for (let filled = 0; filled < length; ) {
@@ -78,43 +78,45 @@ export class ByteReader {
   }
 }
 
-/** Ends with the last complete frame. Throws `CopyError` for anything that is not a valid message. */
+/** Yields messages up to the last complete frame. Throws `CopyError` for an invalid message. */
 export async function* readMessages(reader: ByteReader): AsyncGenerator<Received, void, undefined> {
   for (;;) {
     const length = (await reader.read(4))?.readUInt32BE();
     if (length === undefined) return;
     if (length === 0) continue;
-    if (length > frameBytesMax) throw badPeer(`a frame of ${length} bytes`);
+    if (length > frameBytesMax) throw badPeerError(`a frame of ${length} bytes`);
     const packed = await reader.read(length);
     if (packed === undefined) return;
-    yield* messagesOf(
+    yield* decodeBatch(
       await promisify(zstdDecompress)(packed, { ...unpacking, chunkSize }).catch((cause: unknown) => {
-        throw badPeer("a damaged frame", cause);
+        throw badPeerError("a damaged frame", cause);
       }),
     );
   }
 }
 
-function* messagesOf(batch: Buffer): Generator<Received, void, undefined> {
+function* decodeBatch(batch: Buffer): Generator<Received, void, undefined> {
   for (let at = 0; at < batch.length; ) {
-    if (at + 8 > batch.length) throw badPeer("an incomplete message");
+    if (at + 8 > batch.length) throw badPeerError("an incomplete message");
     const payloadAt = at + 8 + batch.readUInt32BE(at);
     const end = payloadAt + batch.readUInt32BE(at + 4);
-    if (end > batch.length) throw badPeer("an incomplete message");
-    yield Object.assign(parse(batch.toString("utf8", at + 8, payloadAt)), { payload: batch.subarray(payloadAt, end) });
+    if (end > batch.length) throw badPeerError("an incomplete message");
+    yield Object.assign(parseMessage(batch.toString("utf8", at + 8, payloadAt)), {
+      payload: batch.subarray(payloadAt, end),
+    });
     at = end;
   }
 }
 
-function parse(text: string): Message {
+function parseMessage(text: string): Message {
   let json: unknown;
   try {
     json = JSON.parse(text);
   } catch (cause) {
-    throw badPeer("a message that is not JSON", cause);
+    throw badPeerError("a message that is not JSON", cause);
   }
   const { data, error } = message.safeParse(json);
   if (error === undefined) return data;
   const [issue] = error.issues;
-  throw badPeer(`an invalid message (${issue?.path.join(".")}: ${issue?.message})`);
+  throw badPeerError(`an invalid message (${issue?.path.join(".")}: ${issue?.message})`);
 }

@@ -7,7 +7,7 @@
 import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
 
-/** For find's `-printf`. No path contains `//`. */
+/** The line format for find's `-printf`. No path contains `//`. */
 export const lineFormat = String.raw`%P//%y %i %n %s %C@ %T@\0`;
 
 /** Average page length. The path alone decides where a page ends, so an insertion changes only its own page. */
@@ -16,7 +16,7 @@ const pageBytesMax = 256 * 1024;
 
 export interface Entry {
   readonly path: string;
-  /** The line without its doubt. */
+  /** The entry's line in the listing, without the `?DOUBT` suffix. */
   readonly stamp: string;
   /** `f` is a regular file, `d` a directory. */
   readonly kind: string;
@@ -29,7 +29,7 @@ export interface Entry {
   readonly doubt: string | undefined;
 }
 
-function entryOf(line: string): Entry {
+function parseEntry(line: string): Entry {
   const pathEnd = line.indexOf("//");
   const [kind = "", inode = "", links, size, changed, , doubt] = line.slice(pathEnd + 2).split(" ");
   return {
@@ -44,16 +44,16 @@ function entryOf(line: string): Entry {
   };
 }
 
-export function lineOf({ stamp }: Entry, doubt: string | undefined): string {
+export function formatEntry({ stamp }: Entry, doubt: string | undefined): string {
   return doubt === undefined ? stamp : `${stamp} ?${doubt}`;
 }
 
-export function pageOf(lines: readonly string[]): Buffer {
+export function encodePage(lines: readonly string[]): Buffer {
   return Buffer.from(`${lines.join("\0")}\0`, "latin1");
 }
 
-export function entriesOf(page: Buffer): readonly Entry[] {
-  return page.toString("latin1").split("\0").slice(0, -1).map(entryOf);
+export function parsePage(page: Buffer): readonly Entry[] {
+  return page.toString("latin1").split("\0").slice(0, -1).map(parseEntry);
 }
 
 export function digestOf(content: Uint8Array | string): string {
@@ -61,7 +61,7 @@ export function digestOf(content: Uint8Array | string): string {
 }
 
 /** Compares the lines bytewise. A directory may come after some of its entries. */
-export function isBefore(one: Pick<Entry, "path">, other: Pick<Entry, "path">): boolean {
+export function sortsBefore(one: Pick<Entry, "path">, other: Pick<Entry, "path">): boolean {
   return `${one.path}//` < `${other.path}//`;
 }
 
@@ -104,7 +104,7 @@ export class PageCutter {
   }
 
   cut(): Buffer {
-    const page = pageOf(this.#lines);
+    const page = encodePage(this.#lines);
     this.#lines = [];
     this.#pageBytes = 0;
     return page;

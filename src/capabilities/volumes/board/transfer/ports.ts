@@ -1,7 +1,7 @@
 /** The port that copies a directory to another board. */
 import type { HoldStill } from "../../contract/volume-access.ts";
 
-/** Bytes in both directions between the two boards. A TCP socket is one. */
+/** A two-way byte stream between two boards, such as a TCP socket. */
 export interface CopyLink extends AsyncIterable<Uint8Array> {
   /** Resolves when more may be written. */
   write(bytes: Uint8Array): Promise<void>;
@@ -67,14 +67,14 @@ export interface CopyHealth {
 }
 
 export interface SendOptions {
-  /** Called up to three times, and not at all if nothing has changed. */
+  /** Pauses the volume's writers. Called up to three times, and not at all if nothing has changed. */
   readonly holdStill: HoldStill;
   /**
    * For a volume of a group. Waits until each pass of the group has voted, and returns whether all votes are true. So
    * an unchanged volume joins the pause that another one needs.
    */
   readonly all?: ((vote: boolean) => Promise<boolean>) | undefined;
-  /** The copy fails if one last pass takes longer. 20 s unless given. */
+  /** The copy fails if a pass with paused pods takes longer than this. The default is 20 s. */
   readonly holdMsMax?: number;
   /** Whether a source without files may replace a copy that has some. */
   readonly mayBeEmpty: boolean;
@@ -98,8 +98,8 @@ export interface VolumeCopier {
   /** Finishes or drops an interrupted pass. Undefined if there is no complete copy. `agreedTime`: see `Agree`. */
   open(place: string, agreedTime?: number): Promise<CopyState | undefined>;
   /**
-   * Renames the complete copy's files to `directory`, which is missing or empty and on the same file system, and removes
-   * `place`. May be repeated: undefined if `place` is gone and `directory` exists.
+   * Renames the complete copy's files to `directory`, which is missing or empty and on the same file system, and
+   * removes `place`. May be repeated: undefined if `place` is gone and `directory` exists.
    */
   promote(place: string, directory: string): Promise<CopyState | undefined>;
 }

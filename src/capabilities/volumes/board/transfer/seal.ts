@@ -36,11 +36,11 @@ export interface Status {
 /** Indexed by the type bits of a mode. */
 const kinds = "?pc?d?b?f?l?s???";
 
-export function markOf(statusLine: string): number {
+export function statusChecksum(statusLine: string): number {
   return crc32(statusLine);
 }
 
-export function statusOf(line: string): Status {
+export function parseStatusLine(line: string): Status {
   const pathEnd = line.indexOf("//");
   const [mode = 0, uid, gid, links = 1, size = 0, modifiedSeconds = 0] = line
     .slice(pathEnd + 2)
@@ -48,7 +48,7 @@ export function statusOf(line: string): Status {
     .map(Number);
   const path = line.slice(0, pathEnd);
   const kind = kinds[mode >> 12] ?? "?";
-  const mark = markOf(kind === "d" ? `${path}//${mode} ${uid} ${gid}` : line);
+  const mark = statusChecksum(kind === "d" ? `${path}//${mode} ${uid} ${gid}` : line);
   return { path, mark, kind, links, size, modifiedSeconds };
 }
 
@@ -57,14 +57,14 @@ export function portableSeconds(seconds: number): number {
   return Math.min(Math.max(seconds, -(2 ** 31)), 2 ** 31 - 1);
 }
 
-/** Undefined if the entry has the type and the size that the listing names. */
+/** Describes how the entry's type or size differs from the listing; undefined if both match. */
 export function typeOrSizeDifference(entry: Entry, status: Status): string | undefined {
   if (status.kind !== entry.kind) return "has another type";
   return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
 }
 
 /** Whether the entry has the listed time, and hard links only if the listing has them. */
-export function isAsListed(entry: Entry, status: Status): boolean {
+export function matchesListing(entry: Entry, status: Status): boolean {
   const listedSeconds = Number.parseInt(entry.stamp.slice(entry.stamp.lastIndexOf(" ") + 1), 10);
   const isLinkedRight = entry.kind !== "f" || entry.links > 1 === status.links > 1;
   return isLinkedRight && portableSeconds(listedSeconds) === portableSeconds(status.modifiedSeconds);
@@ -94,14 +94,14 @@ export function judgeEntry(entry: Entry, seal: Seal, own: Reading | undefined, a
   return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
 }
 
-/** A digest of the following lines, then one line for each entry of the page. */
-export function sealsText(seals: readonly Seal[]): string {
+/** Returns one line for each seal, preceded by a digest of these lines. */
+export function formatSeals(seals: readonly Seal[]): string {
   const lines = seals.map(({ mark = "", sum = "" }) => `${mark} ${sum}`).join("\n");
   return `${digestOf(lines)}\n${lines}`;
 }
 
-/** Undefined if the text is damaged. */
-export function sealsOf(text: string): readonly Seal[] | undefined {
+/** Returns the seals, or undefined if the text is damaged. */
+export function parseSeals(text: string): readonly Seal[] | undefined {
   const [digest, ...lines] = text.split("\n");
   if (digestOf(lines.join("\n")) !== digest) return undefined;
   return lines.map((line) => {

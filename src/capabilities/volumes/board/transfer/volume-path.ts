@@ -1,4 +1,7 @@
-/** A path within a volume is a string with one character for each byte (latin1), so that any name survives. The root is "". */
+/**
+ * A path within a volume is a string with one character for each byte (latin1), so that any name survives. The root is
+ * "".
+ */
 
 /** Maximum depth, because each level keeps a descriptor open. */
 export const levelsMax = 256;
@@ -8,10 +11,10 @@ const nameBytesMax = 255;
 export function isVolumePath(path: string): boolean {
   if (path === "") return true;
   const names = path.split("/", levelsMax + 1);
-  return names.length <= levelsMax && names.every(isName);
+  return names.length <= levelsMax && names.every(isValidFileName);
 }
 
-function isName(name: string): boolean {
+function isValidFileName(name: string): boolean {
   const hasOnlyBytes = !name.includes("\0") && !/[\u0100-\uffff]/.test(name);
   return hasOnlyBytes && name !== "" && name !== "." && name !== ".." && name.length <= nameBytesMax;
 }
@@ -20,8 +23,8 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf("/")));
 }
 
-/** For messages: quoted, on one line, and short. */
-export function pathText(path: string): string {
+/** Formats a path for messages: quoted, on one line, and short. */
+export function quotePath(path: string): string {
   const text = Buffer.from(path, "latin1").toString() || ".";
   return JSON.stringify(text.length > 200 ? `${text.slice(0, 100)}…${text.slice(-100)}` : text);
 }

@@ -1,7 +1,7 @@
 /** Decides which directories are removed from the trash, and in which order. Pure. */
 import { z } from "zod";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
-import { isSpare, trashedSchema } from "../../contract/volume-report.ts";
+import { isRedundantData, trashedSchema } from "../../contract/volume-report.ts";
 
 /** The file beside a directory in the trash. */
 export const trashNoteSchema = trashedSchema.omit({ id: true, disk: true }).extend({
@@ -25,17 +25,17 @@ export interface TrashEntry {
 }
 
 /** Only running time counts: a forward clock jump looks the same as a board that was off. */
-export function keptMsOf({ note, seenMs }: TrashEntry, monotonicMs: number): number {
+export function timeInTrashMs({ note, seenMs }: TrashEntry, monotonicMs: number): number {
   return note.keptMs + monotonicMs - seenMs;
 }
 
 export function isExpired(entry: TrashEntry, monotonicMs: number): boolean {
-  return keptMsOf(entry, monotonicMs) >= entry.note.keepMs;
+  return timeInTrashMs(entry, monotonicMs) >= entry.note.keepMs;
 }
 
-/** When a disk needs space: first expired entries, then data that the fleet has elsewhere, then the oldest. */
+/** Sorts for freeing space: first expired entries, then data that the fleet has elsewhere, then the oldest. */
 export function inRemovalOrder(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[] {
-  const rankOf = (entry: TrashEntry) => (isExpired(entry, monotonicMs) ? 0 : isSpare(entry.note) ? 1 : 2);
+  const rankOf = (entry: TrashEntry) => (isExpired(entry, monotonicMs) ? 0 : isRedundantData(entry.note) ? 1 : 2);
   return entries.toSorted((one, other) => rankOf(one) - rankOf(other) || one.note.number - other.note.number);
 }
 

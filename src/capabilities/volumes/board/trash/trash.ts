@@ -1,6 +1,6 @@
 /**
- * The board's trash, and the only code that removes a directory with users' data (`docs/design/trash.md`). Each directory of
- * volumes has its own `.trash`, so that one rename is enough.
+ * The board's trash, and the only code that removes a directory with users' data (`docs/design/trash.md`). Each
+ * directory of volumes has its own `.trash`, so that one rename is enough.
  */
 import { randomBytes } from "node:crypto";
 import { readFile, rename, unlink } from "node:fs/promises";
@@ -16,7 +16,7 @@ import { Semaphore } from "../../../../lib/semaphore.ts";
 import { trashName } from "../../contract/directory-names.ts";
 import { defaultTrashMs } from "../../contract/trash-time.ts";
 import type { DiskCalls } from "../disk-calls.ts";
-import { inRemovalOrder, keptMsOf, type TrashEntry, type TrashNote, trashNoteSchema, wouldFit } from "./plan.ts";
+import { inRemovalOrder, type TrashEntry, type TrashNote, timeInTrashMs, trashNoteSchema, wouldFit } from "./plan.ts";
 
 /** `<id>-<name>`, or `<id>-copy-<name>`. The name identifies the directory in a shell, even without its note. */
 const entryName = /^([0-9a-f]{8})-(copy-)?(.+)$/;
@@ -25,7 +25,7 @@ const removingPrefix = "removing-";
 /** A shorter time in the trash is not worth a write. */
 const savedMsMin = 10_000;
 
-/** Why a directory leaves the trash for good. */
+/** The reason why a directory is permanently removed from the trash. */
 export type RemovalCause = "expired" | "emptied" | "space";
 
 export interface TrashOptions {
@@ -51,12 +51,12 @@ export class Trash implements SpareSpace {
     this.#options = options;
   }
 
-  /** The newest first. */
+  /** All entries, the newest first. */
   get entries(): readonly TrashEntry[] {
     return Array.from(this.#entries.values()).sort((one, other) => other.note.number - one.note.number);
   }
 
-  /** A power cut leaves the directory whole, at its place or in the trash. */
+  /** Moves a directory to the trash. A power cut leaves it whole, at its old path or in the trash. */
   put(directory: string, about: Omit<TrashNote, "number" | "keptMs" | "timeMs">): Promise<void> {
     const { calls, clock, onPut } = this.#options;
     const disk = dirname(directory);
@@ -90,7 +90,7 @@ export class Trash implements SpareSpace {
     return this.#renames.run(() => this.#read(disk));
   }
 
-  /** Counts the files of an entry, which may take minutes. */
+  /** Measures and records the size of an entry, which may take minutes. */
   async measure({ id, path }: TrashEntry): Promise<void> {
     const bytes = await this.#options.calls.bytesIn(path);
     await this.#renames.run(async () => {
@@ -98,7 +98,7 @@ export class Trash implements SpareSpace {
       if (entry === undefined) return;
       const note = { ...entry.note, bytes };
       this.#entries.set(id, { ...entry, note });
-      // The next process counts again.
+      // If the write fails, the size is measured again after a restart.
       await this.#writeNote(entry, note).catch(() => {});
     });
   }
@@ -108,7 +108,7 @@ export class Trash implements SpareSpace {
     const monotonicMs = this.#options.clock.monotonicMs();
     return this.#renames.run(async () => {
       for (const entry of this.entries.filter(({ seenMs }) => monotonicMs - seenMs >= savedMsMin))
-        await this.#writeNote(entry, { ...entry.note, keptMs: keptMsOf(entry, monotonicMs) });
+        await this.#writeNote(entry, { ...entry.note, keptMs: timeInTrashMs(entry, monotonicMs) });
     });
   }
 
@@ -130,7 +130,7 @@ export class Trash implements SpareSpace {
   removeWhile(device: DiskSpace["device"], isShort: (space: DiskSpace) => boolean, bytes = 0): Promise<void> {
     const { calls, clock } = this.#options;
     return this.#removals.run(async () => {
-      const disks = await this.#disksOn(device);
+      const disks = await this.#findDisksOnDevice(device);
       const [disk] = disks;
       if (disk === undefined) return;
       const entries = this.entries.filter((entry) => disks.includes(entry.disk));
@@ -145,7 +145,7 @@ export class Trash implements SpareSpace {
   }
 
   /** Several volumes directories may share a file system. Unresponsive ones are left out. */
-  async #disksOn(device: DiskSpace["device"]): Promise<readonly string[]> {
+  async #findDisksOnDevice(device: DiskSpace["device"]): Promise<readonly string[]> {
     const { calls } = this.#options;
     const found: string[] = [];
     for (const disk of new Set(this.entries.map((entry) => entry.disk))) {

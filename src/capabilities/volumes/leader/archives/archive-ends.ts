@@ -1,9 +1,9 @@
 /** The source and the sink of an archive transfer. */
 import { type BoardStream, BoardStreamError, type BoardStreams } from "../../../../protocol/board-stream.ts";
-import { encodeNote, type NoteOf, notesIn } from "../../contract/volume-copy.ts";
+import { encodeNote, type NoteOf, readNotes } from "../../contract/volume-copy.ts";
 
 export interface ArchiveSource {
-  /** An estimate. */
+  /** The estimated size of the archive. */
   readonly sizeBytes: number;
   readonly chunks: AsyncIterable<Uint8Array>;
   /** Call this after the last chunk. Throws if the archive is incomplete. */
@@ -32,7 +32,7 @@ export async function openBoardSource(
   signal: AbortSignal,
 ): Promise<ArchiveSource> {
   const stream = await boards.open(node, { type: "volumeRead", ...volume }, signal);
-  const notes = notesIn(stream.read(2));
+  const notes = readNotes(stream.read(2));
   const { value: first } = await notes.next();
   return {
     sizeBytes: first?.type === "size" ? first.bytes : 0,
@@ -40,7 +40,7 @@ export async function openBoardSource(
     async whole() {
       const { value: note } = await notes.next();
       if (note?.type === "whole") return note;
-      throw await interruption(stream, node);
+      throw await streamEndError(stream, node);
     },
     close: () => stream.close(),
   };
@@ -58,9 +58,9 @@ export async function openBoardSink(
     write: (bytes) => stream.write(0, bytes),
     async finish(whole) {
       stream.finish(0);
-      const notes = notesIn(stream.read(1));
+      const notes = readNotes(stream.read(1));
       const { value: note } = await notes.next();
-      if (note?.type !== "received") throw await interruption(stream, node);
+      if (note?.type !== "received") throw await streamEndError(stream, node);
       if (note.sha256 !== whole.sha256 || note.bytes !== whole.bytes) {
         throw new BoardStreamError("Internal", `the copy on board ${node} differs from its source: try again`);
       }
@@ -75,8 +75,8 @@ export async function openBoardSink(
   };
 }
 
-/** Why the notes of a stream have ended early. */
-async function interruption(stream: BoardStream, node: string): Promise<BoardStreamError> {
+/** Returns the error that explains why a stream has ended early. */
+async function streamEndError(stream: BoardStream, node: string): Promise<BoardStreamError> {
   const end = await stream.ended;
   if (end.type === "failed") return new BoardStreamError(end.reason, end.message);
   return new BoardStreamError("Unavailable", `board ${node} ended the copy early: try again`);

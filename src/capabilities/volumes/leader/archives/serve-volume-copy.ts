@@ -40,13 +40,13 @@ export async function openArchiveTransfer(
   }
   return async () => {
     const webSocket = await acceptWebSocket(request, socket, head, "");
-    if (webSocket !== undefined) await serve(new ArchiveClient(webSocket, clock), source, sink, clock);
+    if (webSocket !== undefined) await serveTransfer(new ArchiveClient(webSocket, clock), source, sink, clock);
     source?.close();
     sink?.close();
   };
 }
 
-async function serve(
+async function serveTransfer(
   client: ArchiveClient,
   from: ArchiveSource | undefined,
   to: ArchiveSink | undefined,
@@ -56,7 +56,7 @@ async function serve(
     if (from !== undefined) await client.sendNote({ type: "size", bytes: from.sizeBytes });
     if ((from ?? to) !== undefined) {
       let saidMs = clock.monotonicMs();
-      await transfer(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
+      await pipeArchive(from ?? client.source(0), to ?? client.sink(), async (bytes) => {
         if (to === undefined || clock.monotonicMs() - saidMs < progressMs) return;
         saidMs = clock.monotonicMs();
         await client.sendNote({ type: "progress", bytes });
@@ -69,7 +69,7 @@ async function serve(
   client.end();
 }
 
-async function transfer(
+async function pipeArchive(
   source: ArchiveSource,
   sink: ArchiveSink,
   onProgress: (bytes: number) => Promise<void>,

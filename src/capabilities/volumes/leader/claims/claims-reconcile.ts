@@ -34,7 +34,7 @@ export function claimsController(context: ControllerContext): Controller {
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const claim = claims.cache.get(key);
     if (claim === undefined) return done;
-    const origin = sourceKey(claim);
+    const origin = cloneSourceKey(claim);
     const next = planClaim({
       claim,
       source: origin === undefined ? undefined : claims.cache.get(origin),
@@ -43,20 +43,20 @@ export function claimsController(context: ControllerContext): Controller {
       classes: Array.from(classes.cache.values()),
       nodes: new Map(Array.from(nodes.cache.values(), (node) => [node.metadata.name, node])),
     });
-    return take(claim, next, signal);
+    return applyStep(claim, next, signal);
   }
 
   /** Takes one step. The outcome asks for another reconcile until no step is left. */
-  async function take(claim: PersistentVolumeClaim, next: ClaimStep, signal: AbortSignal): Promise<Outcome> {
+  async function applyStep(claim: PersistentVolumeClaim, next: ClaimStep, signal: AbortSignal): Promise<Outcome> {
     const { metadata } = claim;
     switch (next.step) {
       case "none":
         return done;
       case "explain":
-        explain(claim, next);
+        recordEventOnce(claim, next);
         return done;
       case "protect":
-        return save({
+        return updateClaim({
           ...claim,
           metadata: { ...metadata, finalizers: [...(metadata.finalizers ?? []), claimProtectionFinalizer] },
         });
@@ -68,17 +68,19 @@ export function claimsController(context: ControllerContext): Controller {
       case "noteClaim": {
         const { name, uid } = next.volume.metadata;
         const patch = { metadata: { uid, annotations: { [claimMetadataAnnotation]: next.text ?? null } } };
-        return shown(await client.mergePatch(persistentVolumeResource, { name }, patch, signal));
+        return waitForVolumeCache(await client.mergePatch(persistentVolumeResource, { name }, patch, signal));
       }
       case "createVolume":
-        return shown(await client.create(persistentVolumeResource, next.volume, signal));
+        return waitForVolumeCache(await client.create(persistentVolumeResource, next.volume, signal));
       case "reserveVolume":
-        return shown(await client.update(persistentVolumeResource, reserved(next.volume, claim), signal));
+        return waitForVolumeCache(
+          await client.update(persistentVolumeResource, withClaimRef(next.volume, claim), signal),
+        );
       case "growVolume": {
         const { spec } = next.volume;
         const capacity = { ...spec.capacity, ...claim.spec.resources.requests };
         const grown = { ...next.volume, spec: { ...spec, capacity } };
-        return shown(await client.update(persistentVolumeResource, grown, signal));
+        return waitForVolumeCache(await client.update(persistentVolumeResource, grown, signal));
       }
       case "bindClaim": {
         const annotations = {
@@ -86,7 +88,7 @@ export function claimsController(context: ControllerContext): Controller {
           [bindCompletedAnnotation]: "yes",
           [boundByControllerAnnotation]: "yes",
         };
-        return save({
+        return updateClaim({
           ...claim,
           metadata: { ...metadata, annotations },
           spec: { ...claim.spec, volumeName: next.volume.metadata.name },
@@ -105,19 +107,19 @@ export function claimsController(context: ControllerContext): Controller {
         return unreachable(next);
     }
 
-    async function save(wanted: PersistentVolumeClaim): Promise<Outcome> {
+    async function updateClaim(wanted: PersistentVolumeClaim): Promise<Outcome> {
       const written = await client.update(persistentVolumeClaimResource, wanted, signal);
       await claims.caughtUp(written.metadata.resourceVersion, signal);
       return again;
     }
 
-    async function shown(volume: PersistentVolume): Promise<Outcome> {
+    async function waitForVolumeCache(volume: PersistentVolume): Promise<Outcome> {
       await volumes.caughtUp(volume.metadata.resourceVersion, signal);
       return again;
     }
   }
 
-  function explain(
+  function recordEventOnce(
     claim: PersistentVolumeClaim,
     { type, reason, message }: Extract<ClaimStep, { step: "explain" }>,
   ): void {
@@ -130,7 +132,7 @@ export function claimsController(context: ControllerContext): Controller {
   claims.onChange(({ type, key }) => {
     if (type === "deleted") explained.delete(key);
   });
-  const unbound = () =>
+  const unboundClaimKeys = () =>
     Array.from(claims.cache.values())
       .filter(({ status }) => status.phase !== "Bound")
       .map(objectKey);
@@ -147,12 +149,14 @@ export function claimsController(context: ControllerContext): Controller {
         return isSame ? [] : byClaimKey(change.object);
       }),
       watch(volumes, ({ object: { spec } }) =>
-        spec.claimRef === undefined ? unbound() : [`${spec.claimRef.namespace ?? ""}/${spec.claimRef.name ?? ""}`],
+        spec.claimRef === undefined
+          ? unboundClaimKeys()
+          : [`${spec.claimRef.namespace ?? ""}/${spec.claimRef.name ?? ""}`],
       ),
-      watch(classes, unbound),
+      watch(classes, unboundClaimKeys),
       watch(claims, ({ object }) => {
         const key = objectKey(object);
-        return unbound().filter((other) => sourceKey(claims.cache.get(other)) === key);
+        return unboundClaimKeys().filter((other) => cloneSourceKey(claims.cache.get(other)) === key);
       }),
     ],
     reconcile,
@@ -160,7 +164,7 @@ export function claimsController(context: ControllerContext): Controller {
 }
 
 /** The key of the claim that this claim is cloned from. */
-function sourceKey(claim: PersistentVolumeClaim | undefined): string | undefined {
+function cloneSourceKey(claim: PersistentVolumeClaim | undefined): string | undefined {
   if (claim === undefined) return undefined;
   const { namespace } = claim.metadata;
   const source = dataSourceOf(claim.spec, namespace);
@@ -170,7 +174,7 @@ function sourceKey(claim: PersistentVolumeClaim | undefined): string | undefined
 const again: Outcome = { kind: "after", delayMs: 0 };
 
 /** The volume with the claim's name and uid in `claimRef`, which reserves it for this claim. */
-function reserved(volume: PersistentVolume, claim: PersistentVolumeClaim): PersistentVolume {
+function withClaimRef(volume: PersistentVolume, claim: PersistentVolumeClaim): PersistentVolume {
   const { name, namespace, uid } = claim.metadata;
   const claimRef = {
     apiVersion: "v1",

@@ -40,10 +40,10 @@ export function ephemeralClaimsController(context: ControllerContext): Controlle
 }
 
 export function ephemeralClaims(pod: Pod): readonly PersistentVolumeClaim[] {
-  return (pod.spec.volumes ?? []).flatMap((volume) => claimFor(pod, volume) ?? []);
+  return (pod.spec.volumes ?? []).flatMap((volume) => buildEphemeralClaim(pod, volume) ?? []);
 }
 
-function claimFor(pod: Pod, volume: Volume): PersistentVolumeClaim | undefined {
+function buildEphemeralClaim(pod: Pod, volume: Volume): PersistentVolumeClaim | undefined {
   const template = volume.ephemeral?.volumeClaimTemplate;
   const claim = claimOfVolume(pod, volume);
   if (template === undefined || claim === undefined) return undefined;

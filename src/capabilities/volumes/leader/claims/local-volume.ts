@@ -8,10 +8,10 @@ import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../../
 import { ownValue } from "../../../../lib/own-value.ts";
 import { cloneOfAnnotation, provisionedByAnnotation } from "../../contract/volume-names.ts";
 
-/** Of a StorageClass: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
+/** A StorageClass parameter: an existing directory on another disk of the boards, such as `/mnt/ssd/volumes`. */
 const diskParameter = "path";
 
-/** Why no volume can be created for the class. */
+/** Returns why no volume can be created for the class; undefined if the class is valid. */
 export function storageClassProblem({ metadata, parameters }: StorageClass): string | undefined {
   const disk = ownValue(parameters, diskParameter);
   const isPlain = disk === undefined || (disk.startsWith("/") && !disk.split("/").includes(".."));
@@ -24,7 +24,7 @@ export function storageClassProblem({ metadata, parameters }: StorageClass): str
  * The name contains the claim's uid, so that a claim never gets two volumes. `spec.local.path` names the directory
  * among the board's volumes, or on the disk that the class names.
  */
-export function localVolumeFor(
+export function buildLocalVolume(
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
   board: string,

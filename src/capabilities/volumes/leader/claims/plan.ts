@@ -24,7 +24,7 @@ import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } 
 import { sameJson } from "../../../../lib/same-json.ts";
 import { selectedNodeAnnotation } from "../../contract/volume-names.ts";
 import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
-import { localVolumeFor, storageClassProblem } from "./local-volume.ts";
+import { buildLocalVolume, storageClassProblem } from "./local-volume.ts";
 import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
 
 export type ClaimStep =
@@ -87,7 +87,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   if (volume.spec.claimRef === undefined) {
     const wrong = mismatch(volume, claim);
     if (wrong !== undefined)
-      return warning("VolumeMismatch", `Cannot bind to requested volume "${volumeName}": ${wrong}`);
+      return warningStep("VolumeMismatch", `Cannot bind to requested volume "${volumeName}": ${wrong}`);
   }
   if (volume.spec.claimRef?.uid !== claim.metadata.uid) {
     if (isReservedFor(volume, claim) || volume.spec.claimRef === undefined) return { step: "reserveVolume", volume };
@@ -99,7 +99,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
     const isOurs = volume.metadata.finalizers?.includes(localVolumeFinalizer) === true;
     // A claim can only request more space if its class allows expansion.
     if (isOurs && storageBytes(requested) > storageBytes(capacity))
-      return isTooLarge(storageBytes(requested), volume, nodes) ?? { step: "growVolume", volume };
+      return warnIfLargerThanDisk(storageBytes(requested), volume, nodes) ?? { step: "growVolume", volume };
     if (!isOurs || sameJson(claim.status.capacity, capacity)) return { step: "none" };
     return { step: "setStatus", status: { ...claim.status, ...(capacity && { capacity }) } };
   }
@@ -107,13 +107,17 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   return { step: "setStatus", status };
 }
 
-/** Only the size of the board's data disk is known. */
-function isTooLarge(bytes: number, volume: PersistentVolume, nodes: ClaimSnapshot["nodes"]): ClaimStep | undefined {
+/** Checks only volumes on the board's data disk, because the size of other disks is unknown. */
+function warnIfLargerThanDisk(
+  bytes: number,
+  volume: PersistentVolume,
+  nodes: ClaimSnapshot["nodes"],
+): ClaimStep | undefined {
   const node = nodes.get(volume.metadata.labels?.[boardLabel] ?? "");
   if (node === undefined || volume.spec.local?.path.startsWith("/") === true || bytes <= diskBytes(node))
     return undefined;
   const message = `the disk of node ${node.metadata.name} is smaller than the claim: ask for less, or move the claim to another node`;
-  return warning("VolumeResizeFailed", message);
+  return warningStep("VolumeResizeFailed", message);
 }
 
 function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
@@ -133,13 +137,13 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
   if (claim.status.phase !== "Pending") return setPhase(claim, "Pending");
   if (storageClass === undefined) return explainMissingClass(className);
   if (storageClass.provisioner !== localProvisioner) {
-    return warning(
+    return warningStep(
       "ProvisioningFailed",
       `no existing volume fits, and this fleet has no provisioner "${storageClass.provisioner}": create a volume or choose another storage class`,
     );
   }
   if (!waits) {
-    return warning(
+    return warningStep(
       "ProvisioningFailed",
       `storage class "${storageClass.metadata.name}" binds immediately, but a local volume needs its pod's board: set volumeBindingMode: WaitForFirstConsumer`,
     );
@@ -149,26 +153,26 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
     return { step: "explain", type: "Normal", reason: "WaitForFirstConsumer", message };
   }
   if (claim.spec.volumeMode === "Block") {
-    return warning(
+    return warningStep(
       "ProvisioningFailed",
       `storage class "${storageClass.metadata.name}" creates directories, and the claim has volumeMode Block: create a PersistentVolume of the type local that names a block device`,
     );
   }
   const mistake = storageClassProblem(storageClass);
-  if (mistake !== undefined) return warning("ProvisioningFailed", mistake);
-  const origin = findOrigin(snapshot, node.metadata.name);
+  if (mistake !== undefined) return warningStep("ProvisioningFailed", mistake);
+  const origin = findCloneSource(snapshot, node.metadata.name);
   if ("step" in origin) return origin;
-  return { step: "createVolume", volume: localVolumeFor(claim, storageClass, node.metadata.name, origin.cloneOf) };
+  return { step: "createVolume", volume: buildLocalVolume(claim, storageClass, node.metadata.name, origin.cloneOf) };
 }
 
 /** The volume that the claim is cloned from, or why there is none yet. */
-function findOrigin(
+function findCloneSource(
   { claim, source, volumes }: ClaimSnapshot,
   board: string,
 ): ClaimStep | { readonly cloneOf: string | undefined } {
   const wanted = dataSourceOf(claim.spec, claim.metadata.namespace);
   if (wanted === undefined) return { cloneOf: undefined };
-  const failed = (message: string) => warning("ProvisioningFailed", message);
+  const failed = (message: string) => warningStep("ProvisioningFailed", message);
   if ("refusal" in wanted) return failed(wanted.refusal);
   const name = `persistentvolumeclaim "${wanted.claim}"`;
   if (source === undefined) return failed(`${name}, whose data the claim begins with, not found`);
@@ -194,13 +198,13 @@ function defaultClassName(classes: readonly StorageClass[]): string | undefined 
 
 function explainMissingClass(className: string | undefined): ClaimStep {
   if (className !== undefined && className !== "") {
-    return warning("ProvisioningFailed", missingStorageClassMessage(className));
+    return warningStep("ProvisioningFailed", missingStorageClassMessage(className));
   }
   const message = "no persistent volumes available for this claim and no storage class is set";
   return { step: "explain", type: "Normal", reason: "FailedBinding", message };
 }
 
-function warning(reason: string, message: string): ClaimStep {
+function warningStep(reason: string, message: string): ClaimStep {
   return { step: "explain", type: "Warning", reason, message };
 }
 

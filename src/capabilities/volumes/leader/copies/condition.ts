@@ -6,9 +6,23 @@ import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
 import { remedyWithoutCopy } from "../../contract/lost-data.ts";
-import { damageOf, sourceDamageText } from "./damage.ts";
-import { type CopyFacts, failureOf, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
-import { boardWithoutGroupSupport, claimNames, copiedSiblings, hasPlan, isOneMoment, siblingsKeptOn } from "./group.ts";
+import { copyDamageOn, sourceDamageText } from "./damage.ts";
+import {
+  boardReport,
+  type CopyFacts,
+  findBoardWithUnreadableReport,
+  findSendFailure,
+  isReady,
+  keepersWithCompleteCopy,
+} from "./facts.ts";
+import {
+  areCopiesFromSameMoment,
+  boardWithoutGroupSupport,
+  claimNames,
+  copiedSiblings,
+  hasPlan,
+  siblingsWithCopyOn,
+} from "./group.ts";
 import { promotionCandidates } from "./promotion.ts";
 
 export interface CopyCondition {
@@ -24,26 +38,26 @@ export const unsupported = falseCondition(
   `only volumes that Bramble has created can be copied: use the storage class local-copied, or remove ${copiesAnnotation}`,
 );
 
-export function unreadablePlan(volume: string): CopyCondition {
+export function unreadablePlanCondition(volume: string): CopyCondition {
   return falseCondition("Unreadable", unreadablePlanText(volume));
 }
 
-export function unreadableReport(facts: CopyFacts): CopyCondition | undefined {
-  const board = unreadableBoard(facts);
+export function unreadableReportCondition(facts: CopyFacts): CopyCondition | undefined {
+  const board = findBoardWithUnreadableReport(facts);
   return board === undefined ? undefined : falseCondition("Unreadable", unreadableReportText(board));
 }
 
 export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
   return (
-    unreadableReport(facts) ??
+    unreadableReportCondition(facts) ??
     sourceCondition(facts, plan, claim) ??
-    withSiblings(facts, plan, keepersCondition(facts, plan))
+    adjustForSiblings(facts, plan, keepersCondition(facts, plan))
   );
 }
 
 function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
   const { source } = plan;
-  const { isMissing, problem } = reportOf(facts, source);
+  const { isMissing, problem } = boardReport(facts, source);
   const isThere = isReady(facts, source);
   if (isThere && problem !== undefined) return falseCondition("Failing", `${source}: ${problem}`);
   if (isThere && plan.takeover !== undefined)
@@ -51,28 +65,28 @@ function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): Co
   const sourceDamage = sourceDamageText(facts, plan, `${claim.name} -n ${claim.namespace}`);
   if (isThere && !isMissing)
     return sourceDamage === undefined ? undefined : falseCondition("SourceDamaged", sourceDamage);
-  const holders = holdersOf(facts, plan);
+  const holders = keepersWithCompleteCopy(facts, plan);
   const { obstacle } = promotionCandidates(facts, plan);
   const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
-  const force = holders.every((holder) => damageOf(facts, holder) !== undefined) ? " --force" : "";
+  const force = holders.every((holder) => copyDamageOn(facts, holder) !== undefined) ? " --force" : "";
   const remedy =
     holders.length > 0
-      ? `${holders.map((holder) => copyText(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
-      : withoutCopyText(facts, plan, claim);
+      ? `${holders.map((holder) => describeCopy(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
+      : describeMissingCopy(facts, plan, claim);
   if (isThere) return falseCondition("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
   return falseCondition("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
 }
 
-function withoutCopyText(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {
-  const hindered = keepers.find((keeper) => reportOf(facts, keeper).problem !== undefined);
+function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, claim: ClaimName): string {
+  const hindered = keepers.find((keeper) => boardReport(facts, keeper).problem !== undefined);
   if (hindered !== undefined)
-    return `${hindered} may have a copy, but cannot read it: ${reportOf(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
+    return `${hindered} may have a copy, but cannot read it: ${boardReport(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
   const aside = facts.asides?.find(({ board }) => isReady(facts, board));
   return `no board has a copy. ${remedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
 /** Adjusts the claim's own condition for the other claims of its pods. */
-function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
+function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): CopyCondition {
   const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
   const copied = copiedSiblings(facts);
   const together = `it is copied together with ${claimNames(copied)}`;
@@ -89,7 +103,7 @@ function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): Cop
     const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot go on with this copy alone: add ${copiesAnnotation}=1 there`;
     return facts.settings.promoteAfterMs === undefined ? adding(text) : falseCondition("Apart", text);
   }
-  if (plan.keepers.some((keeper) => isOneMoment([facts, ...copied], keeper))) return adding(together);
+  if (plan.keepers.some((keeper) => areCopiesFromSameMoment([facts, ...copied], keeper))) return adding(together);
   const isShared = (keeper: string) => copied.every((one) => !hasPlan(one) || one.plan.keepers.includes(keeper));
   const shared = plan.keepers.find(isShared);
   if (shared === undefined)
@@ -98,7 +112,7 @@ function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): Cop
       `no board keeps the copies of this claim and of ${claimNames(copied)}, which the same pods use: give all the same ${copyBoardsAnnotation}, and see their conditions`,
     );
   const earlier =
-    siblingsKeptOn(facts, shared).length === copied.length ? boardWithoutGroupSupport(facts, shared) : undefined;
+    siblingsWithCopyOn(facts, shared).length === copied.length ? boardWithoutGroupSupport(facts, shared) : undefined;
   if (earlier !== undefined)
     return adding(`the copies of ${claimNames(copied)} are from other moments, until ${earlier} has release 0.7.0`);
   return falseCondition(
@@ -110,8 +124,8 @@ function withSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition): Cop
 function keepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {
   const { settings } = facts;
   const keepers = plan.keepers.filter((keeper) => keeper !== plan.moveTo || plan.keepers.length <= settings.copies);
-  const troubles = keepers.flatMap((keeper) => troubleOf(facts, plan, keeper) ?? []);
-  const current = keepers.filter((keeper) => troubleOf(facts, plan, keeper) === undefined);
+  const troubles = keepers.flatMap((keeper) => keeperProblemCondition(facts, plan, keeper) ?? []);
+  const current = keepers.filter((keeper) => keeperProblemCondition(facts, plan, keeper) === undefined);
   if (current.length >= settings.copies) {
     const copies = current.length === 1 ? `the copy on ${current[0]} is` : `the copies on ${current.join(", ")} are`;
     const message = `${copies} renewed every ${shortDuration(plan.intervalMs)}, and less than ${shortDuration(staleAfterMs(plan))} old`;
@@ -126,15 +140,15 @@ function keepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {
   return falseCondition(reason, troubles.map(({ message }) => message).join("; "));
 }
 
-function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondition | undefined {
-  const { copy, problem } = reportOf(facts, keeper);
+function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondition | undefined {
+  const { copy, problem } = boardReport(facts, keeper);
   if (!isReady(facts, keeper)) return falseCondition("KeeperAway", `${keeper}, which keeps a copy, is offline`);
-  const failure = problem ?? failureOf(facts, plan, keeper)?.message;
+  const failure = problem ?? findSendFailure(facts, plan, keeper)?.message;
   if (copy?.damage !== undefined) {
     const repair = failure === undefined ? "the next pass repairs it" : `its repair fails: ${failure}`;
     return falseCondition("Damaged", `the copy on ${keeper} is damaged (${copy.damage}); ${repair}`);
   }
-  const stale = copy?.isStale ? copyText(facts, keeper) : undefined;
+  const stale = copy?.isStale ? describeCopy(facts, keeper) : undefined;
   if (failure !== undefined)
     return falseCondition(
       "Failing",
@@ -153,8 +167,8 @@ function troubleOf(facts: CopyFacts, plan: CopyPlan, keeper: string): CopyCondit
   );
 }
 
-function copyText(facts: CopyFacts, holder: string): string {
-  const { time, damage } = reportOf(facts, holder).copy ?? {};
+function describeCopy(facts: CopyFacts, holder: string): string {
+  const { time, damage } = boardReport(facts, holder).copy ?? {};
   const text = time === undefined ? `${holder} has a copy` : `the copy on ${holder} is from ${formatTime(time)}`;
   return damage === undefined ? text : `${text} (damaged: ${damage})`;
 }

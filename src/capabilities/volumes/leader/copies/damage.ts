@@ -1,10 +1,10 @@
 /** The effect of the keepers' checks on a move, and on the claim's condition. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { forMove } from "../../contract/copy-verification.ts";
-import { type CopyFacts, reportOf } from "./facts.ts";
+import { boardReport, type CopyFacts } from "./facts.ts";
 
-export function damageOf(facts: Pick<CopyFacts, "boards">, keeper: string): string | undefined {
-  return reportOf(facts, keeper).copy?.damage;
+export function copyDamageOn(facts: Pick<CopyFacts, "boards">, keeper: string): string | undefined {
+  return boardReport(facts, keeper).copy?.damage;
 }
 
 /** The keepers that have intact versions of files that are damaged in the volume. */
@@ -13,7 +13,7 @@ export function keepersWithIntactFiles(
   { keepers, epoch }: CopyPlan,
 ): readonly string[] {
   return keepers.filter((keeper) => {
-    const { copy } = reportOf(facts, keeper);
+    const { copy } = boardReport(facts, keeper);
     return copy?.sourceDamage !== undefined && copy.epoch === epoch;
   });
 }
@@ -22,17 +22,17 @@ export function keepersWithIntactFiles(
 export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string): string | undefined {
   const [keeper] = keepersWithIntactFiles(facts, plan);
   if (keeper === undefined) return undefined;
-  const damage = reportOf(facts, keeper).copy?.sourceDamage;
+  const damage = boardReport(facts, keeper).copy?.sourceDamage;
   return `the disk of ${plan.source} has damaged the volume (${damage}). To go on with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
 }
 
-/** Why the volume must not move to that board. */
-export function moveRefusal(facts: CopyFacts, plan: CopyPlan, to: string): string | undefined {
+/** Returns why the volume must not move to the board `to`; undefined if it may. */
+export function moveRefusalReason(facts: CopyFacts, plan: CopyPlan, to: string): string | undefined {
   const better = keepersWithIntactFiles(facts, plan);
   // The target's own comparison may still be under way.
   if (better.length > 0 && !better.includes(to) && plan.stage === "lastPass")
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;
-  const { copy } = reportOf(facts, to);
+  const { copy } = boardReport(facts, to);
   // A later release confirms a last pass only together with its verification.
   if (plan.stage === "lastPass" && copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
     return `${to} cannot verify its copy: upgrade it to release 0.7.0 or later, or move the claim with --archive`;

@@ -50,35 +50,35 @@ export interface CopyFacts {
   readonly roundMs: number;
 }
 
-export function reportOf({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
+export function boardReport({ boards }: Pick<CopyFacts, "boards">, board: string): CopyReport {
   return boards.get(board)?.report ?? {};
 }
 
-/** Undefined while the board is Ready; infinite for one that was removed. */
-export function awayMsOf({ boards }: Pick<CopyFacts, "boards">, board: string): number | undefined {
+/** Returns how long the board has been offline: undefined while it is Ready, infinite if it was removed. */
+export function boardOfflineMs({ boards }: Pick<CopyFacts, "boards">, board: string): number | undefined {
   return boards.has(board) ? boards.get(board)?.awayMs : Number.POSITIVE_INFINITY;
 }
 
 export function isReady(facts: Pick<CopyFacts, "boards">, board: string): boolean {
-  return awayMsOf(facts, board) === undefined;
+  return boardOfflineMs(facts, board) === undefined;
 }
 
 /** Whether the source is Ready and has the volume. */
-export function isServing(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
+export function isSourceAvailable(facts: CopyFacts, { source, takeover }: CopyPlan): boolean {
   const isKnown = isReady(facts, source) && facts.boards.get(source)?.isUnreadable !== true;
-  return isKnown && takeover === undefined && reportOf(facts, source).isMissing !== true;
+  return isKnown && takeover === undefined && boardReport(facts, source).isMissing !== true;
 }
 
-/** A board with a part in the plan whose report cannot be read. */
-export function unreadableBoard({ board, plan, boards }: CopyFacts): string | undefined {
+/** Returns a board of the plan whose report cannot be read. */
+export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts): string | undefined {
   return [board, ...boardsOfPlan(plan)].find((name) => boards.get(name)?.isUnreadable);
 }
 
 /** The keepers that have a complete copy. */
-export function holdersOf(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
-  return keepers.filter((keeper) => reportOf(facts, keeper).copy !== undefined);
+export function keepersWithCompleteCopy(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
+  return keepers.filter((keeper) => boardReport(facts, keeper).copy !== undefined);
 }
 
-export function failureOf(facts: CopyFacts, { source }: CopyPlan, keeper: string) {
-  return reportOf(facts, source).failures?.find((failure) => failure.keeper === keeper);
+export function findSendFailure(facts: CopyFacts, { source }: CopyPlan, keeper: string) {
+  return boardReport(facts, source).failures?.find((failure) => failure.keeper === keeper);
 }

@@ -15,8 +15,8 @@ import { siblingNames } from "../../contract/claim-groups.ts";
 import { copyPlanOf } from "../../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../../contract/copy-report.ts";
 import { type CopySettings, copySettingsOf, noCopies } from "../../contract/copy-settings.ts";
-import { asideClaimsOf } from "../../contract/lost-data.ts";
-import { canRun, isMetered, suitedBoards } from "../../contract/suited-boards.ts";
+import { findAsideClaims } from "../../contract/lost-data.ts";
+import { canRunPodsOn, isMetered, suitedBoards } from "../../contract/suited-boards.ts";
 import {
   moveToAnnotation,
   moveWithAnnotation,
@@ -49,7 +49,7 @@ export function mayWrite(pod: Pod): boolean {
 }
 
 export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFacts {
-  const own = factsOf(claimed, fleet);
+  const own = gatherVolumeFacts(claimed, fleet);
   const namespace = claimed.claim?.metadata.namespace;
   if (namespace === undefined) return own;
   const { pods } = claimed;
@@ -64,21 +64,21 @@ export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFa
   const siblings = [...names].sort().flatMap((name) => {
     const volume = volumeOf(name);
     if (volume?.metadata.labels?.[boardLabel] === undefined) return [];
-    return factsOf({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
+    return gatherVolumeFacts({ volume, claim: fleet.claim(namespace, name), pods }, fleet);
   });
   return { ...own, siblings };
 }
 
-function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: FleetObjects): CopyFacts {
   const pods = neighbours.filter((pod) => claimsOfPod(pod).some((used) => used.name === claim?.metadata.name));
   const { name, labels, annotations, deletionTimestamp } = volume.metadata;
   const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", fleet.classes);
-  const settings = settingsOf(volume, claim, fleet.classes);
+  const settings = effectiveCopySettings(volume, claim, fleet.classes);
   const areReplaced = pods.every((pod) => controllerOf(pod) !== undefined);
-  const boardOf = (node: Node): CopyBoard => ({
+  const toCopyBoard = (node: Node): CopyBoard => ({
     awayMs: fleet.awayMs.get(node.metadata.name),
     isCordoned: node.spec.unschedulable === true,
-    runsPods: areReplaced && canRun(pods, node),
+    runsPods: areReplaced && canRunPodsOn(pods, node),
     report: copyReportsOf(node).get(name),
     isUnreadable: hasUnreadableReport(node, name),
   });
@@ -91,13 +91,13 @@ function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: Flee
     roundMs: fleet.roundMs(volume),
     isDeleted: deletionTimestamp !== undefined && volume.status.phase !== "Bound",
     isRetained: volume.spec.persistentVolumeReclaimPolicy === "Retain",
-    asides: asideClaimsOf(volume, fleet.volumes),
+    asides: findAsideClaims(volume, fleet.volumes),
     copying: claim?.metadata.annotations?.[copyingAnnotation],
     moveTo: annotations?.[moveToAnnotation],
     moveWith: annotations?.[moveWithAnnotation]?.split(","),
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
-    boards: new Map(fleet.nodes.map((node) => [node.metadata.name, boardOf(node)])),
+    boards: new Map(fleet.nodes.map((node) => [node.metadata.name, toCopyBoard(node)])),
     suited: suitedBoards({ ...fleet, volume, storageClass, pods })
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
       .map(({ metadata }) => metadata.name),
@@ -110,7 +110,7 @@ function factsOf({ volume, claim, pods: neighbours }: ClaimedVolume, fleet: Flee
  * A missing class may soon be created again, so the plan's settings are used meanwhile. A volume without a claim keeps
  * its copies until it is deleted.
  */
-export function settingsOf(
+export function effectiveCopySettings(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim | undefined,
   classes: readonly StorageClass[],

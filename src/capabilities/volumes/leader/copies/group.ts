@@ -1,7 +1,7 @@
 /** Plans for a volume together with the other volumes of its pods. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import { areFromSameMoment } from "../../contract/copy-report.ts";
-import { type CopyFacts, holdersOf, reportOf } from "./facts.ts";
+import { boardReport, type CopyFacts, keepersWithCompleteCopy } from "./facts.ts";
 
 /** A volume of a group that has a plan. */
 export type Member = CopyFacts & { readonly plan: CopyPlan };
@@ -16,10 +16,12 @@ export function copiedSiblings({ siblings, board }: CopyFacts): readonly CopyFac
 }
 
 /** The siblings that are promoted together with this volume on `keeper`. */
-export function siblingsKeptOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
+export function siblingsWithCopyOn({ siblings, board }: CopyFacts, keeper: string): readonly Member[] {
   return siblings
     .filter(hasPlan)
-    .filter((sibling) => sibling.plan.source === board && holdersOf(sibling, sibling.plan).includes(keeper));
+    .filter(
+      (sibling) => sibling.plan.source === board && keepersWithCompleteCopy(sibling, sibling.plan).includes(keeper),
+    );
 }
 
 /** The shortest copy interval in the group. */
@@ -30,15 +32,15 @@ export function groupIntervalMs(facts: CopyFacts): number {
 /** A first copy may take hours, so a volume joins the passes of its group only once that copy is complete. */
 export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
   if (facts.siblings.length === 0) return undefined;
-  const joined = [...holdersOf(facts, plan), ...(plan.group?.keepers ?? [])];
+  const joined = [...keepersWithCompleteCopy(facts, plan), ...(plan.group?.keepers ?? [])];
   return {
     claims: facts.siblings.map(({ claim }) => claim).sort(),
     keepers: plan.keepers.filter((keeper) => joined.includes(keeper)),
   };
 }
 
-export function isOneMoment(members: readonly CopyFacts[], keeper: string): boolean {
-  return areFromSameMoment(new Map(members.map((member) => [member.volume, reportOf(member, keeper)])));
+export function areCopiesFromSameMoment(members: readonly CopyFacts[], keeper: string): boolean {
+  return areFromSameMoment(new Map(members.map((member) => [member.volume, boardReport(member, keeper)])));
 }
 
 /** The source or the keeper, if it runs release 0.6.0, which copies each volume separately. */

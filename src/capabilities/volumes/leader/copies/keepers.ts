@@ -1,19 +1,19 @@
 /** Chooses the boards that keep a volume's copies. No copy is dropped before its replacements are verified. Pure. */
 import { type CopyPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forReplacement, isVerified } from "../../contract/copy-verification.ts";
-import { ranked } from "../../contract/suited-boards.ts";
+import { sortByPenalties } from "../../contract/suited-boards.ts";
 import { keepersWithIntactFiles } from "./damage.ts";
-import { awayMsOf, type CopyFacts, failureOf, isReady, isServing, reportOf } from "./facts.ts";
-import { copiedSiblings, hasPlan, isOneMoment } from "./group.ts";
+import { boardOfflineMs, boardReport, type CopyFacts, findSendFailure, isReady, isSourceAvailable } from "./facts.ts";
+import { areCopiesFromSameMoment, copiedSiblings, hasPlan } from "./group.ts";
 
-/** Longer than a reboot, because writing a new copy wears out an SD card. */
+/** The time after which an offline keeper is replaced. Longer than a reboot, because a new copy wears an SD card. */
 export const keeperLostAfterMs = 300_000;
 
 type Keeping = Pick<CopyPlan, "keepers" | "dropped" | "passedOver" | "behind" | "wasCopied" | "verifying">;
 
 export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   const { boards, settings, isDeleted } = facts;
-  const withFiles = [...boards.keys()].filter((board) => reportOf(facts, board).isKept === true).sort();
+  const withFiles = [...boards.keys()].filter((board) => boardReport(facts, board).isKept === true).sort();
   if (isDeleted)
     return {
       keepers: [],
@@ -24,50 +24,50 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
       verifying: undefined,
     };
 
-  const holders = withFiles.filter((board) => reportOf(facts, board).copy !== undefined);
+  const holders = withFiles.filter((board) => boardReport(facts, board).copy !== undefined);
   // A board that was ordered to remove its copy may have done so since its last report.
   const passedOver = union(
     plan.passedOver,
     plan.dropped,
-    plan.keepers.filter((keeper) => hasFailed(facts, plan, keeper)),
+    plan.keepers.filter((keeper) => hasKeeperFailed(facts, plan, keeper)),
   );
-  const chosen = isServing(facts, plan)
-    ? choose(facts, { ...plan, passedOver })
+  const chosen = isSourceAvailable(facts, plan)
+    ? chooseKeepers(facts, { ...plan, passedOver })
     : plan.keepers.filter((keeper) => settings.copies > 0 && boards.has(keeper));
-  const outOfReach = withFiles.filter((board) => reportOf(facts, board).isOutOfReach === true);
-  const spared = [...holders, ...outOfReach].filter((holder) => !isReplaced(facts, plan, holder, chosen));
+  const outOfReach = withFiles.filter((board) => boardReport(facts, board).isOutOfReach === true);
+  const spared = [...holders, ...outOfReach].filter((holder) => !canDropCopy(facts, plan, holder, chosen));
   const keepers = union(chosen, spared, plan.moveTo === undefined ? [] : [plan.moveTo]).filter(
     (board) => board !== plan.source,
   );
   const isNeeded = (board: string) =>
     keepers.includes(board) || spared.includes(board) || (board === plan.source && plan.takeover !== undefined);
   const isReplacing = spared.some((holder) => ![...chosen, plan.source, plan.moveTo].includes(holder));
-  const isSettled = chosen.length === keepers.length && chosen.every((board) => isCurrent(facts, plan, board));
+  const isSettled = chosen.length === keepers.length && chosen.every((board) => hasCurrentCopy(facts, plan, board));
   // The source reports a missing directory only while `wasCopied` holds.
   const isGuarded = settings.copies > 0 || spared.some((holder) => holder !== plan.moveTo && holder !== plan.source);
   return {
     keepers,
     dropped: withFiles.filter((board) => !isNeeded(board)),
     passedOver: isSettled ? [] : passedOver.filter((board) => boards.has(board)),
-    behind: keepers.filter((keeper) => isBehind(facts, plan, keeper)),
+    behind: keepers.filter((keeper) => isCopyBehind(facts, plan, keeper)),
     verifying: isReplacing && chosen.length > 0 ? union(chosen) : undefined,
     wasCopied: isGuarded && (plan.wasCopied || holders.length > 0),
   };
 }
 
 /** The volumes of a group rank the boards by the same facts, so they choose the same keepers. */
-function choose(facts: CopyFacts, plan: CopyPlan): readonly string[] {
+function chooseKeepers(facts: CopyFacts, plan: CopyPlan): readonly string[] {
   const own = { ...facts, plan };
   const members = [own, ...copiedSiblings(facts)];
   const [first] = members.toSorted((one, other) => (one.claim < other.claim ? -1 : 1));
   const count = (test: (member: CopyFacts) => boolean | undefined) => members.filter(test).length;
   const better = keepersWithIntactFiles(facts, plan);
-  const best = ranked(candidatesOf(own), (board) => [
+  const best = sortByPenalties(keeperCandidates(own), (board) => [
     count((member) => member.plan?.passedOver.includes(board)),
     // A board on which the pods cannot run is penalized only if they can run on another suited board.
     count(({ suited, boards }) => suited.some((other) => boards.get(other)?.runsPods) && !boards.get(board)?.runsPods),
-    -count((member) => candidatesOf(member).includes(board)),
-    -count((member) => reportOf(member, board).copy !== undefined),
+    -count((member) => keeperCandidates(member).includes(board)),
+    -count((member) => boardReport(member, board).copy !== undefined),
     !better.includes(board),
     board === plan.moveTo,
     -count((member) => member.plan?.keepers.includes(board)),
@@ -76,47 +76,53 @@ function choose(facts: CopyFacts, plan: CopyPlan): readonly string[] {
   return best.slice(0, facts.settings.copies);
 }
 
-function candidatesOf(facts: CopyFacts): readonly string[] {
+function keeperCandidates(facts: CopyFacts): readonly string[] {
   const { settings, suited, plan, boards } = facts;
-  const holders = [...boards.keys()].filter((board) => reportOf(facts, board).copy !== undefined).sort();
+  const holders = [...boards.keys()].filter((board) => boardReport(facts, board).copy !== undefined).sort();
   return [...new Set([...suited, ...(plan?.keepers ?? []), ...holders])].filter(
     (board) =>
       board !== (plan?.source ?? facts.board) &&
-      (awayMsOf(facts, board) ?? 0) < keeperLostAfterMs &&
+      (boardOfflineMs(facts, board) ?? 0) < keeperLostAfterMs &&
       (settings.boards.length === 0 || settings.boards.includes(board)),
   );
 }
 
 /** A copy that was current a moment ago is not dropped after a single failure. */
-function hasFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
-  const { copy, problem } = reportOf(facts, keeper);
-  const isAtFault = problem !== undefined || failureOf(facts, plan, keeper)?.isKeepersFault === true;
-  return isAtFault && isReady(facts, keeper) && isServing(facts, plan) && (copy === undefined || copy.isStale === true);
+function hasKeeperFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+  const { copy, problem } = boardReport(facts, keeper);
+  const isAtFault = problem !== undefined || findSendFailure(facts, plan, keeper)?.isKeepersFault === true;
+  return (
+    isAtFault &&
+    isReady(facts, keeper) &&
+    isSourceAvailable(facts, plan) &&
+    (copy === undefined || copy.isStale === true)
+  );
 }
 
-function isCurrent(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
-  const { copy } = reportOf(facts, keeper);
-  const isWell = isReady(facts, keeper) && failureOf(facts, plan, keeper) === undefined && copy?.damage === undefined;
+function hasCurrentCopy(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+  const { copy } = boardReport(facts, keeper);
+  const isWell =
+    isReady(facts, keeper) && findSendFailure(facts, plan, keeper) === undefined && copy?.damage === undefined;
   return isWell && copy?.epoch === plan.epoch && copy.isStale !== true && !plan.dropped.includes(keeper);
 }
 
 /** Whether the fleet can do without this board's copy. */
-function isReplaced(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
+function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
   const { settings } = facts;
-  const { copy } = reportOf(facts, holder);
-  if (chosen.includes(holder) || !isServing(facts, plan)) return false;
+  const { copy } = boardReport(facts, holder);
+  if (chosen.includes(holder) || !isSourceAvailable(facts, plan)) return false;
   if (settings.copies === 0) return plan.dropped.includes(holder) || hasConfirmedData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
   if (keepersWithIntactFiles(facts, plan).includes(holder)) return false;
-  const hasMoment = (board: string) => isOneMoment([facts, ...copiedSiblings(facts)], board);
+  const hasMoment = (board: string) => areCopiesFromSameMoment([facts, ...copiedSiblings(facts)], board);
   if (hasMoment(holder) && !chosen.some(hasMoment)) return false;
   // A board that was ordered to remove its copy may have done so already; a new verification would not help.
   const isProven = (board: string) =>
-    plan.dropped.includes(holder) || isVerified(reportOf(facts, board).copy, forReplacement);
+    plan.dropped.includes(holder) || isVerified(boardReport(facts, board).copy, forReplacement);
   const mayBeEmpty = settings.mayBeEmpty || copy?.isEmpty === true;
   const isEnough = (board: string) =>
-    isCurrent(facts, plan, board) && (mayBeEmpty || reportOf(facts, board).copy?.isEmpty !== true);
+    hasCurrentCopy(facts, plan, board) && (mayBeEmpty || boardReport(facts, board).copy?.isEmpty !== true);
   const wanted = settings.boards.length === 0 ? settings.copies : Math.min(settings.copies, settings.boards.length);
   return chosen.length >= wanted && chosen.every(isEnough) && chosen.every(isProven);
 }
@@ -131,13 +137,15 @@ function hasConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean 
  * While the source is not serving, all copies become stale. That does not show whether they lack data, so the earlier
  * answer is kept.
  */
-function isBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
+function isCopyBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);
   // A group is not copied while one of its volumes is missing.
   const siblings = copiedSiblings(facts).filter(hasPlan);
-  if (!isServing(facts, plan) || siblings.some((sibling) => !isServing(sibling, sibling.plan))) return was;
-  const isLate = reportOf(facts, keeper).copy?.isStale === true || (awayMsOf(facts, keeper) ?? 0) >= staleAfterMs(plan);
-  return isLate || (was && !isCurrent(facts, plan, keeper));
+  if (!isSourceAvailable(facts, plan) || siblings.some((sibling) => !isSourceAvailable(sibling, sibling.plan)))
+    return was;
+  const isLate =
+    boardReport(facts, keeper).copy?.isStale === true || (boardOfflineMs(facts, keeper) ?? 0) >= staleAfterMs(plan);
+  return isLate || (was && !hasCurrentCopy(facts, plan, keeper));
 }
 
 function union(...lists: readonly (readonly string[])[]): readonly string[] {

@@ -1,16 +1,33 @@
 /**
- * Decides the next plan of a volume's copies: which board has the volume, which keep copies, and how a move or a promotion
- * goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of them.
+ * Decides the next plan of a volume's copies: which board has the volume, which keep copies, and how a move or a
+ * promotion goes on. Each step is one write of the PersistentVolume, so that another leader can continue after any of
+ * them.
  */
 import { formatTime } from "../../../../api/meta/time.ts";
 import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
 import { movingTo } from "../../contract/volume-names.ts";
-import { damageOf, moveRefusal } from "./damage.ts";
-import { awayMsOf, type CopyFacts, holdersOf, isReady, isServing, reportOf, unreadableBoard } from "./facts.ts";
-import { claimNames, groupIntervalMs, hasPlan, isOneMoment, type Member, planGroup, siblingsKeptOn } from "./group.ts";
+import { copyDamageOn, moveRefusalReason } from "./damage.ts";
+import {
+  boardOfflineMs,
+  boardReport,
+  type CopyFacts,
+  findBoardWithUnreadableReport,
+  isReady,
+  isSourceAvailable,
+  keepersWithCompleteCopy,
+} from "./facts.ts";
+import {
+  areCopiesFromSameMoment,
+  claimNames,
+  groupIntervalMs,
+  hasPlan,
+  type Member,
+  planGroup,
+  siblingsWithCopyOn,
+} from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
-import { answerMsMax, msUntilPromotion, newestCopy, promotionCandidates } from "./promotion.ts";
+import { answerMsMax, findBoardWithNewestCopy, msUntilPromotion, promotionCandidates } from "./promotion.ts";
 
 /** After this time the volume returns to its previous board, if that board is online. */
 const takeoverMsMax = 60_000;
@@ -22,7 +39,7 @@ export interface CopyNews {
 }
 
 export interface CopyStep {
-  /** Its `source` is also the volume's label. */
+  /** The next plan. Its `source` is also written to the volume's board label. */
   readonly plan: CopyPlan;
   /** The requests for a move or a promotion are done, or refused. */
   readonly endsRequests?: boolean;
@@ -36,26 +53,28 @@ export interface CopyDecision extends CopyStep {
   readonly recheckMs: number | undefined;
 }
 
-/** Undefined for a volume that has never needed a plan, and while a report cannot be read. */
+/** Returns the next plan; undefined if the volume has never needed one, or while a report cannot be read. */
 export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const { settings, moveTo, promoteTo, isDeleted } = facts;
   const isAsked = settings.copies > 0 || (moveTo ?? promoteTo) !== undefined;
   if (facts.plan === undefined && (isDeleted || !isAsked)) return undefined;
   // A user can still promote a copy whose report is readable.
   const isPromoted = promoteTo !== undefined || facts.plan?.takeover !== undefined;
-  if (unreadableBoard(facts) !== undefined && !isPromoted) return undefined;
+  if (findBoardWithUnreadableReport(facts) !== undefined && !isPromoted) return undefined;
   const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
   const asked = { copies, boards, promoteAfterMs };
   const intervalMs = groupIntervalMs(facts);
   const before = { ...(facts.plan ?? firstPlan(facts.board)), intervalMs, mayBeEmpty, asked };
   const step = isDeleted ? planDeletion(before) : planSource(facts, before);
-  const isDone = ({ board, epoch }: FormerBoard) => (reportOf(facts, board).cleared ?? 0) >= epoch;
+  const isDone = ({ board, epoch }: FormerBoard) => (boardReport(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
   const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
   const kept = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
   const plan = { ...kept, group: planGroup(facts, kept) };
-  const asides = former.filter((entry) => isDone(entry) && reportOf(facts, entry.board).aside?.includes(entry.epoch));
-  return { ...step, plan, asides, recheckMs: nextChangeMs(facts, plan) };
+  const asides = former.filter(
+    (entry) => isDone(entry) && boardReport(facts, entry.board).aside?.includes(entry.epoch),
+  );
+  return { ...step, plan, asides, recheckMs: msUntilRecheck(facts, plan) };
 }
 
 function planDeletion(plan: CopyPlan): CopyStep {
@@ -63,9 +82,9 @@ function planDeletion(plan: CopyPlan): CopyStep {
 }
 
 function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
-  if (facts.board !== plan.source) return { plan: followLabel(facts, plan), endsRequests: true };
+  if (facts.board !== plan.source) return { plan: planSourceFromLabel(facts, plan), endsRequests: true };
   return (
-    followSibling(facts, plan) ??
+    planFollowingSibling(facts, plan) ??
     planTakeover(facts, plan) ??
     planPromotion(facts, plan) ??
     planMove(facts, plan) ??
@@ -74,7 +93,7 @@ function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
 }
 
 /** A command has moved the data to another board itself, and removes the old directory if that is reachable. */
-function followLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
+function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
   const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
   const left = isLeftBehind ? [{ board: plan.source, epoch: next.epoch, fate: "aside" as const }] : [];
@@ -82,15 +101,15 @@ function followLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
 }
 
 /** Follows another volume of the group that has changed its board. */
-function followSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
+function planFollowingSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const isAhead = ({ source, takeover }: CopyPlan) =>
-    takeover?.along?.includes(facts.claim) === true && holdersOf(facts, plan).includes(source);
+    takeover?.along?.includes(facts.claim) === true && keepersWithCompleteCopy(facts, plan).includes(source);
   const first = facts.siblings.filter(hasPlan).find((sibling) => isAhead(sibling.plan));
   if (first === undefined) return undefined;
   const { source, takeover } = first.plan;
   const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
-  if (plan.stage === "choosing") return promoted(facts, plan, source, along);
-  return plan.stage === "lastPass" && plan.moveTo === source ? moved(facts, plan, source, along) : undefined;
+  if (plan.stage === "choosing") return promotionStep(facts, plan, source, along);
+  return plan.stage === "lastPass" && plan.moveTo === source ? moveStep(facts, plan, source, along) : undefined;
 }
 
 /** The takeovers of a group all complete or are all undone. Until then, the old board keeps its directories. */
@@ -101,7 +120,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const siblings = facts.siblings.filter(hasPlan).filter(({ claim }) => along.includes(claim));
   const hasEnded = (member: Member) => member.plan.source === source && member.plan.takeover === undefined;
   const hasTaken = (member: Member) =>
-    hasEnded(member) || (member.plan.source === source && reportOf(member, source).took === member.plan.epoch);
+    hasEnded(member) || (member.plan.source === source && boardReport(member, source).took === member.plan.epoch);
   const isLate = facts.roundMs >= takeoverMsMax;
   const hasWayBack = from !== undefined && facts.boards.has(from) && !siblings.some(hasEnded);
   const hanging = [{ ...facts, plan }, ...(isLate && !hasWayBack ? [] : siblings)].find((one) => !hasTaken(one));
@@ -112,11 +131,11 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   }
   if (!hasWayBack || !isReady(facts, from) || !isLate) return undefined;
   // No pod has run since the takeover began, so the previous board still has the newest data.
-  const { problem = "it has not answered" } = reportOf(hanging, source);
+  const { problem = "it has not answered" } = boardReport(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
   const message = `${source} has not made the volume of ${copy} (${problem}), so the volume stays on ${from}`;
   return {
-    plan: followLabel({ ...facts, board: from }, plan),
+    plan: planSourceFromLabel({ ...facts, board: from }, plan),
     news: { type: "Warning", reason: "TakeoverFailed", message },
   };
 }
@@ -130,22 +149,22 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
     const message = `the copy on ${facts.promoteTo} cannot be promoted: ${obstacle}`;
     return { plan, endsRequests: true, news: { type: "Warning", reason: "PromotionRefused", message } };
   }
-  if (plan.stage !== "choosing") return { plan: inStage({ ...plan, moveTo: undefined }, "choosing") };
-  const board = newestCopy(facts, plan, boards);
+  if (plan.stage !== "choosing") return { plan: withStage({ ...plan, moveTo: undefined }, "choosing") };
+  const board = findBoardWithNewestCopy(facts, plan, boards);
   if (board === undefined) return { plan };
-  return promoted(
+  return promotionStep(
     facts,
     plan,
     board,
-    siblingsKeptOn(facts, board).map(({ claim }) => claim),
+    siblingsWithCopyOn(facts, board).map(({ claim }) => claim),
   );
 }
 
-function promoted(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
-  const damage = damageOf(facts, board);
-  const time = formatTime(reportOf(facts, board).copy?.time ?? 0);
+function promotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
+  const damage = copyDamageOn(facts, board);
+  const time = formatTime(boardReport(facts, board).copy?.time ?? 0);
   const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
-  const moment = isOneMoment([facts, ...siblings], board)
+  const moment = areCopiesFromSameMoment([facts, ...siblings], board)
     ? "which is of the same moment"
     : "which may be of another moment";
   const message = [
@@ -168,7 +187,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (!isStoppedForMove(own, moveTo)) return { plan: { ...planIdle(facts, plan).plan, moveTo } };
   if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
-  const refusal = moveRefusal(facts, plan, moveTo);
+  const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined)
     return {
       ...planIdle(facts, plan),
@@ -176,8 +195,8 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
       news: { type: "Warning", reason: "MoveRefused", message: refusal },
     };
   const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
-  if (![own, ...siblings].every((member) => hasPlan(member) && hasArrived(member, moveTo))) return { plan };
-  return moved(
+  if (![own, ...siblings].every((member) => hasPlan(member) && hasReceivedLastPass(member, moveTo))) return { plan };
+  return moveStep(
     facts,
     plan,
     moveTo,
@@ -188,22 +207,25 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 /** The pods have stopped for the move. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, copying, usedOn, plan } = member;
-  return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isServing(member, plan);
+  return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
 }
 
 /** Whether that board has received and verified the last pass. */
-function hasArrived(member: Member, to: string): boolean {
+function hasReceivedLastPass(member: Member, to: string): boolean {
   const { plan } = member;
-  const { copy } = reportOf(member, to);
+  const { copy } = boardReport(member, to);
   const isSent = plan.stage === "lastPass" && plan.moveTo === to && copy?.round === plan.round;
   return (
-    isSent && isStoppedForMove(member, to) && isVerified(copy, forMove) && moveRefusal(member, plan, to) === undefined
+    isSent &&
+    isStoppedForMove(member, to) &&
+    isVerified(copy, forMove) &&
+    moveRefusalReason(member, plan, to) === undefined
   );
 }
 
-function moved(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
+function moveStep(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
   // If files differ between the two boards, the old directory is put aside, so that both versions remain.
-  const fate = reportOf(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
+  const fate = boardReport(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
   return {
     plan: planHandover(facts, plan, to, fate, along),
     endsRequests: true,
@@ -212,10 +234,10 @@ function moved(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly str
 }
 
 function planIdle({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
-  return { plan: inStage({ ...plan, moveTo: undefined }, copying === undefined ? undefined : "held") };
+  return { plan: withStage({ ...plan, moveTo: undefined }, copying === undefined ? undefined : "held") };
 }
 
-function inStage(plan: CopyPlan, stage: CopyPlan["stage"]): CopyPlan {
+function withStage(plan: CopyPlan, stage: CopyPlan["stage"]): CopyPlan {
   return plan.stage === stage ? plan : { ...plan, stage, round: plan.round + 1 };
 }
 
@@ -229,7 +251,7 @@ function planHandover(
 ): CopyPlan {
   const next = withSource(facts, plan, board);
   const { epoch } = next;
-  const hasData = reportOf(facts, plan.source).isMissing !== true;
+  const hasData = boardReport(facts, plan.source).isMissing !== true;
   const { from } = plan.takeover ?? { from: hasData ? plan.source : undefined };
   return {
     ...next,
@@ -247,7 +269,7 @@ function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan 
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }
 
-function nextChangeMs(facts: CopyFacts, plan: CopyPlan): number | undefined {
+function msUntilRecheck(facts: CopyFacts, plan: CopyPlan): number | undefined {
   const until = (limitMs: number | undefined, passedMs: number | undefined) =>
     limitMs !== undefined && passedMs !== undefined && passedMs < limitMs ? [limitMs - passedMs] : [];
   const waitsMs = [
@@ -255,7 +277,7 @@ function nextChangeMs(facts: CopyFacts, plan: CopyPlan): number | undefined {
     ...until(plan.takeover && takeoverMsMax, facts.roundMs),
     ...until(plan.stage === "choosing" ? answerMsMax : undefined, facts.roundMs),
     ...plan.keepers.flatMap((keeper) =>
-      [keeperLostAfterMs, staleAfterMs(plan)].flatMap((limitMs) => until(limitMs, awayMsOf(facts, keeper))),
+      [keeperLostAfterMs, staleAfterMs(plan)].flatMap((limitMs) => until(limitMs, boardOfflineMs(facts, keeper))),
     ),
   ];
   return waitsMs.length === 0 ? undefined : Math.min(...waitsMs);

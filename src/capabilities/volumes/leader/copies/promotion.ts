@@ -1,9 +1,22 @@
 /** Decides whether to promote the copies of a group, and which ones. The result is the same for each volume. Pure. */
 import type { CopyPlan } from "../../contract/copy-plan.ts";
-import { ranked } from "../../contract/suited-boards.ts";
-import { damageOf } from "./damage.ts";
-import { awayMsOf, type CopyFacts, holdersOf, isReady, reportOf, unreadableBoard } from "./facts.ts";
-import { boardWithoutGroupSupport, hasPlan, isOneMoment, type Member, siblingsKeptOn } from "./group.ts";
+import { sortByPenalties } from "../../contract/suited-boards.ts";
+import { copyDamageOn } from "./damage.ts";
+import {
+  boardOfflineMs,
+  boardReport,
+  type CopyFacts,
+  findBoardWithUnreadableReport,
+  isReady,
+  keepersWithCompleteCopy,
+} from "./facts.ts";
+import {
+  areCopiesFromSameMoment,
+  boardWithoutGroupSupport,
+  hasPlan,
+  type Member,
+  siblingsWithCopyOn,
+} from "./group.ts";
 
 /** Maximum wait for a keeper that is Ready but does not answer. */
 export const answerMsMax = 15_000;
@@ -20,14 +33,14 @@ export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidate
 
 /** A request for one volume applies to all volumes of its group that have copies on that board. */
 function requestedBoard(own: Member): string | undefined {
-  const isAskedFor = (keeper: string) => siblingsKeptOn(own, keeper).some(({ promoteTo }) => promoteTo === keeper);
-  return own.promoteTo ?? holdersOf(own, own.plan).find(isAskedFor);
+  const isAskedFor = (keeper: string) => siblingsWithCopyOn(own, keeper).some(({ promoteTo }) => promoteTo === keeper);
+  return own.promoteTo ?? keepersWithCompleteCopy(own, own.plan).find(isAskedFor);
 }
 
 function requestedCandidate(own: Member, board: string): Candidates {
-  if (!holdersOf(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
-  for (const member of [own, ...siblingsKeptOn(own, board)]) {
-    const damage = member.promotesDamaged === board ? undefined : damageOf(member, board);
+  if (!keepersWithCompleteCopy(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
+  for (const member of [own, ...siblingsWithCopyOn(own, board)]) {
+    const damage = member.promotesDamaged === board ? undefined : copyDamageOn(member, board);
     const copy = member === own ? "it" : `the copy of ${member.claim}, a claim of the same pods,`;
     if (damage !== undefined)
       return { boards: [], obstacle: `${copy} is damaged (${damage}). To take it as it is, use --force` };
@@ -53,19 +66,20 @@ function automaticCandidates(own: Member): Candidates {
       "another claim of its pods would not follow",
       (board) => siblings.every((one) => canPromoteAlong(one, own, board)),
     ],
-    ["the copy is damaged", all((member, board) => damageOf(member, board) === undefined)],
+    ["the copy is damaged", all((member, board) => copyDamageOn(member, board) === undefined)],
     ["the copy was stale already", all((member, board) => !member.plan.behind.includes(board))],
-    ["the copy's age is unknown", all((member, board) => reportOf(member, board).copy?.epoch !== 0)],
+    ["the copy's age is unknown", all((member, board) => boardReport(member, board).copy?.epoch !== 0)],
     [
       "its pods would not start on the board with the copy",
       all((member, board) => member.boards.get(board)?.runsPods === true),
     ],
     [
       "the copies of its pods' claims are from different moments",
-      (board) => isOneMoment([own, ...siblings], board) || boardWithoutGroupSupport(own, board) !== undefined,
+      (board) =>
+        areCopiesFromSameMoment([own, ...siblings], board) || boardWithoutGroupSupport(own, board) !== undefined,
     ],
   ];
-  let left = holdersOf(own, plan);
+  let left = keepersWithCompleteCopy(own, plan);
   for (const [obstacle, passes] of tests) {
     left = left.filter(passes);
     if (left.length === 0) return { boards: [], obstacle };
@@ -75,8 +89,8 @@ function automaticCandidates(own: Member): Candidates {
 
 function canPromoteAlong(sibling: CopyFacts, own: Member, board: string): boolean {
   if (sibling.board === board) return true;
-  const isFree = sibling.copying === undefined && unreadableBoard(sibling) === undefined;
-  const isKept = siblingsKeptOn(own, board).some(({ volume }) => volume === sibling.volume);
+  const isFree = sibling.copying === undefined && findBoardWithUnreadableReport(sibling) === undefined;
+  const isKept = siblingsWithCopyOn(own, board).some(({ volume }) => volume === sibling.volume);
   return isKept && isFree && sibling.settings.promoteAfterMs !== undefined;
 }
 
@@ -86,31 +100,35 @@ function canPromoteAlong(sibling: CopyFacts, own: Member, board: string): boolea
  */
 export function msUntilPromotion(facts: CopyFacts, plan: CopyPlan): number | undefined {
   const members = [{ ...facts, plan }, ...facts.siblings.filter(hasPlan).filter(({ board }) => board === plan.source)];
-  const lostMs = members.flatMap((member) => lostMsOf(member) ?? []);
+  const lostMs = members.flatMap((member) => volumeUnreachableMs(member) ?? []);
   if (facts.settings.promoteAfterMs === undefined || lostMs.length === 0) return undefined;
   return Math.max(...members.map(({ settings }) => settings.promoteAfterMs ?? 0)) - Math.max(...lostMs);
 }
 
 /** For how long the volume has been unreachable; undefined while it is reachable. */
-function lostMsOf(member: Member): number | undefined {
+function volumeUnreachableMs(member: Member): number | undefined {
   const { source, stage } = member.plan;
-  if (reportOf(member, source).isMissing !== true) return awayMsOf(member, source);
+  if (boardReport(member, source).isMissing !== true) return boardOfflineMs(member, source);
   return stage === "choosing" ? Number.POSITIVE_INFINITY : member.roundMs;
 }
 
 /** The board with the newest copy, once the candidates refuse passes and have reported the ages of their copies. */
-export function newestCopy(facts: CopyFacts, plan: CopyPlan, candidates: readonly string[]): string | undefined {
+export function findBoardWithNewestCopy(
+  facts: CopyFacts,
+  plan: CopyPlan,
+  candidates: readonly string[],
+): string | undefined {
   const hasAnswer = (member: Member, board: string) =>
-    member.plan.stage === "choosing" && reportOf(member, board).copy?.round === member.plan.round;
+    member.plan.stage === "choosing" && boardReport(member, board).copy?.round === member.plan.round;
   const answers = candidates.flatMap((board) => {
-    const { copy } = reportOf(facts, board);
-    const isComplete = [{ ...facts, plan }, ...siblingsKeptOn(facts, board)].every((one) => hasAnswer(one, board));
+    const { copy } = boardReport(facts, board);
+    const isComplete = [{ ...facts, plan }, ...siblingsWithCopyOn(facts, board)].every((one) => hasAnswer(one, board));
     return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
   });
   if (answers.length < candidates.length && facts.roundMs < answerMsMax) return undefined;
   // Unlike times, ages are right even if a board's clock is wrong.
   const hasAges = answers.every(({ ageMs }) => ageMs !== undefined);
-  return ranked(answers, ({ epoch, isEmpty = false, ageMs = 0, time = 0 }) => [
+  return sortByPenalties(answers, ({ epoch, isEmpty = false, ageMs = 0, time = 0 }) => [
     isEmpty && !plan.mayBeEmpty,
     -epoch,
     hasAges ? ageMs : -time,

@@ -11,7 +11,7 @@ import { informerSource } from "../../../../boards/slice/informer-source.ts";
 import { planSlice } from "../../../../boards/slice/plan.ts";
 import { SmallFleet } from "../../../../boards/testing/small-fleet.ts";
 import { SharedInformers } from "../../../../client/shared-informers.ts";
-import { copyPlanAnnotation, whyWithheld } from "../../contract/copy-plan.ts";
+import { copyPlanAnnotation, explainUnusableVolume } from "../../contract/copy-plan.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";
 import { copySlices } from "./copy-slices.ts";
@@ -59,6 +59,6 @@ it("a plan that cannot be read stays, is reported on the claim, and still reache
   expect(await condition()).toMatchObject({ status: "False", reason: "Unreadable" });
   const volume = await client.get(persistentVolumeResource, { name: "pv" });
   expect(volume.metadata.annotations).toMatchObject(annotations);
-  expect(whyWithheld(volume, "b1")).toContain("from a later release");
+  expect(explainUnusableVolume(volume, "b1")).toContain("from a later release");
   expect(["b1", "b2", "b3"].map((board) => slices.volumesOn(board).length)).toEqual([1, 1, 0]);
 });

@@ -39,9 +39,15 @@ import {
   promoteToAnnotation,
 } from "../../contract/volume-names.ts";
 import { copiesFinalizer } from "../claims/names.ts";
-import { type CopyCondition, copyCondition, unreadablePlan, unreadableReport, unsupported } from "./condition.ts";
-import { type CopyFacts, isReady, isServing } from "./facts.ts";
-import { type FleetObjects, gatherFacts, mayWrite, settingsOf } from "./gather-facts.ts";
+import {
+  type CopyCondition,
+  copyCondition,
+  unreadablePlanCondition,
+  unreadableReportCondition,
+  unsupported,
+} from "./condition.ts";
+import { type CopyFacts, isReady, isSourceAvailable } from "./facts.ts";
+import { effectiveCopySettings, type FleetObjects, gatherFacts, mayWrite } from "./gather-facts.ts";
 import { type CopyDecision, planCopies } from "./plan.ts";
 
 const again: Outcome = { kind: "after", delayMs: 0 };
@@ -78,8 +84,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const { namespace = "", name: claimName = "", uid } = volume.spec.claimRef ?? {};
     const named = claims.cache.get(`${namespace}/${claimName}`);
     const claim = named?.metadata.uid === uid ? named : undefined;
-    if (hasUnreadablePlan(volume)) return tellUnreadable(volume, claim, unreadablePlan(name), signal);
-    const wantsCopies = claim !== undefined && settingsOf(volume, claim, Array.from(classes.cache.values())).copies > 0;
+    if (hasUnreadablePlan(volume))
+      return reportUnreadableAnnotation(volume, claim, unreadablePlanCondition(name), signal);
+    const wantsCopies =
+      claim !== undefined && effectiveCopySettings(volume, claim, Array.from(classes.cache.values())).copies > 0;
     const { labels, annotations = {}, finalizers = [] } = volume.metadata;
     const isAsked = [copyPlanAnnotation, moveToAnnotation, promoteToAnnotation].some((key) => key in annotations);
     // A retained volume that was created again may lack its finalizers. Boards follow its plan, so the leader must, too.
@@ -88,31 +96,31 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       finalizers.includes(copiesFinalizer) ||
       copyPlanAnnotation in annotations;
     if (!isOwn || labels?.[boardLabel] === undefined || !(wantsCopies || isAsked))
-      return tell(claim, wantsCopies ? unsupported : undefined, undefined, signal);
+      return writeCopiedCondition(claim, wantsCopies ? unsupported : undefined, undefined, signal);
 
     const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
     const facts = gatherFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
     const decision = planCopies(facts);
     if (decision === undefined) {
-      const unreadable = unreadableReport(facts);
-      return unreadable === undefined ? done : tellUnreadable(volume, claim, unreadable, signal);
+      const unreadable = unreadableReportCondition(facts);
+      return unreadable === undefined ? done : reportUnreadableAnnotation(volume, claim, unreadable, signal);
     }
     for (const former of decision.asides) {
       const message = `${former.board} has put its data aside, in ${await keepAside(client, volume, former, signal)}`;
       recorder.record(claim ?? volume, { type: "Warning", reason: "DataPutAside", message });
     }
-    if (await write(volume, facts, decision, signal)) {
+    if (await writePlan(volume, facts, decision, signal)) {
       if (decision.news !== undefined) recorder.record(claim ?? volume, decision.news);
       return again;
     }
-    await endStrayPods(users, facts, decision.plan, signal);
+    await deletePodsOnOtherBoards(users, facts, decision.plan, signal);
     const condition = copyCondition(facts, decision.plan, { namespace, name: claimName });
     // A claim that no longer asks for copies keeps them while they may be the only data left.
-    const isTold = wantsCopies || (decision.plan.wasCopied && !isServing(facts, decision.plan));
-    return tell(claim, isTold ? condition : undefined, decision.recheckMs, signal);
+    const isTold = wantsCopies || (decision.plan.wasCopied && !isSourceAvailable(facts, decision.plan));
+    return writeCopiedCondition(claim, isTold ? condition : undefined, decision.recheckMs, signal);
   }
 
-  function tellUnreadable(
+  function reportUnreadableAnnotation(
     volume: PersistentVolume,
     claim: PersistentVolumeClaim | undefined,
     condition: CopyCondition,
@@ -120,11 +128,11 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   ): Promise<Outcome> {
     const { reason, message } = condition;
     if (claim === undefined) recorder.record(volume, { type: "Warning", reason, message });
-    return tell(claim, condition, undefined, signal);
+    return writeCopiedCondition(claim, condition, undefined, signal);
   }
 
   /** The claim's own volume, or for data that was put aside also the volume that it came from. */
-  function volumesConcerning({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
+  function volumesAffectedByClaim({ metadata, spec }: PersistentVolumeClaim): readonly string[] {
     const origin = claims.cache.get(`${metadata.namespace}/${metadata.annotations?.[asideOfAnnotation] ?? ""}`);
     return [spec.volumeName, origin?.spec.volumeName].flatMap((name) => name ?? []);
   }
@@ -136,11 +144,11 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       classes: Array.from(classes.cache.values()),
       awayMs: away.awayMs(clock.monotonicMs()),
       claim: (namespace, name) => claims.cache.get(`${namespace}/${name}`),
-      roundMs: roundMsOf,
+      roundMs: trackRoundAgeMs,
     };
   }
 
-  function roundMsOf(volume: PersistentVolume): number {
+  function trackRoundAgeMs(volume: PersistentVolume): number {
     const plan = copyPlanOf(volume);
     const source = nodes.cache.get(plan?.source ?? "");
     const round = `${plan?.round} ${source && copyReportsOf(source).get(volume.metadata.name)?.isMissing}`;
@@ -152,7 +160,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   }
 
   /** Returns false if the volume needs no change. */
-  async function write(
+  async function writePlan(
     { metadata }: PersistentVolume,
     facts: CopyFacts,
     { plan, endsRequests = false }: CopyDecision,
@@ -182,8 +190,13 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return true;
   }
 
-  /** An offline board cannot confirm that its pod has ended. */
-  async function endStrayPods(users: readonly Pod[], facts: CopyFacts, { source }: CopyPlan, signal: AbortSignal) {
+  /** Pods on offline boards get no grace period, because such a board cannot confirm that they have ended. */
+  async function deletePodsOnOtherBoards(
+    users: readonly Pod[],
+    facts: CopyFacts,
+    { source }: CopyPlan,
+    signal: AbortSignal,
+  ) {
     const message = `its volume is on the board ${source} now`;
     const why = { type: "DisruptionTarget", status: "True", reason: "VolumeMoved", message } as const;
     for (const pod of users) {
@@ -194,7 +207,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     }
   }
 
-  async function tell(
+  async function writeCopiedCondition(
     claim: PersistentVolumeClaim | undefined,
     condition: CopyCondition | undefined,
     recheckMs: number | undefined,
@@ -217,7 +230,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     concurrency: 1,
     for: persistentVolumeResource,
     watches: [
-      watch(claims, ({ object }) => volumesConcerning(object)),
+      watch(claims, ({ object }) => volumesAffectedByClaim(object)),
       watch(claims, ({ key }) => bySibling.get(key).map(objectKey)),
       watch(volumes, ({ object: { spec } }) =>
         bySibling.get(`${spec.claimRef?.namespace}/${spec.claimRef?.name}`).map(objectKey),

@@ -8,7 +8,7 @@ import { controllerOf } from "../../../../api/meta/owner.ts";
 import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { copyingAnnotation } from "../../../../api/volume-names.ts";
 import { copyPlanOf } from "../../contract/copy-plan.ts";
-import { trashTimeAnnotation, trashTimeOf } from "../../contract/trash-time.ts";
+import { readTrashTimeAnnotation, trashTimeAnnotation } from "../../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation } from "../../contract/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "../../contract/volume-report.ts";
 
@@ -31,14 +31,14 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   const answer = facts.reports.get(facts.board)?.begun.find(({ volume, id }) => volume === name && id === order);
   const trashTime = wantedTrashTime(facts);
   return {
-    ...(annotations[createdAnnotation] === undefined && mayHaveExisted(facts) && { [createdAnnotation]: "true" }),
+    ...(annotations[createdAnnotation] === undefined && mayHaveHadDirectory(facts) && { [createdAnnotation]: "true" }),
     ...(answer !== undefined && answer.problem === undefined && { [beginWithAnnotation]: null }),
     ...(trashTime !== annotations[trashTimeAnnotation] && { [trashTimeAnnotation]: trashTime ?? null }),
   };
 }
 
 /** A board of an earlier release reports nothing, and a removed board may have had no time to report. */
-function mayHaveExisted({ volume, board, pods, reports }: VolumeFacts): boolean {
+function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boolean {
   const hasStarted = ({ spec, status }: Pod) =>
     spec.nodeName === board &&
     [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
@@ -53,7 +53,8 @@ function mayHaveExisted({ volume, board, pods, reports }: VolumeFacts): boolean 
 function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
   const present = volume.metadata.annotations?.[trashTimeAnnotation];
   if (claim === undefined) return present;
-  if (controllerOf(claim)?.kind !== "Pod") return storageClass === undefined ? present : trashTimeOf(storageClass);
+  if (controllerOf(claim)?.kind !== "Pod")
+    return storageClass === undefined ? present : readTrashTimeAnnotation(storageClass);
   // A pod also owns the claim of a StatefulSet that scales down with `whenScaled: Delete`.
   const isEphemeral = pods.flatMap(claimsOfPod).some((each) => each.isEphemeral && each.name === claim.metadata.name);
   return isEphemeral ? "0s" : present;
@@ -64,7 +65,7 @@ export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeCl
   const { volume, board, reports } = facts;
   // A restore is under way.
   if (claim.metadata.annotations?.[copyingAnnotation] !== undefined) return undefined;
-  if (!reports.has(board)) return `${board}, which had the volume, was removed. ${remedyText(facts, claim)}`;
+  if (!reports.has(board)) return `${board}, which had the volume, was removed. ${describeRecovery(facts, claim)}`;
   const isOwn = (entry: { readonly volume: string }) => entry.volume === volume.metadata.name;
   const problem = reports.get(board)?.begun.find(isOwn)?.problem;
   if (problem !== undefined)
@@ -73,11 +74,11 @@ export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeCl
   if (missing === undefined) return undefined;
   if (missing.cause !== undefined) return `${board} cannot reach the volume's directory: ${missing.cause}`;
   const disk = volume.spec.local?.path.startsWith("/") ? " If its disk is not mounted, mount it." : "";
-  return `${board} no longer has the volume's directory, and no pod starts without it.${disk} ${remedyText(facts, claim)}`;
+  return `${board} no longer has the volume's directory, and no pod starts without it.${disk} ${describeRecovery(facts, claim)}`;
 }
 
-/** The newest data first: a stray directory, a copy, the trash, a backup. */
-function remedyText({ volume, board, reports }: VolumeFacts, { metadata }: PersistentVolumeClaim): string {
+/** Suggests the source with the newest data: a stray directory, then a copy, the trash, or a backup. */
+function describeRecovery({ volume, board, reports }: VolumeFacts, { metadata }: PersistentVolumeClaim): string {
   const claim = `${metadata.name} -n ${metadata.namespace}`;
   const place = reports.has(board) ? "" : " --to BOARD";
   const find = (listOf: (report: VolumeReport) => readonly LooseDirectory[]) =>

@@ -58,10 +58,16 @@ export function volumeDataController(context: ControllerContext): Controller {
       const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
       await volumes.caughtUp(written.metadata.resourceVersion, signal);
     }
-    return claim?.status.phase === "Bound" ? tell(claim, missingDataMessage(facts, claim), signal) : done;
+    return claim?.status.phase === "Bound"
+      ? writeDataMissingCondition(claim, missingDataMessage(facts, claim), signal)
+      : done;
   }
 
-  async function tell(claim: PersistentVolumeClaim, message: string | undefined, signal: AbortSignal) {
+  async function writeDataMissingCondition(
+    claim: PersistentVolumeClaim,
+    message: string | undefined,
+    signal: AbortSignal,
+  ) {
     const known = claim.status.conditions;
     if (message === findCondition(known, dataMissingCondition)?.message) return done;
     const now = formatTime(clock.nowMs());

@@ -17,7 +17,7 @@ export interface AgedCopy extends Omit<ClaimCopy, "time"> {
   readonly ageMs?: number;
 }
 
-export function copiesOf(volume: PersistentVolume | undefined, view: CopiesView): readonly AgedCopy[] {
+export function listCopiesWithAges(volume: PersistentVolume | undefined, view: CopiesView): readonly AgedCopy[] {
   if (volume === undefined) return [];
   const { name } = volume.metadata;
   return (copyPlanOf(volume)?.keepers ?? []).map((keeper) => {

@@ -13,7 +13,7 @@ const underWayMsMax = 3_600_000;
 const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
 
 /** `fromMs`: the time from which the state counts as a problem. `claims`: all claims of the fleet. */
-export function copyTrouble(
+export function findCopyProblem(
   claim: PersistentVolumeClaim,
   claims: readonly PersistentVolumeClaim[],
 ): { trouble: Trouble; fromMs: number } | undefined {
@@ -25,7 +25,7 @@ export function copyTrouble(
     const title = `Data of the claim ${namespace}/${origin} was put aside in the claim ${name}`;
     const owner = claims.find(({ metadata }) => metadata.namespace === namespace && metadata.name === origin);
     const advice =
-      owner !== undefined && isLost(owner)
+      owner !== undefined && isDataUnreachable(owner)
         ? `Keep it: ${origin} cannot reach its own data, so this may be all that is left. See \`bramble describe pvc ${origin} -n ${namespace}\`.`
         : `It may have changes that ${origin} lacks. Look at it with \`${command}\`, and delete it once ${origin} has all that you need.`;
     return { trouble: { ...about, severity: "warning", title, advice, command }, fromMs: 0 };
@@ -37,12 +37,12 @@ export function copyTrouble(
     lastTransitionTime,
   } = findCondition(claim.status.conditions, copiedCondition) ?? {};
   if (status !== "False") return undefined;
-  const title = `The claim ${namespace}/${name} ${isLost(claim) ? "cannot reach its data" : (lacks[reason ?? ""] ?? "lacks a current copy")}`;
+  const title = `The claim ${namespace}/${name} ${isDataUnreachable(claim) ? "cannot reach its data" : (lacks[reason ?? ""] ?? "lacks a current copy")}`;
   const isUnderWay = reason === "Copying" || reason === "Promoting";
   return {
     trouble: {
       ...about,
-      severity: isLost(claim) || reason === "SourceDamaged" ? "critical" : "warning",
+      severity: isDataUnreachable(claim) || reason === "SourceDamaged" ? "critical" : "warning",
       title,
       advice: message,
     },
@@ -50,7 +50,7 @@ export function copyTrouble(
   };
 }
 
-function isLost({ status }: PersistentVolumeClaim): boolean {
+function isDataUnreachable({ status }: PersistentVolumeClaim): boolean {
   const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
   return reason === "BoardAway" || reason === "DataMissing";
 }

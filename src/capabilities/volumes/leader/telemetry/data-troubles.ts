@@ -6,22 +6,24 @@ import { findCondition } from "../../../../api/meta/condition.ts";
 import { dataMissingCondition } from "../../../../api/volume-names.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
-import { straysOf } from "../../contract/stray-directories.ts";
+import { findStrayDirectories } from "../../contract/stray-directories.ts";
 import { directoryTitle, volumeReportOf } from "../../contract/volume-report.ts";
 
-export function missingData({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
+export function findMissingDataProblem({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
   const { namespace = "", name } = metadata;
   const advice = findCondition(status.conditions, dataMissingCondition)?.message;
   const { reason } = findCondition(status.conditions, copiedCondition) ?? {};
-  // `copyTrouble` already reports these reasons.
+  // `findCopyProblem` already reports these reasons.
   if (advice === undefined || reason === "DataMissing" || reason === "BoardAway") return undefined;
   const title = `The data of the claim ${namespace}/${name} is missing`;
   return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name };
 }
 
 /** At most one problem per board. A stray copy is already reported as a fault of the board. */
-export function strayData(node: Node, volumes: readonly PersistentVolume[]): Trouble | undefined {
-  const [first, ...others] = straysOf(volumeReportOf(node), volumes).filter(({ isCopy }) => isCopy !== true);
+export function findStrayDataProblem(node: Node, volumes: readonly PersistentVolume[]): Trouble | undefined {
+  const [first, ...others] = findStrayDirectories(volumeReportOf(node), volumes).filter(
+    ({ isCopy }) => isCopy !== true,
+  );
   if (first === undefined) return undefined;
   const board = node.metadata.name;
   const more = others.length === 0 ? "" : `, and ${others.length} more`;

@@ -4,7 +4,7 @@ import { boardLabel } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 
-export function unclaimedVolume({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
+export function findUnclaimedVolumeProblem({ metadata, spec, status }: PersistentVolume): Trouble | undefined {
   if (status.phase !== "Released" || metadata.deletionTimestamp !== undefined) return undefined;
   // Volumes with other policies are reclaimed automatically.
   if (spec.persistentVolumeReclaimPolicy !== "Retain") return undefined;

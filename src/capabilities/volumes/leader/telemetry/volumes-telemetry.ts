@@ -8,16 +8,16 @@ import { dataMissingCondition } from "../../../../api/volume-names.ts";
 import type { TroubleSource } from "../../../../telemetry/attention/plan.ts";
 import type { TelemetryExtension } from "../../../../telemetry/extension.ts";
 import { isOfflineIn } from "../../../../telemetry/topics/fleet-view.ts";
-import { copiesOf } from "./claim-copies.ts";
-import { copyTrouble } from "./copy-troubles.ts";
-import { missingData, strayData } from "./data-troubles.ts";
-import { fullClaim } from "./full-claims.ts";
-import { unclaimedVolume } from "./unclaimed-volumes.ts";
+import { listCopiesWithAges } from "./claim-copies.ts";
+import { findCopyProblem } from "./copy-troubles.ts";
+import { findMissingDataProblem, findStrayDataProblem } from "./data-troubles.ts";
+import { findFullClaimProblem } from "./full-claims.ts";
+import { findUnclaimedVolumeProblem } from "./unclaimed-volumes.ts";
 
 export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards }) => {
   const nodes = informers.for(nodeResource).cache;
   const copiesAt = (volume: PersistentVolume | undefined, nowMs: number) =>
-    copiesOf(volume, { node: (name) => nodes.get(name), ages: (node) => boards.copyAges(node), nowMs });
+    listCopiesWithAges(volume, { node: (name) => nodes.get(name), ages: (node) => boards.copyAges(node), nowMs });
   return {
     ...volumeTroubles,
     claimFields(_claim, volume) {
@@ -36,16 +36,17 @@ export const volumesTelemetry: TelemetryExtension = ({ clock, informers, boards 
 };
 
 export const volumeTroubles: TroubleSource = {
-  findInBoard: (found, node, { volumes }) => found.note(`node.${node.metadata.name}.strays`, strayData(node, volumes)),
+  findInBoard: (found, node, { volumes }) =>
+    found.note(`node.${node.metadata.name}.strays`, findStrayDataProblem(node, volumes)),
   findInFleet(found, { volumes, claims, allClaims = [] }) {
-    for (const volume of volumes) found.note(`volume.${volume.metadata.name}`, unclaimedVolume(volume));
+    for (const volume of volumes) found.note(`volume.${volume.metadata.name}`, findUnclaimedVolumeProblem(volume));
     for (const claim of claims) {
       const id = `claim.${claim.namespace}.${claim.name}`;
-      found.note(id, fullClaim(claim, found.lasts(id)));
+      found.note(id, findFullClaimProblem(claim, found.lasts(id)));
     }
-    for (const { trouble, fromMs } of allClaims.flatMap((claim) => copyTrouble(claim, allClaims) ?? []))
+    for (const { trouble, fromMs } of allClaims.flatMap((claim) => findCopyProblem(claim, allClaims) ?? []))
       found.noteFrom(`copy.${trouble.namespace}.${trouble.name}`, trouble, fromMs);
     for (const claim of allClaims)
-      found.note(`data.${claim.metadata.namespace}.${claim.metadata.name}`, missingData(claim));
+      found.note(`data.${claim.metadata.namespace}.${claim.metadata.name}`, findMissingDataProblem(claim));
   },
 };

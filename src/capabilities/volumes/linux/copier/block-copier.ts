@@ -20,8 +20,14 @@ import type {
   SendOptions,
   VolumeCopier,
 } from "../../board/transfer/ports.ts";
-import { type Checker, entriesInShare, healthOf, readFor, readSlowly } from "./check/check-copy.ts";
-import { readThrough } from "./check/read-through.ts";
+import {
+  type Checker,
+  checkCopyHealth,
+  findSuspectPathsSlowly,
+  listEntriesInRange,
+  verifyContentWithin,
+} from "./check/check-copy.ts";
+import { verifyContent } from "./check/read-through.ts";
 import { SealedListing } from "./check/sealed-listing.ts";
 import { FileCalls } from "./file-calls.ts";
 import { sendVolume } from "./source/send-volume.ts";
@@ -60,7 +66,7 @@ export class BlockCopier implements VolumeCopier {
       await channel.close();
       return result;
     } catch (thrown) {
-      return fail(channel, sourceFailure(thrown), options.signal);
+      return closeAndThrow(channel, toSourceError(thrown), options.signal);
     }
   }
 
@@ -73,10 +79,10 @@ export class BlockCopier implements VolumeCopier {
   ): Promise<CopyResult> {
     const channel = new Channel(link, this.#clock, signal, this.#collect);
     try {
-      const result = await this.#withSettled(directory, async (place, calls) => {
+      const result = await this.#withJournalSettled(directory, async (place, calls) => {
         this.#receiving.add(directory);
         try {
-          return await receiveChecked(place, channel, checks, this.#checker(calls, channel.signal), agree);
+          return await receiveChecked(place, channel, checks, this.#createChecker(calls, channel.signal), agree);
         } finally {
           this.#receiving.delete(directory);
         }
@@ -84,25 +90,26 @@ export class BlockCopier implements VolumeCopier {
       await channel.close({ type: "done" });
       return result;
     } catch (thrown) {
-      return fail(channel, targetFailure(thrown), signal);
+      return closeAndThrow(channel, toTargetError(thrown), signal);
     }
   }
 
   async check(directory: string, { readMsMax, share }: CheckScope, signal: AbortSignal): Promise<CopyHealth> {
     using calls = new FileCalls();
-    const checker = this.#checker(calls, signal);
+    const checker = this.#createChecker(calls, signal);
     const withListing = <T>(action: (listing: SealedListing) => Promise<T>) =>
-      this.#withSettled(directory, async (place) => {
+      this.#withJournalSettled(directory, async (place) => {
         const record = await place.read();
         if (record === undefined) throw new CopyError("NoCopy", `${place.files} is gone`);
         return action(new SealedListing(place, record));
       });
-    const due = share === undefined ? [] : await withListing((listing) => entriesInShare(listing, share));
-    const suspects = await readSlowly(new Place(directory), due, this.#clock, checker);
+    const due = share === undefined ? [] : await withListing((listing) => listEntriesInRange(listing, share));
+    const suspects = await findSuspectPathsSlowly(new Place(directory), due, this.#clock, checker);
     return await withListing(async (listing) => {
-      if (suspects.size > 0) await readThrough(listing, { isWanted: ({ entry }) => suspects.has(entry.path) }, checker);
-      if (readMsMax !== undefined) await readFor(listing, readMsMax, this.#clock, checker);
-      return healthOf(listing, checker);
+      if (suspects.size > 0)
+        await verifyContent(listing, { isWanted: ({ entry }) => suspects.has(entry.path) }, checker);
+      if (readMsMax !== undefined) await verifyContentWithin(listing, readMsMax, this.#clock, checker);
+      return checkCopyHealth(listing, checker);
     });
   }
 
@@ -110,20 +117,20 @@ export class BlockCopier implements VolumeCopier {
     // An incoming pass may take hours, and has already settled the place.
     const reading = this.#receiving.has(directory)
       ? new Place(directory).read()
-      : this.#withSettled(directory, (place) => place.read(), agreedTime);
-    return stateOf(await reading.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
+      : this.#withJournalSettled(directory, (place) => place.read(), agreedTime);
+    return toCopyState(await reading.catch((thrown: unknown) => Promise.reject(toTargetError(thrown))));
   }
 
   async promote(directory: string, volume: string): Promise<CopyState | undefined> {
-    const moving = this.#withSettled(directory, (place) => place.moveTo(volume));
-    return stateOf(await moving.catch((thrown: unknown) => Promise.reject(targetFailure(thrown))));
+    const moving = this.#withJournalSettled(directory, (place) => place.moveTo(volume));
+    return toCopyState(await moving.catch((thrown: unknown) => Promise.reject(toTargetError(thrown))));
   }
 
-  #checker(calls: FileCalls, signal: AbortSignal): Checker {
+  #createChecker(calls: FileCalls, signal: AbortSignal): Checker {
     return { calls, signal, pace: this.#collect, scratchDirectory: () => this.#prepareScratch() };
   }
 
-  #withSettled<T>(
+  #withJournalSettled<T>(
     directory: string,
     action: (place: Place, calls: FileCalls) => Promise<T>,
     agreedTime?: number,
@@ -149,23 +156,23 @@ export class BlockCopier implements VolumeCopier {
   }
 }
 
-async function fail(channel: Channel, failure: CopyError, signal: AbortSignal): Promise<never> {
+async function closeAndThrow(channel: Channel, failure: CopyError, signal: AbortSignal): Promise<never> {
   await channel.closeWith(signal.aborted ? new CopyError("LinkLost", "the other board has stopped the copy") : failure);
   signal.throwIfAborted();
   throw failure;
 }
 
-function sourceFailure(cause: unknown): CopyError {
+function toSourceError(cause: unknown): CopyError {
   if (cause instanceof CopyError) return cause;
   return new CopyError("SourceFailed", `cannot copy the volume: ${withDiskRemedy(cause)}`, { cause });
 }
 
-function targetFailure(cause: unknown): CopyError {
+function toTargetError(cause: unknown): CopyError {
   if (cause instanceof CopyError) return cause;
   const reason = hasErrorCode(cause, "ENOSPC") || hasErrorCode(cause, "EDQUOT") ? "TargetFull" : "TargetFailed";
   return new CopyError(reason, `cannot store the copy: ${withDiskRemedy(cause)}`, { cause });
 }
 
-function stateOf(record: CopyState | undefined): CopyState | undefined {
+function toCopyState(record: CopyState | undefined): CopyState | undefined {
   return record && { time: record.time, files: record.files, bytes: record.bytes };
 }

@@ -1,6 +1,7 @@
 /**
- * The system calls for files that Node lacks, made by one small Perl process (`docs/decisions/copies-with-programs.md`).
- * It reaches files through this process's descriptors, so it resolves no path that a pod could change.
+ * The system calls for files that Node lacks, made by one small Perl process
+ * (`docs/decisions/copies-with-programs.md`). It reaches files through this process's descriptors, so it resolves no
+ * path that a pod could change.
  */
 import { readlinkSync } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
@@ -77,12 +78,12 @@ export class FileCalls implements Disposable {
   #ended: Error | undefined;
   readonly #waiting: PromiseWithResolvers<string>[] = [];
 
-  /** In the form of `Attributes.extended`. */
+  /** Returns the file's extended attributes, encoded like `Attributes.extended`. */
   extendedAttributes(file: FileHandle): Promise<string> {
     return this.#call("extended", file);
   }
 
-  /** Removes all other extended attributes. */
+  /** Sets owner, mode, time and extended attributes, and removes all other extended attributes. */
   async setAttributes(file: FileHandle, { uid, gid, permissions, modifiedNs, extended }: Attributes): Promise<void> {
     await this.#call("attributes", file, uid, gid, permissions, ...timespec(modifiedNs), extended);
   }
@@ -105,7 +106,7 @@ export class FileCalls implements Disposable {
     await this.#call("settle", file);
   }
 
-  /** The next read of the file comes from the disk. */
+  /** Drops the file from the page cache, so that the next read comes from the disk. */
   async dropCache(file: FileHandle): Promise<void> {
     await this.#call("uncache", file);
   }

@@ -20,14 +20,16 @@ export class HeldTree implements AsyncDisposable {
     this.#root = root;
   }
 
-  /** Undefined if a parent is missing or not a directory, unless `makeDirectory` creates it. */
+  /**
+   * Opens the path's parents. Returns undefined if one is missing or no directory, unless `makeDirectory` creates it.
+   */
   async locate(path: string, makeDirectory?: (at: Buffer) => Promise<void>): Promise<Location | undefined> {
     const names = path.split("/");
     names.pop();
     const firstOther = this.#levels.findIndex(({ name }, level) => name !== names[level]);
     if (firstOther >= 0) await this.#closeFrom(firstOther);
     for (const name of names.slice(this.#levels.length)) {
-      const { at } = this.#below(name);
+      const { at } = this.#locateInOpenDirectory(name);
       let directory = await openDirectory(at);
       if (directory === undefined && makeDirectory !== undefined) {
         await makeDirectory(at);
@@ -36,10 +38,10 @@ export class HeldTree implements AsyncDisposable {
       if (directory === undefined) return undefined;
       this.#levels.push({ name, directory });
     }
-    return this.#below(path);
+    return this.#locateInOpenDirectory(path);
   }
 
-  /** Undefined if the entry is missing. A link is opened itself, and a device or FIFO is not activated. */
+  /** Returns undefined for a missing entry. Does not follow a link, or activate a device or FIFO. */
   async open(path: string): Promise<FileHandle | undefined> {
     const location = await this.locate(path);
     return location && openEntry(location.at);
@@ -49,7 +51,7 @@ export class HeldTree implements AsyncDisposable {
     return this.#closeFrom(0);
   }
 
-  #below(path: string): Location {
+  #locateInOpenDirectory(path: string): Location {
     const parent = this.#levels.at(-1)?.directory ?? this.#root;
     return { parent, at: locationIn(parent, path) };
   }

@@ -1,6 +1,6 @@
 /**
- * Links for copies between boards: TLS within the mesh, with the boards' certificates on both sides. An address would not
- * prove the sender, because a board also forwards its pods' connections from its own.
+ * Links for copies between boards: TLS within the mesh, with the boards' certificates on both sides. An address would
+ * not prove the sender, because a board also forwards its pods' connections from its own.
  */
 import { once } from "node:events";
 import { type AddressInfo, connect as connectTcp } from "node:net";
@@ -32,7 +32,7 @@ export async function dialBoard(
     checkServerIdentity: (_, certificate) =>
       identityOf(certificate)?.node === name ? undefined : new Error(`its certificate is not that of ${name}`),
   });
-  const link = linkOf(socket);
+  const link = socketToLink(socket);
   const timeout = AbortSignal.timeout(handshakeMsMax);
   try {
     await once(socket, "secureConnect", { signal: AbortSignal.any([signal, timeout]) });
@@ -56,11 +56,11 @@ export async function listenForCopies(
   accept: (board: string, link: CopyLink) => void,
   port = copyPort,
 ): Promise<CopyListener> {
-  const secure = ({ caPem, certificatePem, keyPem }: TlsCredentials) =>
+  const toTlsOptions = ({ caPem, certificatePem, keyPem }: TlsCredentials) =>
     ({ ca: caPem, cert: certificatePem, key: keyPem, minVersion: "TLSv1.3" }) as const;
   const options = { requestCert: true, rejectUnauthorized: true, handshakeTimeout: handshakeMsMax, noDelay: true };
-  const server = createServer({ ...secure(credentials), ...options }, (socket) => {
-    const link = linkOf(socket);
+  const server = createServer({ ...toTlsOptions(credentials), ...options }, (socket) => {
+    const link = socketToLink(socket);
     const board = identityOf(socket.getPeerCertificate())?.node;
     if (board === undefined) socket.destroy();
     else accept(board, link);
@@ -71,12 +71,12 @@ export async function listenForCopies(
   await once(server, "listening");
   return {
     port: (server.address() as AddressInfo).port,
-    renew: (next) => server.setSecureContext(secure(next)),
+    renew: (next) => server.setSecureContext(toTlsOptions(next)),
     [Symbol.dispose]: () => void server.close(),
   };
 }
 
-function linkOf(socket: TLSSocket): CopyLink {
+function socketToLink(socket: TLSSocket): CopyLink {
   // Reads and writes report the error.
   socket.on("error", () => {});
   return {

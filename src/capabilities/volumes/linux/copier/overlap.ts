@@ -1,4 +1,7 @@
-/** A small file takes a dozen calls, each of which waits for another thread. More at once would delay the board's other I/O. */
+/**
+ * A small file takes a dozen calls, each of which waits for another thread. More at once would delay the board's other
+ * I/O.
+ */
 export const entriesAtOnce = 16;
 
 /** Runs the work on several entries concurrently. Disposal waits for the work that has begun. */

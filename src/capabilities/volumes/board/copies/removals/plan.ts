@@ -1,6 +1,6 @@
 /** Decides which directories of one copied volume a board moves to the trash or puts aside. Pure. */
 import type { CopyPlan, FormerBoard } from "../../../contract/copy-plan.ts";
-import { hasDuty } from "../plan.ts";
+import { hasRoleInPlan } from "../plan.ts";
 
 export interface RemovalFacts {
   readonly board: string;
@@ -27,9 +27,9 @@ export interface Removals {
 
 export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts): Removals {
   if (!isInStep) return { copy: "keep", directory: [] };
-  if (volume === undefined || !hasDuty(volume.plan, board)) return { copy: "unnamed", directory: [] };
+  if (volume === undefined || !hasRoleInPlan(volume.plan, board)) return { copy: "unnamed", directory: [] };
   const { plan, isDeleted } = volume;
-  const fateOf = (entry: FormerBoard): DirectoryFate => {
+  const chooseFate = (entry: FormerBoard): DirectoryFate => {
     const isVolume = plan.source === board && plan.takeover === undefined;
     if (isVolume) return "keep";
     if (isDeleted) return "deleted";
@@ -37,7 +37,7 @@ export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts)
   };
   return {
     copy: plan.dropped.includes(board) ? "drop" : "keep",
-    directory: dueEntries(plan, board, cleared).map((entry) => ({ entry, fate: fateOf(entry) })),
+    directory: entriesToClear(plan, board, cleared).map((entry) => ({ entry, fate: chooseFate(entry) })),
   };
 }
 
@@ -45,7 +45,7 @@ export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts)
  * A former board's data stays in place until the new source has the volume, because the takeover may be undone. The new
  * source itself clears its directory first.
  */
-function dueEntries({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
+function entriesToClear({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
   if (takeover !== undefined && source !== board) return [];
   return former.filter((entry) => entry.board === board && entry.epoch > cleared);
 }

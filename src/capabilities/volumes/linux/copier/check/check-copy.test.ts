@@ -4,7 +4,7 @@ import { describe, expect, it } from "vitest";
 import { runCommand } from "../../../../../platform/host/run-command.ts";
 import { systemClock } from "../../../../../platform/host/system-clock.ts";
 import type { CheckScope } from "../../../board/transfer/ports.ts";
-import { sealsOf, sealsText } from "../../../board/transfer/seal.ts";
+import { formatSeals, parseSeals } from "../../../board/transfer/seal.ts";
 import { copyFixture, laterClock, noise, overwrite } from "../testing/copy-fixture.ts";
 
 const verify = { checks: { before: "content", canCompare: true } } as const;
@@ -29,14 +29,14 @@ async function copied(clock = laterClock) {
 /** Changes a block of the copy as a failing card does: the status of the file gives no sign of it. */
 async function rot({ inCopy, place, damage }: Awaited<ReturnType<typeof copied>>): Promise<void> {
   const names = (await inCopy(`ls ${place}/listing/*.seals*`)).trim().split("\n");
-  const read = (name: string) => sealsOf(readFileSync(name, "utf8")) ?? [];
+  const read = (name: string) => parseSeals(readFileSync(name, "utf8")) ?? [];
   const sums = names.map((name) => read(name).map(({ sum }) => sum));
   await inCopy(
     `cp -p album/photo ../time; ${overwrite("album/photo", 3)}; touch -r ../time album/photo; rm ${names.join(" ")}`,
   );
   await damage();
   for (const [page, name] of names.entries())
-    writeFileSync(name, sealsText(read(name).map(({ mark }, line) => ({ mark, sum: sums[page]?.[line] }))));
+    writeFileSync(name, formatSeals(read(name).map(({ mark }, line) => ({ mark, sum: sums[page]?.[line] }))));
 }
 
 describe("the cheap check names, and the next pass repairs", () => {

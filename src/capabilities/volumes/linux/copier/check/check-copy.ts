@@ -5,8 +5,8 @@ import type { CopyHealth, EntryRange } from "../../../board/transfer/ports.ts";
 import { judgeEntry } from "../../../board/transfer/seal.ts";
 import type { Place } from "../target/place.ts";
 import { inspectCopy, quickCheck } from "./inspect-copy.ts";
-import { type Reader, readOfCopy } from "./read-entries.ts";
-import { readThrough } from "./read-through.ts";
+import { type Reader, readCopyEntries } from "./read-entries.ts";
+import { verifyContent } from "./read-through.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 /** A fifth of a slow SD card's read rate, and enough for 2 TB a week. */
@@ -18,7 +18,7 @@ export interface Checker extends Reader {
 }
 
 /** The cheap check. It also reports the damage that an earlier read has marked. */
-export async function healthOf(listing: SealedListing, checker: Checker): Promise<CopyHealth> {
+export async function checkCopyHealth(listing: SealedListing, checker: Checker): Promise<CopyHealth> {
   const { isAsSealed, lacksSums } = await quickCheck(listing, checker.signal);
   if (isAsSealed) return { damage: undefined, lacksSums };
   const scratchDirectory = await checker.scratchDirectory();
@@ -26,12 +26,17 @@ export async function healthOf(listing: SealedListing, checker: Checker): Promis
 }
 
 /** Reads as much of the content as the time allows. */
-export async function readFor(listing: SealedListing, limitMs: number, clock: Clock, reader: Reader): Promise<void> {
+export async function verifyContentWithin(
+  listing: SealedListing,
+  limitMs: number,
+  clock: Clock,
+  reader: Reader,
+): Promise<void> {
   const limit = new AbortController();
   const cancel = clock.after(limitMs, () => limit.abort());
   const signal = AbortSignal.any([reader.signal, limit.signal]);
   try {
-    await readThrough(listing, { isWanted: ({ seal }) => seal.sum !== undefined }, { ...reader, signal });
+    await verifyContent(listing, { isWanted: ({ seal }) => seal.sum !== undefined }, { ...reader, signal });
   } catch (thrown) {
     if (thrown !== limit.signal.reason) throw thrown;
   } finally {
@@ -40,7 +45,7 @@ export async function readFor(listing: SealedListing, limitMs: number, clock: Cl
 }
 
 /** An entry's path decides when in the week it is read. Reading a symbolic link would write its access time. */
-export async function entriesInShare(listing: SealedListing, { from, length }: EntryRange): Promise<SealedEntry[]> {
+export async function listEntriesInRange(listing: SealedListing, { from, length }: EntryRange): Promise<SealedEntry[]> {
   const isDue = ({ entry, seal }: SealedEntry) =>
     seal.sum !== undefined && entry.kind !== "l" && (crc32(entry.path) / 2 ** 32 - from + 1) % 1 < length;
   const due: SealedEntry[] = [];
@@ -53,7 +58,7 @@ export async function entriesInShare(listing: SealedListing, { from, length }: E
 }
 
 /** Passes continue meanwhile, so this only returns suspect paths. The caller reads them again between passes. */
-export async function readSlowly(
+export async function findSuspectPathsSlowly(
   place: Place,
   due: readonly SealedEntry[],
   clock: Clock,
@@ -69,7 +74,7 @@ export async function readSlowly(
     await delay(clock, waitMs, reader.signal);
   };
   const entries = due.map(({ entry }) => entry);
-  const readings = await readOfCopy(place, entries, { ...reader, pace }, "disk");
+  const readings = await readCopyEntries(place, entries, { ...reader, pace }, "disk");
   const looksDamaged = ({ entry, seal }: SealedEntry, index: number) =>
     typeof judgeEntry(entry, seal, readings[index], undefined).seal.mark === "string";
   return new Set(due.filter(looksDamaged).map(({ entry }) => entry.path));

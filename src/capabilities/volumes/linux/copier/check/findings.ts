@@ -1,4 +1,4 @@
-import { pathText } from "../../../board/transfer/volume-path.ts";
+import { quotePath } from "../../../board/transfer/volume-path.ts";
 
 const examplesMax = 3;
 
@@ -9,7 +9,7 @@ export class Findings {
 
   /** `what` follows the path, such as "is missing". */
   add(path: string, what: string): void {
-    this.addText(`${pathText(path)} ${what}`);
+    this.addText(`${quotePath(path)} ${what}`);
   }
 
   addText(text: string): void {
@@ -18,7 +18,7 @@ export class Findings {
     if (this.#examples.length < examplesMax) this.#examples.push(text);
   }
 
-  /** Undefined if there are no findings. */
+  /** The findings as one line; undefined if there are none. */
   get text(): string | undefined {
     const more = this.#count - this.#examples.length;
     return [...this.#examples, ...(more > 0 ? [`and ${more} more`] : [])].join(", ") || undefined;

@@ -1,15 +1,15 @@
 /** The cheap check: compares the names and the status of a copy's real files with its listing and its seals. */
-import { type Entry, isBefore, lineOf } from "../../../board/transfer/listing.ts";
+import { type Entry, formatEntry, sortsBefore } from "../../../board/transfer/listing.ts";
 import {
-  isAsListed,
   judgeEntry,
-  markOf,
+  matchesListing,
+  parseStatusLine,
   type Status,
-  statusOf,
+  statusChecksum,
   typeOrSizeDifference,
 } from "../../../board/transfer/seal.ts";
 import { Findings } from "./findings.ts";
-import { type Reader, readOfCopy } from "./read-entries.ts";
+import { type Reader, readCopyEntries } from "./read-entries.ts";
 import type { RepairListing } from "./repair-listing.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 import { walkCopy, walkCopySorted } from "./walk-copy.ts";
@@ -36,7 +36,7 @@ export async function quickCheck(listing: SealedListing, signal: AbortSignal): P
     }
   }
   for await (const lines of walkCopy(listing.place.files, signal))
-    for (const line of lines) balance = (balance + 2 ** 48 - markOf(line)) % 2 ** 48;
+    for (const line of lines) balance = (balance + 2 ** 48 - statusChecksum(line)) % 2 ** 48;
   return { isAsSealed: isAsSealed && balance === 0, lacksSums };
 }
 
@@ -58,7 +58,7 @@ export async function inspectCopy(
   const lines = walkCopySorted(listing.place.files, scratchDirectory, reader.signal);
   const next = async () => {
     const { value } = await lines.next();
-    return value === undefined ? undefined : statusOf(value);
+    return value === undefined ? undefined : parseStatusLine(value);
   };
   try {
     let real = await next();
@@ -74,7 +74,8 @@ export async function inspectCopy(
       const sealed: SealedEntry[] = [];
       for (const listed of page) {
         const { entry } = listed;
-        for (; real !== undefined && isBefore(real, entry); real = await next()) await addExtra(real, isListLost);
+        for (; real !== undefined && sortsBefore(real, entry); real = await next())
+          await recordExtraEntry(real, isListLost);
         isListLost = false;
         const status = real?.path === entry.path ? real : undefined;
         if (status !== undefined) real = await next();
@@ -82,15 +83,15 @@ export async function inspectCopy(
         sealed.push({ entry, seal });
         if (fault !== undefined) damage.add(entry.path, fault);
         // A wrong directory time is corrected, but does not count as damage.
-        const hasOtherTime = status?.kind === "d" && !isAsListed(entry, status);
+        const hasOtherTime = status?.kind === "d" && !matchesListing(entry, status);
         const isWanted = fault !== undefined || hasOtherTime || (distrustsUnsummed && seal.sum === undefined);
-        const doubt = seal.mark === "unreadable" ? "unknown" : doubtOf(status);
-        await repair?.add(lineOf(entry, isWanted ? doubt : entry.doubt), isWanted);
+        const doubt = seal.mark === "unreadable" ? "unknown" : repairDoubtFor(status);
+        await repair?.add(formatEntry(entry, isWanted ? doubt : entry.doubt), isWanted);
       }
       await repair?.endPage(digest);
       await listing.write(digest, sealed);
     }
-    for (; real !== undefined; real = await next()) await addExtra(real, isListLost);
+    for (; real !== undefined; real = await next()) await recordExtraEntry(real, isListLost);
     await repair?.endPage(undefined);
   } finally {
     await lines.return(undefined);
@@ -98,14 +99,14 @@ export async function inspectCopy(
   return damage.text;
 
   /** The source removes the extra entry, or sends its own entry of that name. */
-  async function addExtra(status: Status, mayBeListed: boolean): Promise<void> {
+  async function recordExtraEntry(status: Status, mayBeListed: boolean): Promise<void> {
     if (!mayBeListed) damage.add(status.path, "does not belong there");
-    await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${doubtOf(status)}`, true);
+    await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${repairDoubtFor(status)}`, true);
   }
 }
 
 /** See `EntrySender`: the source sends the blocks of an `outdated` file that differ, and any other entry whole. */
-function doubtOf(status: Status | undefined): NonNullable<Entry["doubt"]> {
+function repairDoubtFor(status: Status | undefined): NonNullable<Entry["doubt"]> {
   return status?.kind === "f" && status.links === 1 ? "outdated" : "unknown";
 }
 
@@ -119,10 +120,10 @@ async function inspectEntry(
   const difference = typeOrSizeDifference(entry, status);
   if (difference !== undefined) return { seal, fault: difference };
   if (seal.mark === status.mark) return { seal };
-  if (seal.mark === undefined && (entry.kind === "d" || isAsListed(entry, status)))
+  if (seal.mark === undefined && (entry.kind === "d" || matchesListing(entry, status)))
     return { seal: { ...seal, mark: status.mark } };
   const mayBeSound = typeof seal.mark === "number" && seal.sum !== undefined;
-  const [reading] = mayBeSound ? await readOfCopy(place, [entry], reader, "disk") : [];
+  const [reading] = mayBeSound ? await readCopyEntries(place, [entry], reader, "disk") : [];
   const judged = judgeEntry(entry, seal, reading, undefined).seal;
   if (reading !== undefined && typeof judged.mark === "number") return { seal: judged };
   return { seal: judged, fault: judged.mark === "unreadable" ? "cannot be read" : "differs" };

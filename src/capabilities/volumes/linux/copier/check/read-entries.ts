@@ -8,13 +8,13 @@ import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
-import { markOf, portableSeconds, type Reading, unreadable } from "../../../board/transfer/seal.ts";
+import { portableSeconds, type Reading, statusChecksum, unreadable } from "../../../board/transfer/seal.ts";
 import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
 import { HeldTree, locationIn, openEntry, openToRead } from "../held-tree.ts";
 import { entriesAtOnce, Overlap } from "../overlap.ts";
-import { hasStamp } from "../source/open-entry.ts";
+import { matchesListedStamp } from "../source/open-entry.ts";
 import type { Place } from "../target/place.ts";
 
 const smallBytesMax = 64 * 1024;
@@ -30,8 +30,8 @@ export interface Reader {
 /** `disk` bypasses the page cache, which could hide a bad block. `status` reads no content, and gives no sum. */
 export type Depth = "disk" | "cache" | "status";
 
-/** Undefined for an entry that is missing. */
-export async function readOfCopy(
+/** Returns one reading for each entry, or undefined where the entry is missing. */
+export async function readCopyEntries(
   place: Place,
   entries: readonly Entry[],
   reader: Reader,
@@ -40,34 +40,34 @@ export async function readOfCopy(
   if (entries.length === 0) return [];
   await using root = await open(place.files, pathOnly | constants.O_DIRECTORY);
   const failed = { mark: 0, sum: unreadable, isLinkedRight: true };
-  return await readEach(root, entries, reader, failed, async (entry, held, at) => {
+  return await readEachEntry(root, entries, reader, failed, async (entry, held, at) => {
     const stats = await held.stat({ bigint: true });
-    const sum = depth === "status" ? "" : await sumOf(held, at, stats, reader, depth);
+    const sum = depth === "status" ? "" : await checksumEntry(held, at, stats, reader, depth);
     return {
-      mark: markOf(statusLine(entry.path, stats)),
+      mark: statusChecksum(statusLine(entry.path, stats)),
       sum,
-      isLinkedRight: await isLinkedRight(place, entry, stats),
+      isLinkedRight: await hasExpectedHardLinks(place, entry, stats),
     };
   });
 }
 
-/** Undefined for an entry that has changed since it was listed, even during the read. */
-export function sumsOfSource(
+/** Returns one checksum for each entry, or undefined where the entry has changed since it was listed. */
+export function checksumSourceEntries(
   root: FileHandle,
   entries: readonly Entry[],
   reader: Reader,
 ): Promise<readonly (string | undefined)[]> {
-  return readEach(root, entries, reader, unreadable, async (entry, held, at) => {
+  return readEachEntry(root, entries, reader, unreadable, async (entry, held, at) => {
     const stats = await held.stat({ bigint: true });
-    if (!hasStamp(stats, entry)) return undefined;
+    if (!matchesListedStamp(stats, entry)) return undefined;
     // Reads through the page cache, because the pods work with the cached content.
-    const sum = await sumOf(held, at, stats, reader, "cache");
-    return hasStamp(await held.stat({ bigint: true }), entry) ? sum : undefined;
+    const sum = await checksumEntry(held, at, stats, reader, "cache");
+    return matchesListedStamp(await held.stat({ bigint: true }), entry) ? sum : undefined;
   });
 }
 
 /** Reads the small entries of one directory concurrently. `failed` is the result for an unreadable entry. */
-async function readEach<T>(
+async function readEachEntry<T>(
   root: FileHandle,
   entries: readonly Entry[],
   { signal, pace }: Reader,
@@ -111,11 +111,17 @@ function isBadBlock(thrown: unknown): boolean {
 }
 
 /** A directory's time is left out: it changes with every entry that is lost or repaired. */
-async function sumOf(held: FileHandle, at: Buffer, stats: BigIntStats, reader: Reader, depth: Depth): Promise<string> {
+async function checksumEntry(
+  held: FileHandle,
+  at: Buffer,
+  stats: BigIntStats,
+  reader: Reader,
+  depth: Depth,
+): Promise<string> {
   const { mode, uid, gid, rdev, size, mtimeNs } = stats;
   const sum = createHash("sha256");
   sum.update(`${mode} ${uid} ${gid} ${rdev} ${portableAttributes(await reader.calls.extendedAttributes(held))}\n`);
-  if (!stats.isDirectory()) sum.update(`${portableSeconds(secondsOf(mtimeNs))}\n`);
+  if (!stats.isDirectory()) sum.update(`${portableSeconds(floorToSeconds(mtimeNs))}\n`);
   if (stats.isSymbolicLink()) sum.update(await readlink(at, "buffer"));
   if (stats.isFile()) {
     sum.update(`${size}\n`);
@@ -139,7 +145,7 @@ function isHole(segment: Buffer): boolean {
   return true;
 }
 
-/** Without the labels of security modules, which each board sets by itself. */
+/** Drops the labels of security modules from the extended attributes: each board sets those itself. */
 function portableAttributes(extended: string): string {
   const bytes = Buffer.from(extended, "hex");
   let kept = "";
@@ -153,23 +159,23 @@ function portableAttributes(extended: string): string {
   return kept;
 }
 
-async function isLinkedRight(place: Place, entry: Entry, stats: BigIntStats): Promise<boolean> {
+async function hasExpectedHardLinks(place: Place, entry: Entry, stats: BigIntStats): Promise<boolean> {
   if (entry.kind !== "f") return true;
   if (entry.links === 1) return stats.nlink === 1n;
   return (await lstat(join(place.inodes, entry.inode), { bigint: true }).catch(ignoreMissingPath))?.ino === stats.ino;
 }
 
-/** As `walkCopy` prints it. */
+/** Formats the entry's status in the same way as `walkCopy`. */
 function statusLine(path: string, stats: BigIntStats): string {
   const { mode, uid, gid, nlink, size, mtimeNs, ctimeNs } = stats;
   if (stats.isDirectory()) return `${path}//${mode} ${uid} ${gid}`;
-  const changed = `${secondsOf(ctimeNs)} ${ctimeNs - BigInt(secondsOf(ctimeNs)) * second}`;
-  return `${path}//${mode} ${uid} ${gid} ${nlink} ${size} ${secondsOf(mtimeNs)} ${changed}`;
+  const changed = `${floorToSeconds(ctimeNs)} ${ctimeNs - BigInt(floorToSeconds(ctimeNs)) * second}`;
+  return `${path}//${mode} ${uid} ${gid} ${nlink} ${size} ${floorToSeconds(mtimeNs)} ${changed}`;
 }
 
 const second = 1_000_000_000n;
 
-/** Rounded down, also before 1970. */
-function secondsOf(ns: bigint): number {
+/** Rounds down, also for times before 1970. */
+function floorToSeconds(ns: bigint): number {
   return Number(ns / second) - (ns % second < 0n ? 1 : 0);
 }

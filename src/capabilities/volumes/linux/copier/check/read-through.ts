@@ -1,11 +1,11 @@
 /** Reads the content of a copy, and compares it with its seals and with the source. Marks damage in the seals. */
 
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { badPeerError } from "../../../board/transfer/copy-error.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
 import { judgeEntry, type Reading, unreadable } from "../../../board/transfer/seal.ts";
 import type { Findings } from "./findings.ts";
-import { type Reader, readOfCopy } from "./read-entries.ts";
+import { type Reader, readCopyEntries } from "./read-entries.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 export interface ReadingPlan {
@@ -15,7 +15,7 @@ export interface ReadingPlan {
   readonly source?: { readonly channel: Channel; readonly damage: Findings } | undefined;
 }
 
-export async function readThrough(listing: SealedListing, plan: ReadingPlan, reader: Reader): Promise<void> {
+export async function verifyContent(listing: SealedListing, plan: ReadingPlan, reader: Reader): Promise<void> {
   const { source } = plan;
   for (const digest of listing.record.pages) {
     // `inspectCopy` reports a page that is lost.
@@ -24,9 +24,12 @@ export async function readThrough(listing: SealedListing, plan: ReadingPlan, rea
     const wanted = lines.flatMap((line) => page[line] ?? []);
     if (wanted.length === 0) continue;
     const entries = wanted.map(({ entry }) => entry);
-    const reading = readOfCopy(listing.place, entries, reader, "disk");
+    const reading = readCopyEntries(listing.place, entries, reader, "disk");
     const question = { digest, ...(lines.length < page.length && { lines }) };
-    const [own, atSource] = await Promise.all([reading, source && askSums(listing, source.channel, question, reading)]);
+    const [own, atSource] = await Promise.all([
+      reading,
+      source && requestSourceChecksums(listing, source.channel, question, reading),
+    ]);
     const judged = new Map<SealedEntry, SealedEntry>();
     for (const [index, sealed] of wanted.entries()) {
       const { seal, isSourceDamaged } = judgeEntry(sealed.entry, sealed.seal, own[index], atSource?.[index]);
@@ -42,7 +45,7 @@ export async function readThrough(listing: SealedListing, plan: ReadingPlan, rea
 }
 
 /** Compares one digest of a page's sums first. The single sums cross the link only if that digest differs. */
-async function askSums(
+async function requestSourceChecksums(
   listing: SealedListing,
   channel: Channel,
   question: { readonly digest: string; readonly lines?: number[] },
@@ -59,6 +62,6 @@ async function askSums(
   if (digestOf(own.join()) === answer.digest) return own;
   await channel.send({ type: "askEachSum" });
   const sums = (await channel.expect("eachSum")).payload.toString().split(",");
-  if (sums.length !== own.length || !sums.every((sum) => /^\w{0,16}$/.test(sum))) throw badPeer("invalid sums");
+  if (sums.length !== own.length || !sums.every((sum) => /^\w{0,16}$/.test(sum))) throw badPeerError("invalid sums");
   return sums.map((sum) => sum || undefined);
 }

@@ -2,7 +2,7 @@
  * The listing that a target sends instead of its own to get its copy repaired: damaged entries get a doubt, and extra
  * ones are listed. An ordinary pass then resends or removes them, even from a source of release 0.6.0.
  */
-import { digestOf, pageOf } from "../../../board/transfer/listing.ts";
+import { digestOf, encodePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 ** 20;
@@ -31,12 +31,12 @@ export class RepairListing implements AsyncDisposable {
     this.#lines.push(line);
     this.#bytes += line.length;
     this.#hasChanges ||= isChanged;
-    if (this.#hasChanges && this.#bytes > pageBytesMax) await this.#cut();
+    if (this.#hasChanges && this.#bytes > pageBytesMax) await this.#flushPage();
   }
 
   /** `digest` names the copy's page that the lines replace. */
   async endPage(digest: string | undefined): Promise<void> {
-    if (this.#hasChanges) await this.#cut();
+    if (this.#hasChanges) await this.#flushPage();
     if (digest !== undefined && this.#hasChanges) this.replaced.add(digest);
     else if (digest !== undefined) this.pages.push(digest);
     this.#lines = [];
@@ -50,7 +50,7 @@ export class RepairListing implements AsyncDisposable {
     this.lost.add(digest);
   }
 
-  /** Undefined for a page of the copy's own listing. */
+  /** Returns a page of the repair listing; undefined for a page of the copy's own listing. */
   async read(digest: string): Promise<Buffer | undefined> {
     const extent = this.#extents.get(digest);
     return extent && this.#scratch.read(extent);
@@ -60,10 +60,10 @@ export class RepairListing implements AsyncDisposable {
     return this.#scratch[Symbol.asyncDispose]();
   }
 
-  async #cut(): Promise<void> {
+  async #flushPage(): Promise<void> {
     if (this.#lines.length === 0) return;
     this.isNeeded = true;
-    const page = pageOf(this.#lines);
+    const page = encodePage(this.#lines);
     this.#lines = [];
     this.#bytes = 0;
     this.pages.push(digestOf(page));

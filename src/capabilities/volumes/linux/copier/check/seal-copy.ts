@@ -1,12 +1,12 @@
 /** Seals the entries that a copy has just written. All others keep their seals, so that their damage stays visible. */
 import { readdir } from "node:fs/promises";
 import { crc32 } from "node:zlib";
-import { type Entry, isBefore } from "../../../board/transfer/listing.ts";
+import { type Entry, sortsBefore } from "../../../board/transfer/listing.ts";
 import type { Content } from "../../../board/transfer/messages.ts";
 import { noSeal, type Reading, type Seal, unreadable } from "../../../board/transfer/seal.ts";
-import { sealNames } from "../target/place.ts";
+import { sealFileNames } from "../target/place.ts";
 import type { Findings } from "./findings.ts";
-import { type Depth, type Reader, readOfCopy } from "./read-entries.ts";
+import { type Depth, type Reader, readCopyEntries } from "./read-entries.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
 
 const writtenBits = 2 ** 23;
@@ -42,15 +42,15 @@ export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Rea
   const { before, written, repairedPages, depth } = sealing;
   const names = new Set(await readdir(now.place.listing));
   const inBefore = new Set(before?.record.pages);
-  const isDated = (digest: string) => before !== undefined && names.has(sealNames(digest, before.record).dated);
+  const isDated = (digest: string) => before !== undefined && names.has(sealFileNames(digest, before.record).dated);
   const isKept = (digest: string) => inBefore.has(digest) && !repairedPages.has(digest) && !isDated(digest);
   const kept = new Set(now.record.pages.filter(isKept));
-  const oldEntries = entriesOf(before, [...inBefore.difference(kept)]);
+  const oldEntries = readSealedEntries(before, [...inBefore.difference(kept)]);
   let old = (await oldEntries.next()).value;
   for (const digest of now.record.pages.filter((page) => !kept.has(page))) {
     const page: (SealedEntry & { readonly isSame: boolean })[] = [];
     for (const { entry } of (await now.read(digest)) ?? []) {
-      while (old !== undefined && isBefore(old.entry, entry)) old = (await oldEntries.next()).value;
+      while (old !== undefined && sortsBefore(old.entry, entry)) old = (await oldEntries.next()).value;
       const previous = old?.entry.stamp === entry.stamp ? old : undefined;
       const isSame = previous !== undefined && previous.entry.doubt === undefined;
       page.push({ entry, isSame, seal: previous?.seal ?? noSeal });
@@ -58,8 +58,8 @@ export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Rea
     const fresh = page
       .filter(({ entry, isSame }) => written.has(entry) && (!isSame || repairedPages.has(digest)))
       .map(({ entry }) => entry);
-    const readings = await readOfCopy(now.place, fresh, reader, depth);
-    const seals = new Map(fresh.map((entry, index) => [entry, sealOf(readings[index])]));
+    const readings = await readCopyEntries(now.place, fresh, reader, depth);
+    const seals = new Map(fresh.map((entry, index) => [entry, sealFromReading(readings[index])]));
     for (const { entry, seal, isSame } of page) {
       const sum = seals.get(entry)?.sum;
       if (isSame && sum !== undefined && sum !== (seal.sum ?? sum)) sealing.sourceDamage.add(entry.path, "differs");
@@ -71,13 +71,13 @@ export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Rea
   }
 }
 
-function sealOf(reading: Reading | undefined): Seal {
+function sealFromReading(reading: Reading | undefined): Seal {
   if (reading === undefined) return noSeal;
   if (reading.sum === unreadable) return { mark: "unreadable", sum: undefined };
   return { mark: reading.mark, sum: reading.sum || undefined };
 }
 
-async function* entriesOf(
+async function* readSealedEntries(
   listing: SealedListing | undefined,
   digests: readonly string[],
 ): AsyncGenerator<SealedEntry, undefined, undefined> {

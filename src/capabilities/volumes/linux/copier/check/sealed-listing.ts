@@ -5,11 +5,11 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
-import { digestOf, type Entry, entriesOf } from "../../../board/transfer/listing.ts";
+import { digestOf, type Entry, parsePage } from "../../../board/transfer/listing.ts";
 import type { CopyRecord } from "../../../board/transfer/messages.ts";
-import { noSeal, type Seal, sealsOf, sealsText } from "../../../board/transfer/seal.ts";
+import { formatSeals, noSeal, parseSeals, type Seal } from "../../../board/transfer/seal.ts";
 import { openToRead } from "../held-tree.ts";
-import { type Place, sealNames } from "../target/place.ts";
+import { type Place, sealFileNames } from "../target/place.ts";
 
 export interface SealedEntry {
   readonly entry: Entry;
@@ -25,12 +25,12 @@ export class SealedListing {
     this.record = record;
   }
 
-  /** Undefined if the page is missing or damaged. */
+  /** Returns the page's entries with their seals; undefined if the page is missing or damaged. */
   async read(digest: string): Promise<readonly SealedEntry[] | undefined> {
     const page = await this.page(digest);
     if (page === undefined) return undefined;
     const seals = await this.seals(digest);
-    return entriesOf(page).map((entry, index) => ({ entry, seal: seals?.[index] ?? noSeal }));
+    return parsePage(page).map((entry, index) => ({ entry, seal: seals?.[index] ?? noSeal }));
   }
 
   async page(digest: string): Promise<Buffer | undefined> {
@@ -39,17 +39,17 @@ export class SealedListing {
   }
 
   async seals(digest: string): Promise<readonly Seal[] | undefined> {
-    const { lasting, dated } = sealNames(digest, this.record);
+    const { lasting, dated } = sealFileNames(digest, this.record);
     const text = (await this.#readFile(lasting)) ?? (await this.#readFile(dated));
-    return text && sealsOf(text.toString());
+    return text && parseSeals(text.toString());
   }
 
   /** Writes nothing if the seals are unchanged. A damage mark must survive a power cut; other seals need not. */
   async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
     const seals = page.map(({ seal }) => seal);
-    const text = sealsText(seals);
-    if (text === sealsText((await this.seals(digest)) ?? page.map(() => noSeal))) return;
-    const { lasting, dated } = sealNames(digest, this.record);
+    const text = formatSeals(seals);
+    if (text === formatSeals((await this.seals(digest)) ?? page.map(() => noSeal))) return;
+    const { lasting, dated } = sealFileNames(digest, this.record);
     const name = page.some(({ entry }) => entry.doubt !== undefined) ? dated : lasting;
     const hasDamage = seals.some(({ mark }) => typeof mark === "string");
     await writeFile(join(this.place.listing, name), text, { flush: hasDamage }).catch((thrown: unknown) => {

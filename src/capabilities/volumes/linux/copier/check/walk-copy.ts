@@ -4,7 +4,7 @@ import { OperationalError } from "../../../../../lib/errors.ts";
 import { levelsMax } from "../../../board/transfer/volume-path.ts";
 import { startProgram, startSort } from "../source/list-volume.ts";
 
-/** Prints the lines that `statusOf` reads. An entry that cannot be read is left out, and so counts as missing. */
+/** Prints the lines that `parseStatusLine` reads. An unreadable entry is left out, and so counts as missing. */
 const program = String.raw`
 use strict; no warnings; use Config; use Fcntl;
 my %numbers = (x86_64 => [217, 332], aarch64 => [61, 291]);
@@ -40,14 +40,14 @@ export async function* walkCopy(
 ): AsyncGenerator<readonly string[], void, undefined> {
   const walk = startProgram("perl", ["-e", program, files], "/", signal);
   try {
-    yield* linesOf(walk.child.stdout);
+    yield* splitLines(walk.child.stdout);
     await requireSuccess(walk.problem, signal);
   } finally {
     walk.child.kill();
   }
 }
 
-/** In the order of a listing, and with the times of directories. A large copy is sorted in files of `scratchDirectory`. */
+/** Yields lines in listing order, with directory times. A large copy is sorted in files of `scratchDirectory`. */
 export async function* walkCopySorted(
   files: string,
   scratchDirectory: string,
@@ -58,7 +58,7 @@ export async function* walkCopySorted(
   // If a program ends early, its own message has the cause.
   const feeding = pipeline(walk.child.stdout, sort.child.stdin).catch(() => {});
   try {
-    for await (const lines of linesOf(sort.child.stdout)) yield* lines;
+    for await (const lines of splitLines(sort.child.stdout)) yield* lines;
     await requireSuccess(sort.problem, signal);
     await requireSuccess(walk.problem, signal);
   } finally {
@@ -68,7 +68,7 @@ export async function* walkCopySorted(
   }
 }
 
-async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<readonly string[], void, undefined> {
+async function* splitLines(output: AsyncIterable<Buffer>): AsyncGenerator<readonly string[], void, undefined> {
   let rest = "";
   for await (const chunk of output) {
     const lines = (rest + chunk.toString("latin1")).split("\0");

@@ -2,15 +2,15 @@
 import type { FileHandle } from "node:fs/promises";
 import { bufferCollector } from "../../../../../platform/host/heap-tuning.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { digestOf, entriesOf } from "../../../board/transfer/listing.ts";
+import { digestOf, parsePage } from "../../../board/transfer/listing.ts";
 import type { Received } from "../../../board/transfer/messages.ts";
-import { sumsOfSource } from "../check/read-entries.ts";
+import { checksumSourceEntries } from "../check/read-entries.ts";
 import { FileCalls } from "../file-calls.ts";
 import { listVolume } from "./list-volume.ts";
 import { ListingPages } from "./listing-pages.ts";
 
 /** Answers the target's checksum requests until the target sends its `copy` message. */
-export async function awaitCopy(
+export async function answerChecksumRequests(
   root: FileHandle,
   channel: Channel,
   prepareScratch: () => Promise<string>,
@@ -27,8 +27,12 @@ export async function awaitCopy(
   while (message.type !== "copy") {
     if (message.type === "askEachSum") await channel.send({ type: "eachSum" }, Buffer.from(sums.join()));
     else {
-      const entries = entriesOf(await pages.read(message.digest));
-      sums = await sumsOfSource(root, message.lines?.flatMap((line) => entries[line] ?? []) ?? entries, reader);
+      const entries = parsePage(await pages.read(message.digest));
+      sums = await checksumSourceEntries(
+        root,
+        message.lines?.flatMap((line) => entries[line] ?? []) ?? entries,
+        reader,
+      );
       const changed = sums.flatMap((sum, index) => (sum === undefined ? [index] : []));
       await channel.send({ type: "sums", digest: digestOf(sums.join()), changed });
     }

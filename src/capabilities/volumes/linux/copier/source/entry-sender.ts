@@ -6,11 +6,11 @@ import { changedRuns, hashBlocks, segmentBytes } from "../../../board/transfer/b
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { digestOf, type Entry } from "../../../board/transfer/listing.ts";
 import type { Content, Message, MessageOf } from "../../../board/transfer/messages.ts";
-import { isVolumePath, levelsMax, parentOf, pathText } from "../../../board/transfer/volume-path.ts";
+import { isVolumePath, levelsMax, parentOf, quotePath } from "../../../board/transfer/volume-path.ts";
 import type { HeldTree } from "../held-tree.ts";
 import { entriesAtOnce } from "../overlap.ts";
 import type { Extent } from "../scratch.ts";
-import { type OpenEntry, openListed } from "./open-entry.ts";
+import { type OpenEntry, openListedEntry } from "./open-entry.ts";
 import type { PassOptions, Source } from "./source.ts";
 
 /** Two writes within this time may leave the same time on a file: some file systems count whole seconds. */
@@ -94,20 +94,21 @@ export class EntrySender {
     // A time in the future is as safe as one in the past: the next write will set a different time.
     const isOld = Math.abs(clock.nowMs() - entry.changedMs) > sameTimeMsMax;
     const isCertain = hasReliableTimes && isOld && !(entry.kind === "f" && this.#options.held !== undefined);
-    const opened = await openListed(parent, entry, { calls, stack, settles: isCertain });
+    const opened = await openListedEntry(parent, entry, { calls, stack, settles: isCertain });
     return opened && { ...suspect, ...opened, parent, isCertain };
   }
 
   async #sendEntry(suspect: Suspect, opened: Opened | undefined): Promise<string | undefined> {
     const { entry, previous } = suspect;
     if (opened === undefined) this.changing = entry.path;
-    const doubt = opened && (opened.stats.isFile() ? await this.#sendFile(opened) : await this.#sendOther(opened));
+    const doubt =
+      opened && (opened.stats.isFile() ? await this.#sendFile(opened) : await this.#sendNonRegularFile(opened));
     if (doubt !== undefined) return opened?.isCertain ? undefined : doubt;
     this.hasLeftOut = true;
-    return hasOwnContent(entry) && hasOwnContent(previous) ? outdated : unknown;
+    return isUnsharedRegularFile(entry) && isUnsharedRegularFile(previous) ? outdated : unknown;
   }
 
-  async #sendOther(opened: Opened): Promise<string> {
+  async #sendNonRegularFile(opened: Opened): Promise<string> {
     const { entry, stats, attributes, target } = opened;
     const { path } = entry;
     const message: Message = stats.isDirectory()
@@ -116,34 +117,38 @@ export class EntrySender {
         ? { type: "symlink", path, attributes }
         : { type: "special", path, kind: specialKindOf(stats), device: Number(stats.rdev), attributes };
     const doubt = digestOf(JSON.stringify([message, target.toString("hex")]));
-    if (!isAsBefore(opened, doubt)) await this.#begin(opened, message, target);
+    if (!isUnchanged(opened, doubt)) await this.#putFirstMessage(opened, message, target);
     return doubt;
   }
 
-  /** Undefined if the file is left for a later pass. */
+  /** Returns the file's doubt value, or undefined if the file is left for a later pass. */
   async #sendFile(opened: Opened): Promise<string | undefined> {
     const { entry, attributes } = opened;
     const size = Number(opened.stats.size);
     const content = { path: entry.path, ...(entry.links > 1 && { inode: entry.inode }) };
-    const base = await this.#baseOf(content, size, opened.previous);
+    const base = await this.#findTargetHashes(content, size, opened.previous);
     if (base === "later") return undefined;
     let hasBegun = false;
     const put: Put = async (message, payload) => {
-      if (!hasBegun) await this.#begin(opened, { type: "file", ...content, isWhole: base === undefined });
+      if (!hasBegun) await this.#putFirstMessage(opened, { type: "file", ...content, isWhole: base === undefined });
       hasBegun = true;
       await this.#put(message, payload);
     };
     await this.#sendBlocks(opened, content, base, put);
     const doubt = digestOf(JSON.stringify([attributes, size]));
-    if (hasBegun || base === undefined || !isAsBefore(opened, doubt)) await put({ type: "fileEnd", size, attributes });
+    if (hasBegun || base === undefined || !isUnchanged(opened, doubt)) await put({ type: "fileEnd", size, attributes });
     if (this.#options.held !== undefined && !(await opened.isAsListed())) this.changing = entry.path;
     return doubt;
   }
 
   /** The hashes of the target's version of the file. Undefined if the whole file is to be sent. */
-  async #baseOf(content: Content, size: number, previous: Entry | undefined): Promise<Extent | "later" | undefined> {
+  async #findTargetHashes(
+    content: Content,
+    size: number,
+    previous: Entry | undefined,
+  ): Promise<Extent | "later" | undefined> {
     const { hashes, channel } = this.#source;
-    if (content.inode === undefined && !hasOwnContent(previous)) return undefined;
+    if (content.inode === undefined && !isUnsharedRegularFile(previous)) return undefined;
     const sent = hashes.find(content);
     if (sent !== undefined) return sent;
     const { held } = this.#options;
@@ -183,7 +188,7 @@ export class EntrySender {
   }
 
   /** Queues the first message of an entry. */
-  async #begin({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
+  async #putFirstMessage({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
     const path = parentOf(entry.path);
     if (path !== this.#lastParent) {
       this.#lastParent = path;
@@ -200,11 +205,11 @@ export class EntrySender {
 }
 
 /** Whether the copy has a regular file for this entry that no other name shares. */
-function hasOwnContent(entry: Entry | undefined): boolean {
+function isUnsharedRegularFile(entry: Entry | undefined): boolean {
   return entry?.kind === "f" && entry.links === 1 && entry.doubt !== unknown;
 }
 
-function isAsBefore({ entry, previous }: Suspect, doubt: string): boolean {
+function isUnchanged({ entry, previous }: Suspect, doubt: string): boolean {
   return previous?.stamp === entry.stamp && previous.doubt === doubt;
 }
 
@@ -217,6 +222,6 @@ function specialKindOf(stats: BigIntStats): MessageOf<"special">["kind"] {
 function rethrowWithPath(path: string): (cause: unknown) => never {
   return (cause) => {
     if (cause instanceof CopyError) throw cause;
-    throw new CopyError("SourceFailed", `cannot copy ${pathText(path)}: ${withDiskRemedy(cause)}`, { cause });
+    throw new CopyError("SourceFailed", `cannot copy ${quotePath(path)}: ${withDiskRemedy(cause)}`, { cause });
   };
 }

@@ -20,9 +20,9 @@ export interface Listed extends Survey {
   readonly bytes: number;
 }
 
-/** Writes nothing to any disk, however large the volume is. */
-export async function surveyVolume(root: FileHandle, signal: AbortSignal): Promise<Survey> {
-  const { lines, survey } = findLines(root, signal);
+/** Hashes the unsorted listing. Writes nothing to any disk, however large the volume is. */
+export async function hashVolumeListing(root: FileHandle, signal: AbortSignal): Promise<Survey> {
+  const { lines, survey } = startFind(root, signal);
   for await (const _ of lines);
   return survey();
 }
@@ -34,7 +34,7 @@ export async function listVolume(
   signal: AbortSignal,
   onPage: (page: Buffer) => Promise<void>,
 ): Promise<Listed> {
-  const { lines, survey } = findLines(root, signal);
+  const { lines, survey } = startFind(root, signal);
   const sort = startSort(scratchDirectory, signal);
   // If sort ends early, its own message has the cause.
   const feeding = pipeline(lines, sort.child.stdin).catch(() => {});
@@ -62,7 +62,7 @@ export function startSort(scratchDirectory: string, signal: AbortSignal): Progra
   return startProgram("sort", options, "/", signal);
 }
 
-function findLines(root: FileHandle, signal: AbortSignal) {
+function startFind(root: FileHandle, signal: AbortSignal) {
   const find = startProgram(
     "find",
     [".", "-ignore_readdir_race", "-xdev", "-printf", lineFormat],

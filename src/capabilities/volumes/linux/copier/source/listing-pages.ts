@@ -1,11 +1,13 @@
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
-import { digestOf, type Entry, entriesOf } from "../../../board/transfer/listing.ts";
+import { digestOf, type Entry, parsePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 * 2 ** 20;
 
-/** The pages of all listings of one copy: those of the passes, and those of the target, which are fetched when needed. */
+/**
+ * The pages of all listings of one copy: those of the passes, and those of the target, which are fetched when needed.
+ */
 export class ListingPages implements AsyncDisposable {
   readonly #channel: Channel;
   readonly #scratch: Scratch;
@@ -34,7 +36,7 @@ export class ListingPages implements AsyncDisposable {
   }
 
   async *entries(digests: readonly string[]): AsyncGenerator<Entry, undefined, undefined> {
-    for (const digest of digests) yield* entriesOf(await this.read(digest));
+    for (const digest of digests) yield* parsePage(await this.read(digest));
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -16,7 +16,7 @@ export interface OpenEntry {
   readonly attributes: Attributes;
   /** Empty unless the entry is a symbolic link. */
   readonly target: Buffer;
-  /** None unless the entry is a regular file. */
+  /** Returns the file's content; no segments unless the entry is a regular file. */
   segments(): AsyncIterable<Segment> | readonly Segment[];
   /** Whether the entry's size and ctime still match the listing. */
   isAsListed(): Promise<boolean>;
@@ -30,8 +30,8 @@ export interface OpenOptions {
   readonly settles: boolean;
 }
 
-/** Undefined if the name is gone, or belongs to something else by now. */
-export async function openListed(
+/** Returns undefined if the path is gone, or now names another file. */
+export async function openListedEntry(
   parent: FileHandle,
   entry: Entry,
   { calls, stack, settles }: OpenOptions,
@@ -40,13 +40,13 @@ export async function openListed(
   const held = stack.use(await openEntry(at));
   const stats = await held?.stat({ bigint: true });
   if (held === undefined || stats === undefined || !isSameEntry(stats, entry)) return undefined;
-  const target = stats.isSymbolicLink() ? await readTarget(at) : Buffer.alloc(0);
+  const target = stats.isSymbolicLink() ? await readLinkTarget(at) : Buffer.alloc(0);
   if (target === undefined) return undefined;
   // Opened for reading only now, when the entry is known not to be a device or a FIFO.
   const file = stats.isFile() ? stack.use(await openToRead(placeOf(held))) : undefined;
   if (file !== undefined && settles) await calls.settle(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
-  const isAsListed = async () => hasStamp(await held.stat({ bigint: true }), entry);
+  const isAsListed = async () => matchesListedStamp(await held.stat({ bigint: true }), entry);
   const opened = { stats, attributes, target, isAsListed };
   if (file === undefined) return { ...opened, segments: () => [] };
   if (stats.size > smallBytesMax) return { ...opened, segments: () => readSegments(file, stats, calls) };
@@ -55,7 +55,7 @@ export async function openListed(
 }
 
 /** Whether this is the listed entry, with the same size and ctime. */
-export function hasStamp(stats: BigIntStats, entry: Entry): boolean {
+export function matchesListedStamp(stats: BigIntStats, entry: Entry): boolean {
   const hasSameTime = Math.abs(Number(stats.ctimeNs) / 1e6 - entry.changedMs) < 0.01;
   return isSameEntry(stats, entry) && Number(stats.size) === entry.size && hasSameTime;
 }
@@ -69,8 +69,8 @@ function attributesOf({ uid, gid, mode, mtimeNs }: BigIntStats, extended: string
   return { uid: Number(uid), gid: Number(gid), permissions, modifiedNs: String(mtimeNs), extended };
 }
 
-/** Undefined if the name is no link any more. */
-function readTarget(at: Buffer): Promise<Buffer | undefined> {
+/** Returns undefined if the path is no longer a symbolic link. */
+function readLinkTarget(at: Buffer): Promise<Buffer | undefined> {
   return readlink(at, "buffer").catch((thrown: unknown) =>
     hasErrorCode(thrown, "EINVAL") ? undefined : ignoreMissingPath(thrown),
   );

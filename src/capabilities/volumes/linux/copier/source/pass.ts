@@ -1,5 +1,5 @@
 /** One pass over a volume: lists the volume, and sends the differences from the previous pass's listing. */
-import { type Entry, entriesOf, isBefore, lineOf, pageOf } from "../../../board/transfer/listing.ts";
+import { type Entry, encodePage, formatEntry, parsePage, sortsBefore } from "../../../board/transfer/listing.ts";
 import { HeldTree } from "../held-tree.ts";
 import { EntrySender, type Suspect } from "./entry-sender.ts";
 import { type Listed, listVolume } from "./list-volume.ts";
@@ -55,11 +55,11 @@ async function sendDifference(
   const oldEntries = pages.entries(before.filter((digest) => !inFresh.has(digest)));
   let old = (await oldEntries.next()).value;
   const removeUpTo = async (entry?: Entry) => {
-    for (; old !== undefined && (entry === undefined || isBefore(old, entry)); old = (await oldEntries.next()).value)
+    for (; old !== undefined && (entry === undefined || sortsBefore(old, entry)); old = (await oldEntries.next()).value)
       await sender.remove(old.path);
   };
   const sendPage = async (digest: string) => {
-    const entries = entriesOf(await pages.read(digest));
+    const entries = parsePage(await pages.read(digest));
     const suspects: Suspect[] = [];
     for (const entry of entries) {
       await removeUpTo(entry);
@@ -68,7 +68,7 @@ async function sendDifference(
       if (previous?.stamp !== entry.stamp || previous.doubt !== undefined) suspects.push({ entry, previous });
     }
     const doubts = await sender.send(suspects);
-    return pages.keep(pageOf(entries.map((entry) => lineOf(entry, doubts.get(entry)))));
+    return pages.keep(encodePage(entries.map((entry) => formatEntry(entry, doubts.get(entry)))));
   };
   const result: string[] = [];
   for (const digest of fresh) result.push(inBefore.has(digest) ? digest : await sendPage(digest));

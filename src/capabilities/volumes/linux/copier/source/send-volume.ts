@@ -1,4 +1,4 @@
-/** The source's side of a copy: passes while the volume is in use, a last one while it is held still, and the commit. */
+/** The source's side of a copy: passes while the pods run, a last pass while they are paused, and the commit. */
 import { constants } from "node:fs";
 import { open, statfs } from "node:fs/promises";
 import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
@@ -8,12 +8,12 @@ import type { Channel } from "../../../board/transfer/channel.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { MessageWriter } from "../../../board/transfer/frames.ts";
 import type { CopyResult, CopyState, SendOptions } from "../../../board/transfer/ports.ts";
-import { pathText } from "../../../board/transfer/volume-path.ts";
+import { quotePath } from "../../../board/transfer/volume-path.ts";
 import type { HoldStill } from "../../../contract/volume-access.ts";
 import { FileCalls } from "../file-calls.ts";
 import { type Extent, Scratch } from "../scratch.ts";
-import { awaitCopy } from "./answer-sums.ts";
-import { type Listed, surveyVolume } from "./list-volume.ts";
+import { answerChecksumRequests } from "./answer-sums.ts";
+import { hashVolumeListing, type Listed } from "./list-volume.ts";
 import { ListingPages } from "./listing-pages.ts";
 import { type PassResult, runPass } from "./pass.ts";
 import { SentHashes } from "./sent-hashes.ts";
@@ -26,7 +26,7 @@ const wholeBytesMax = 512 * 1024;
 const heldMemoryBytes = 8 * 2 ** 20;
 /** After a pass this short, little can have changed. */
 const shortPassMs = 300;
-/** A volume that takes longer to list is not held still if two passes found no difference. */
+/** If a listing takes longer than this, and two passes found no difference, the pods are not paused. */
 const longListingMs = 2_000;
 const passesMax = 5;
 /** ext4, XFS, Btrfs and F2FS, by statfs(2). On others, such as tmpfs, every pass reads every file. */
@@ -48,7 +48,7 @@ export async function sendVolume(
 ): Promise<CopyResult> {
   const { clock } = context;
   await using root = await open(directory, pathOnly | constants.O_DIRECTORY);
-  const { copy } = await awaitCopy(root, channel, context.scratchDirectory);
+  const { copy } = await answerChecksumRequests(root, channel, context.scratchDirectory);
   // Always awaited: a promise that rejects while the files are being closed would count as unhandled, and end the process.
   const end = async (state: CopyState, hasChanged: boolean, heldMs: number) => {
     if (!hasChanged) await channel.send({ type: "unchanged", time: state.time });
@@ -62,7 +62,7 @@ export async function sendVolume(
 
   const proven = copy && (context.provenSurveys.get(copy.id) ?? copy.survey);
   const surveyTime = clock.nowMs();
-  const survey = proven === undefined ? undefined : await surveyVolume(root, channel.signal);
+  const survey = proven === undefined ? undefined : await hashVolumeListing(root, channel.signal);
   const isAsProven = survey !== undefined && survey.digest === proven && survey.problem === undefined;
   if ((await all(isAsProven)) && copy !== undefined) return await end({ ...copy, time: surveyTime }, false, 0);
 
@@ -118,26 +118,26 @@ async function finishPasses(
   let pass = first;
   let heldMs = 0;
   for (let hold = 1; hold <= holdsMax; hold += 1) {
-    pass = await catchUp(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
+    pass = await runCatchUpPasses(source, hold === 1 ? pass : await runPass(source, pass.pages, source.channel));
     // The volumes of a group may have been unchanged at different times.
     const wasStill = options.all === undefined && pass.isComplete && !pass.hasChanged;
     if (wasStill && pass.listingMs > longListingMs) return { last: pass, heldMs };
     // A pause that is too short to list the volume would only harm the pods.
-    if (pass.listingMs > holdMsMax) throw holdTooLong(holdMsMax, pass);
+    if (pass.listingMs > holdMsMax) throw pauseTooLongError(holdMsMax, pass);
     const limits = { holdMsMax, wholeBytesMax: hold < holdsMax ? wholeBytesMax : Infinity };
-    const held = await runHeldPass(source, pass, holdStill, limits);
+    const held = await runPausedPass(source, pass, holdStill, limits);
     pass = held.pass;
     heldMs += held.heldMs;
     if (!pass.isComplete && hold === holdsMax) break;
     if (await all(pass.isComplete)) return { last: pass, heldMs };
   }
-  if (pass.changing === undefined) throw cannotList(pass);
+  if (pass.changing === undefined) throw listingError(pass);
   const remedy = "Stop the program outside the volume's pods that writes to it";
-  throw new CopyError("SourceChanging", `${pathText(pass.changing)} changed while the pods were paused. ${remedy}`);
+  throw new CopyError("SourceChanging", `${quotePath(pass.changing)} changed while the pods were paused. ${remedy}`);
 }
 
-/** Repeats passes as long as they get shorter, to leave little for the hold. */
-async function catchUp(source: Source, first: PassResult): Promise<PassResult> {
+/** Repeats passes as long as they get shorter, so that little is left to send during the pause. */
+async function runCatchUpPasses(source: Source, first: PassResult): Promise<PassResult> {
   let pass = first;
   for (let count = 1; count < passesMax && pass.hasChanged && pass.tookMs > shortPassMs; count += 1) {
     const before = pass;
@@ -148,7 +148,7 @@ async function catchUp(source: Source, first: PassResult): Promise<PassResult> {
 }
 
 /** The changes are buffered on this board until the writers run again. */
-async function runHeldPass(
+async function runPausedPass(
   source: Source,
   before: PassResult,
   holdStill: HoldStill,
@@ -162,7 +162,7 @@ async function runHeldPass(
   const signal = AbortSignal.any([channel.signal, limit.signal]);
   let passing: Promise<PassResult> | undefined;
   const held = await holdStill(async () => {
-    const cancel = clock.after(holdMsMax, () => limit.abort(holdTooLong(holdMsMax, before)));
+    const cancel = clock.after(holdMsMax, () => limit.abort(pauseTooLongError(holdMsMax, before)));
     passing = runPass(source, before.pages, { writer, signal, held: { wholeBytesMax } });
     // The writers resume even if a disk read hangs.
     const pass = await untilAborted(passing, signal).finally(cancel);
@@ -178,18 +178,18 @@ async function runHeldPass(
 
 function requireFiles(listed: Listed, filesOfCopy: number): void {
   if (listed.files > 0 || filesOfCopy === 0) return;
-  if (listed.problem !== undefined) throw cannotList(listed);
+  if (listed.problem !== undefined) throw listingError(listed);
   throw new CopyError(
     "SourceEmpty",
     `the volume has no files, so its copy with ${filesOfCopy} is kept. Check that the volume's disk is mounted`,
   );
 }
 
-function cannotList({ problem }: Listed): CopyError {
+function listingError({ problem }: Listed): CopyError {
   return new CopyError("SourceFailed", `cannot list the volume: ${problem}`);
 }
 
-function holdTooLong(holdMsMax: number, { files }: Listed): CopyError {
+function pauseTooLongError(holdMsMax: number, { files }: Listed): CopyError {
   const cause = `The volume has too many files (${files}) or changes too much for this disk`;
   return new CopyError(
     "HoldTooLong",

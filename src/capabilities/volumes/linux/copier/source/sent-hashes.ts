@@ -2,12 +2,12 @@
 import { createCipheriv, randomBytes } from "node:crypto";
 import { segmentHashesBytesMax } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { badPeerError } from "../../../board/transfer/copy-error.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
 import type { Content } from "../../../board/transfer/messages.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
-/** Enough for a gigabyte of changed files. */
+/** This much memory holds the hashes of a gigabyte of changed files. */
 const memoryBytes = 4 * 2 ** 20;
 /** Small files are evicted first, because sending one again is cheap. */
 const filesMax = { small: 10_000, large: 30_000 };
@@ -46,12 +46,12 @@ export class SentHashes implements AsyncDisposable {
   }
 
   find(content: Content): Extent | undefined {
-    return this.#files.get(keyOf(content));
+    return this.#files.get(contentKey(content));
   }
 
   /** Whether the target's own hashes of the file may be out of date, although `find` has none. */
   mayBeForgotten(content: Content): boolean {
-    const { byte, mask } = bitOf(keyOf(content));
+    const { byte, mask } = bitmapPosition(contentKey(content));
     return (this.#forgotten.readUInt8(byte) & mask) !== 0;
   }
 
@@ -62,7 +62,7 @@ export class SentHashes implements AsyncDisposable {
     for (let last = -1; ; ) {
       const answer = await channel.expect("hashes", "done");
       if (answer.type === "done") return { at, length: this.#scratch.length - at };
-      if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeer("invalid hashes");
+      if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeerError("invalid hashes");
       last = answer.segment;
       await this.#append(answer.segment, answer.payload);
     }
@@ -79,9 +79,9 @@ export class SentHashes implements AsyncDisposable {
 
   /** Replaces the file's hashes by those that are handed to the returned function. One file at a time. */
   record(content: Content, size: number): (index: number, hashes: Buffer, tag?: Buffer) => Promise<void> {
-    const key = keyOf(content);
+    const key = contentKey(content);
     if (!this.#files.has(key) && this.#files.size >= (size > smallBytesMax ? filesMax.large : filesMax.small)) {
-      const { byte, mask } = bitOf(key);
+      const { byte, mask } = bitmapPosition(key);
       this.#forgotten[byte] = this.#forgotten.readUInt8(byte) | mask;
       return async () => {};
     }
@@ -105,12 +105,12 @@ export class SentHashes implements AsyncDisposable {
   }
 }
 
-function bitOf(key: string): { readonly byte: number; readonly mask: number } {
+function bitmapPosition(key: string): { readonly byte: number; readonly mask: number } {
   const bit = Number.parseInt(key.slice(0, 8), 16) % forgottenBits;
   return { byte: bit >> 3, mask: 1 << (bit & 7) };
 }
 
 /** A digest, because a path would keep its whole page in memory. */
-function keyOf({ path, inode }: Content): string {
+function contentKey({ path, inode }: Content): string {
   return digestOf(inode === undefined ? path : `/${inode}`);
 }

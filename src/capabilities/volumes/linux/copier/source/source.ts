@@ -28,7 +28,7 @@ export interface PassOptions {
   readonly writer: MessageWriter;
   readonly signal: AbortSignal;
   /**
-   * Present while the volume is held still. Such a pass waits neither for the target nor for disk writes. So if only
+   * Present while the pods are paused. Such a pass waits neither for the target nor for disk writes. So if only
    * the target has a file's hashes, the pass sends the whole file, up to `wholeBytesMax` in total, and skips the rest.
    */
   readonly held?: { readonly wholeBytesMax: number };

@@ -83,22 +83,22 @@ class Entries implements AsyncDisposable {
   async remove(path: string): Promise<void> {
     await this.#enterParentOf(path);
     const location = await this.#tree.locate(path);
-    if (location !== undefined) await this.#siblings.start(() => this.#clear(location.at));
+    if (location !== undefined) await this.#siblings.start(() => this.#removeEntry(location.at));
   }
 
   async makeDirectory(path: string): Promise<void> {
-    const at = await this.#reach(path);
+    const at = await this.#ensureParentAndLocate(path);
     if (!(await lstat(at).catch(ignoreMissingPath))?.isDirectory()) await this.#replaceByDirectory(at);
   }
 
   /** If the staged entry is missing, it was moved before the power cut. */
   async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
     const staged = join(this.#place.journal, String(name));
-    const at = await this.#reach(path);
+    const at = await this.#ensureParentAndLocate(path);
     await this.#siblings.start(() =>
       rename(staged, at).catch(async (thrown: unknown) => {
         if (!hasErrorCode(thrown, "EISDIR")) return ignoreMissingPath(thrown);
-        await this.#clear(at);
+        await this.#removeEntry(at);
         return rename(staged, at);
       }),
     );
@@ -106,15 +106,15 @@ class Entries implements AsyncDisposable {
 
   /** Takes the file's further messages from `changes`. */
   async patch({ path, inode, isWhole }: MessageOf<"file">, changes: Changes): Promise<void> {
-    const at = await this.#reach(path);
+    const at = await this.#ensureParentAndLocate(path);
     const shared = inode === undefined ? undefined : join(this.#place.inodes, inode);
     const present = await lstat(at, { bigint: true }).catch(ignoreMissingPath);
-    if (shared === undefined && present?.isFile() === false) await this.#clear(at);
+    if (shared === undefined && present?.isFile() === false) await this.#removeEntry(at);
     await using file = await open(shared ?? at, constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
     if (isWhole) await file.truncate(0);
     await writeContent(file, async () => (await changes.next()).value ?? undefined, this.#calls);
     if (shared === undefined || present?.ino === (await file.stat({ bigint: true })).ino) return;
-    await this.#clear(at);
+    await this.#removeEntry(at);
     await link(shared, at);
   }
 
@@ -131,7 +131,7 @@ class Entries implements AsyncDisposable {
     this.#parent = parentOf(path);
   }
 
-  async #reach(path: string): Promise<Buffer> {
+  async #ensureParentAndLocate(path: string): Promise<Buffer> {
     await this.#enterParentOf(path);
     const location = await this.#tree.locate(path, (at) => this.#replaceByDirectory(at));
     assert(location !== undefined, "nothing else changes a copy");
@@ -139,12 +139,12 @@ class Entries implements AsyncDisposable {
   }
 
   async #replaceByDirectory(at: Buffer): Promise<void> {
-    await this.#clear(at);
+    await this.#removeEntry(at);
     await mkdir(at, 0o700);
   }
 
   /** A directory is moved into the journal, and deleted with the journal. */
-  async #clear(at: Buffer): Promise<void> {
+  async #removeEntry(at: Buffer): Promise<void> {
     await unlink(at).catch((thrown: unknown) =>
       hasErrorCode(thrown, "EISDIR")
         ? rename(at, join(this.#place.journal, `removed-${randomUUID()}`))

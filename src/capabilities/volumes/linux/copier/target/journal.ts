@@ -10,11 +10,11 @@ import { byteText } from "../../../../../lib/byte-text.ts";
 import { messageOf } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { badPeer, CopyError } from "../../../board/transfer/copy-error.ts";
+import { badPeerError, CopyError } from "../../../board/transfer/copy-error.ts";
 import { MessageWriter } from "../../../board/transfer/frames.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
 import type { Attributes, CopyRecord, Received } from "../../../board/transfer/messages.ts";
-import { pathText } from "../../../board/transfer/volume-path.ts";
+import { quotePath } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { Overlap } from "../overlap.ts";
 import { writeContent } from "./apply-pass.ts";
@@ -55,7 +55,7 @@ export class Journal implements AsyncDisposable {
     this.#pages = new Set(pages);
   }
 
-  /** `pages`: the pages that the place has; undefined if it has no complete copy. */
+  /** Starts a journal. `pages` are those of the existing copy; undefined if there is no complete copy. */
   static async begin(
     place: Place,
     pages: readonly string[] | undefined,
@@ -70,14 +70,14 @@ export class Journal implements AsyncDisposable {
 
   /** Reads the further messages of a file from the channel. */
   async add(change: Change): Promise<void> {
-    await this.#count(blockBytes);
+    await this.#checkSpacePeriodically(blockBytes);
     if (change.type === "symlink" || change.type === "special")
-      return withPathInError(change.path, this.#stageOther(change));
+      return withPathInError(change.path, this.#stageLinkOrSpecialFile(change));
     if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
     await this.#put(change);
     if (change.type === "file") await withPathInError(change.path, this.#addPatch());
     else if (change.type === "directory")
-      await withPathInError(change.path, this.#try("trial-directory", change.attributes));
+      await withPathInError(change.path, this.#testAttributes("trial-directory", change.attributes));
     else return;
     this.#needed.bytes += blockBytes;
     this.#needed.inodes += 1;
@@ -87,7 +87,7 @@ export class Journal implements AsyncDisposable {
     const digest = digestOf(page);
     if (!this.#pages.has(digest)) await writeFile(join(this.#place.listing, digest), page);
     this.#pages.add(digest);
-    await this.#count(page.length);
+    await this.#checkSpacePeriodically(page.length);
   }
 
   async endPass(): Promise<void> {
@@ -101,7 +101,7 @@ export class Journal implements AsyncDisposable {
   }
 
   async commit(record: CopyRecord, agreement?: () => Promise<void>): Promise<void> {
-    if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeer("an incomplete list of files");
+    if (!record.pages.every((digest) => this.#pages.has(digest))) throw badPeerError("an incomplete list of files");
     await this.endPass();
     await this.#staging.finish();
     await this.#requireSpace();
@@ -114,20 +114,20 @@ export class Journal implements AsyncDisposable {
   }
 
   async #stageFile(path: string): Promise<void> {
-    const name = await this.#stage(path);
-    const first = await this.#nextOfFile();
+    const name = await this.#recordStagedEntry(path);
+    const first = await this.#nextFileMessage();
     const isSmall = first.type === "blocks" && first.payload.length <= smallBytesMax;
-    const ahead = isSmall ? [first, await this.#nextOfFile()] : [first];
+    const ahead = isSmall ? [first, await this.#nextFileMessage()] : [first];
     const write = async () => {
       await using file = await open(join(this.#place.journal, String(name)), "wx", 0o600);
-      await writeContent(file, async () => ahead.shift() ?? this.#nextOfFile(), this.#calls);
+      await writeContent(file, async () => ahead.shift() ?? this.#nextFileMessage(), this.#calls);
     };
     if (ahead.at(-1)?.type === "fileEnd") await this.#staging.start(() => withPathInError(path, write()));
     else await withPathInError(path, write());
   }
 
-  async #stageOther(change: Received<"symlink" | "special">): Promise<void> {
-    const name = await this.#stage(change.path);
+  async #stageLinkOrSpecialFile(change: Received<"symlink" | "special">): Promise<void> {
+    const name = await this.#recordStagedEntry(change.path);
     const staged = join(this.#place.journal, String(name));
     if (change.type === "symlink") await symlink(change.payload, staged);
     else {
@@ -138,7 +138,7 @@ export class Journal implements AsyncDisposable {
     await this.#calls.setAttributes(entry, change.attributes);
   }
 
-  async #stage(path: string): Promise<number> {
+  async #recordStagedEntry(path: string): Promise<number> {
     this.#staged += 1;
     // The space for the name in its directory.
     this.#needed.bytes += 2 * (path.length - path.lastIndexOf("/") + 8);
@@ -150,13 +150,13 @@ export class Journal implements AsyncDisposable {
     let end = 0;
     let hole: Received<"hole"> | undefined;
     for (;;) {
-      const change = await this.#nextOfFile();
+      const change = await this.#nextFileMessage();
       await this.#put(change);
       if (change.type === "fileEnd") {
         await using trial = await open(join(this.#place.journal, "trial-file"), "r+");
         await trial.truncate(Math.max(end, change.size));
         if (hole !== undefined) await this.#calls.punchHole(trial, hole.at, hole.length);
-        return await this.#try("trial-file", change.attributes);
+        return await this.#testAttributes("trial-file", change.attributes);
       }
       if (change.type === "hole") hole = change;
       end = Math.max(end, change.at + (change.type === "hole" ? change.length : change.payload.length));
@@ -164,14 +164,14 @@ export class Journal implements AsyncDisposable {
     }
   }
 
-  async #nextOfFile(): Promise<Received<"blocks" | "hole" | "fileEnd">> {
+  async #nextFileMessage(): Promise<Received<"blocks" | "hole" | "fileEnd">> {
     const change = await this.#channel.expect("blocks", "hole", "fileEnd");
-    await this.#count(change.payload.length);
+    await this.#checkSpacePeriodically(change.payload.length);
     return change;
   }
 
   /** Fails if this file system does not take the extended attributes. */
-  async #try(name: string, attributes: Attributes): Promise<void> {
+  async #testAttributes(name: string, attributes: Attributes): Promise<void> {
     if (attributes.extended === "") return;
     await using trial = await openName(join(this.#place.journal, name));
     await this.#calls.setAttributes(trial, { ...attributes, permissions: 0o700 });
@@ -186,7 +186,7 @@ export class Journal implements AsyncDisposable {
     await this.#passFile.appendFile(frame);
   }
 
-  async #count(bytes: number): Promise<void> {
+  async #checkSpacePeriodically(bytes: number): Promise<void> {
     this.#uncheckedBytes += bytes;
     if (this.#uncheckedBytes >= spaceCheckBytes) await this.#requireSpace();
   }
@@ -207,6 +207,6 @@ export class Journal implements AsyncDisposable {
 
 function withPathInError(path: string, work: Promise<void>): Promise<void> {
   return work.catch((cause: unknown) => {
-    throw cause instanceof CopyError ? cause : new Error(`${pathText(path)}: ${messageOf(cause)}`, { cause });
+    throw cause instanceof CopyError ? cause : new Error(`${quotePath(path)}: ${messageOf(cause)}`, { cause });
   });
 }

@@ -59,9 +59,9 @@ export class Place {
     return record !== undefined && (await exists(this.files)) ? record : undefined;
   }
 
-  /** `isFirst`: there is no complete copy, so any files here are leftovers. */
+  /** Creates the journal. With `isFirst` there is no complete copy, so existing files are removed as leftovers. */
   async beginJournal(isFirst: boolean): Promise<void> {
-    if (isFirst) await this.#clear();
+    if (isFirst) await this.#removeCopyFiles();
     for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
   }
 
@@ -111,7 +111,7 @@ export class Place {
       throw new CopyError("NoCopy", "this board has no complete copy of the volume");
     }
     await syncDirectory(dirname(directory));
-    await this.#clear();
+    await this.#removeCopyFiles();
     await removeTree(this.directory);
     await syncDirectory(dirname(this.directory)).catch(ignoreMissingPath);
     return record;
@@ -133,19 +133,22 @@ export class Place {
 
   async #removeUnusedPages(): Promise<void> {
     const record = await readRecord(this.#record);
-    const used = new Set(record?.pages.flatMap((digest) => [digest, ...Object.values(sealNames(digest, record))]));
+    const used = new Set(record?.pages.flatMap((digest) => [digest, ...Object.values(sealFileNames(digest, record))]));
     for await (const { name } of (await opendir(this.listing).catch(ignoreMissingPath)) ?? [])
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
 
   /** The record is removed last: without its files it describes no copy. */
-  async #clear(): Promise<void> {
+  async #removeCopyFiles(): Promise<void> {
     for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
   }
 }
 
 /** The files of a page with doubts may change while its digest stays. So its seals are valid for one copy only. */
-export function sealNames(digest: string, { time }: CopyRecord): { readonly lasting: string; readonly dated: string } {
+export function sealFileNames(
+  digest: string,
+  { time }: CopyRecord,
+): { readonly lasting: string; readonly dated: string } {
   return { lasting: `${digest}.seals`, dated: `${digest}.seals-${time}` };
 }
 

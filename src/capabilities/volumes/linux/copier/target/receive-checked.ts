@@ -2,10 +2,10 @@
 
 import type { Channel } from "../../../board/transfer/channel.ts";
 import type { Agree, CopyResult, PassChecks } from "../../../board/transfer/ports.ts";
-import { type Checker, healthOf } from "../check/check-copy.ts";
+import { type Checker, checkCopyHealth } from "../check/check-copy.ts";
 import { Findings } from "../check/findings.ts";
 import { inspectCopy, quickCheck } from "../check/inspect-copy.ts";
-import { readThrough } from "../check/read-through.ts";
+import { verifyContent } from "../check/read-through.ts";
 import { RepairListing } from "../check/repair-listing.ts";
 import { sealCopy, WrittenEntries } from "../check/seal-copy.ts";
 import { type SealedEntry, SealedListing } from "../check/sealed-listing.ts";
@@ -15,7 +15,7 @@ import { receiveVolume } from "./receive-volume.ts";
 /** One copy compares about this many bytes of the entries without a sum. Each entry counts at least `entryBytes`. */
 const unsummed = { bytesMax: 256e6, entryBytes: 64e3 };
 
-/** The place must be settled, and is settled afterwards. */
+/** Any earlier journal must have been applied or dropped (`Place.settle`). Leaves no journal behind. */
 export async function receiveChecked(
   place: Place,
   channel: Channel,
@@ -29,7 +29,8 @@ export async function receiveChecked(
   const sourceDamage = new Findings();
   const written = new WrittenEntries();
   await using stack = new AsyncDisposableStack();
-  const prepared = before && checks.before && (await prepare(before, channel, checks, checker, sourceDamage, stack));
+  const prepared =
+    before && checks.before && (await prepareRepair(before, channel, checks, checker, sourceDamage, stack));
   const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
   // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
   const isQuickCheckDue = before !== undefined && checks.isLast === true && checks.before === undefined;
@@ -52,13 +53,13 @@ export async function receiveChecked(
   );
   if (checks.before === undefined && checks.isLast !== true && before !== undefined) return result;
   const now = repair !== undefined || isSuspect ? await place.read() : undefined;
-  const damage = now && (await healthOf(new SealedListing(place, now), checker)).damage;
+  const damage = now && (await checkCopyHealth(new SealedListing(place, now), checker)).damage;
   const repaired = damage === undefined ? prepared?.damage : undefined;
   return { ...result, findings: { damage, repaired, sourceDamage: sourceDamage.text } };
 }
 
 /** Finds the damage, and builds the repair listing. */
-async function prepare(
+async function prepareRepair(
   listing: SealedListing,
   channel: Channel,
   { before, canCompare }: PassChecks,
@@ -70,8 +71,9 @@ async function prepare(
   const isFull = before === "content";
   if (isFull) {
     const isWanted = ({ seal }: SealedEntry) => source !== undefined || seal.sum !== undefined;
-    await readThrough(listing, { isWanted, source }, checker);
-  } else if (source !== undefined) await readThrough(listing, { isWanted: selectUnsummed(), source }, checker);
+    await verifyContent(listing, { isWanted, source }, checker);
+  } else if (source !== undefined)
+    await verifyContent(listing, { isWanted: selectEntriesWithoutChecksum(), source }, checker);
   if (!isFull && (await quickCheck(listing, checker.signal)).isAsSealed) return undefined;
   const scratchDirectory = await checker.scratchDirectory();
   const repair = stack.use(new RepairListing(scratchDirectory));
@@ -81,7 +83,7 @@ async function prepare(
   };
 }
 
-function selectUnsummed(): (sealed: SealedEntry) => boolean {
+function selectEntriesWithoutChecksum(): (sealed: SealedEntry) => boolean {
   let bytes = 0;
   return ({ entry, seal }) => {
     if (seal.sum !== undefined || bytes >= unsummed.bytesMax) return false;

@@ -4,7 +4,7 @@ import { placeOf } from "../../../../../agent/volumes/held-path.ts";
 import { ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
-import { badPeer } from "../../../board/transfer/copy-error.ts";
+import { badPeerError } from "../../../board/transfer/copy-error.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
 import type { Content, CopyRecord } from "../../../board/transfer/messages.ts";
 import type { Agree, CopyResult, CopyState } from "../../../board/transfer/ports.ts";
@@ -35,7 +35,7 @@ export interface Receiving {
   readonly agree?: Agree | undefined;
 }
 
-/** The place must be settled. Leaves a journal, complete or not, which the caller settles. */
+/** Call `Place.settle` before and after this: it leaves a journal, complete or not. */
 export async function receiveVolume(
   place: Place,
   channel: Channel,
@@ -44,7 +44,7 @@ export async function receiveVolume(
 ): Promise<CopyResult> {
   const shown = copy && repair ? { ...copy, survey: undefined, pages: repair.pages } : copy;
   const soundPages = copy?.pages.filter((digest) => !repair?.lost.has(digest));
-  await channel.send({ type: "copy", ...(shown && { copy: summaryOf(shown) }) });
+  await channel.send({ type: "copy", ...(shown && { copy: summarizeCopy(shown) }) });
   const result = ({ time, files, bytes }: CopyState, hasChanged: boolean) => {
     return { time, files, bytes, hasChanged, sentBytes: channel.sentBytes, heldMs: 0 };
   };
@@ -59,11 +59,12 @@ export async function receiveVolume(
           (await repair?.read(message.digest)) ?? (await readPage(place, message.digest)),
         );
       else if (message.type === "askHashes") {
-        if (copy !== undefined) await putHashes(place, message, channel, calls);
+        if (copy !== undefined) await sendBlockHashes(place, message, channel, calls);
         await channel.send({ type: "done" });
       } else if (message.type === "passEnd") await journal?.endPass();
       else if (message.type === "unchanged") {
-        if (copy === undefined || journal !== undefined) throw badPeer("that nothing has changed, which is not so");
+        if (copy === undefined || journal !== undefined)
+          throw badPeerError("that nothing has changed, which is not so");
         await agree?.(copy.time, channel.signal);
         return result({ ...copy, time: message.time }, false);
       } else {
@@ -82,7 +83,7 @@ export async function receiveVolume(
   }
 }
 
-function summaryOf({ time, files, bytes, survey, pages }: CopyRecord) {
+function summarizeCopy({ time, files, bytes, survey, pages }: CopyRecord) {
   return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
 }
 
@@ -93,7 +94,12 @@ async function readPage(place: Place, digest: string): Promise<Buffer | undefine
 }
 
 /** Hashes the file itself, so that a block that is corrupted on this disk is sent again. */
-async function putHashes(place: Place, { path, inode }: Content, channel: Channel, calls: FileCalls): Promise<void> {
+async function sendBlockHashes(
+  place: Place,
+  { path, inode }: Content,
+  channel: Channel,
+  calls: FileCalls,
+): Promise<void> {
   await using root = await openDirectory(inode === undefined ? place.files : place.inodes);
   if (root === undefined) return;
   await using tree = new HeldTree(root);

@@ -1,4 +1,7 @@
-/** A board's copier as a process of its own, with the flags and settings of the board's, so it can be killed and measured. */
+/**
+ * A board's copier as a process of its own, with the flags and settings of the board's, so it can be killed and
+ * measured.
+ */
 import type { ChildProcessWithoutNullStreams } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -29,7 +32,7 @@ export class CopierProcess {
       this.#stderr += text;
     });
     this.#lines = createInterface(this.child.stdout)[Symbol.asyncIterator]();
-    this.port = this.#answer<{ port: number }>().then(({ port }) => port);
+    this.port = this.#readAnswer<{ port: number }>().then(({ port }) => port);
     // The process may be killed before anything awaits the port.
     this.port.catch(() => {});
   }
@@ -37,20 +40,20 @@ export class CopierProcess {
   /** Returns the results of both sides. */
   async copy(source: string, target: CopierProcess, place: string, writers?: ProcessGroup) {
     const [port] = await Promise.all([target.port, this.port]);
-    await target.#ask({ place });
+    await target.#sendRequest({ place });
     const [sent, received] = await Promise.all([
-      this.#ask<ProcessResult>({ source, port, group: writers?.path }),
-      target.#answer<ProcessResult>(),
+      this.#sendRequest<ProcessResult>({ source, port, group: writers?.path }),
+      target.#readAnswer<ProcessResult>(),
     ]);
     return { sent, received };
   }
 
-  #ask<T>(request: CopierRequest): Promise<T> {
+  #sendRequest<T>(request: CopierRequest): Promise<T> {
     this.child.stdin.write(`${JSON.stringify(request)}\n`);
-    return this.#answer();
+    return this.#readAnswer();
   }
 
-  async #answer<T>(): Promise<T> {
+  async #readAnswer<T>(): Promise<T> {
     const { done, value } = await this.#lines.next();
     const answer = done ? { failure: `the copier's process ended ${this.#stderr}` } : JSON.parse(value);
     if (answer.failure !== undefined) throw new Error(answer.failure);

@@ -11,7 +11,7 @@ import type { HoldStill } from "../../../contract/volume-access.ts";
 import { BlockCopier } from "../block-copier.ts";
 import type { CopierRequest } from "./copier-process.ts";
 import { linkOver } from "./loopback-copy.ts";
-import { freezing } from "./process-group.ts";
+import { holdByFreezing } from "./process-group.ts";
 
 /** Long enough for a busy test machine. */
 const holdMsMax = 120_000;
@@ -27,7 +27,7 @@ async function serve(request: CopierRequest): Promise<CopyResult> {
     const [socket] = await once(server, "connection");
     return copier.receive(request.place, linkOver(socket), signal);
   }
-  const hold: HoldStill = request.group === undefined ? (lastPass) => lastPass() : freezing(request.group);
+  const hold: HoldStill = request.group === undefined ? (lastPass) => lastPass() : holdByFreezing(request.group);
   let heldMs = 0;
   const holdStill: HoldStill = (lastPass) => {
     const startMs = performance.now();

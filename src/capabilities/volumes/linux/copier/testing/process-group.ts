@@ -24,7 +24,7 @@ export class ProcessGroup implements AsyncDisposable {
 
   async kill(): Promise<void> {
     writeFileSync(join(this.path, "cgroup.kill"), "1");
-    await until(this.path, "populated 0");
+    await waitForCgroupEvent(this.path, "populated 0");
     writeFileSync(join(this.path, "cgroup.freeze"), "0");
   }
 
@@ -34,11 +34,11 @@ export class ProcessGroup implements AsyncDisposable {
   }
 }
 
-export function freezing(group: string): HoldStill {
+export function holdByFreezing(group: string): HoldStill {
   return async (lastPass) => {
     writeFileSync(join(group, "cgroup.freeze"), "1");
     try {
-      await until(group, "frozen 1");
+      await waitForCgroupEvent(group, "frozen 1");
       return await lastPass();
     } finally {
       writeFileSync(join(group, "cgroup.freeze"), "0");
@@ -46,7 +46,7 @@ export function freezing(group: string): HoldStill {
   };
 }
 
-async function until(group: string, event: string): Promise<void> {
+async function waitForCgroupEvent(group: string, event: string): Promise<void> {
   const deadlineMs = performance.now() + 60_000;
   while (!readFileSync(join(group, "cgroup.events"), "utf8").includes(event)) {
     assert(performance.now() < deadlineMs, `${group} reports ${event} within a minute`);
