@@ -61,6 +61,8 @@ describe("three voters under a nemesis", () => {
         await strikeAndRecover(fault);
         await clients.renewObjects();
         struck += 1;
+        // On a busy machine, the clients make fewer calls in the time of one fault.
+        await waitUntil("the clients have made enough calls", recoveryMs, () => history.calls.length > struck * 100);
       }
       await clients.stop();
       const end = await voters[0]?.create("the-end", "new");
