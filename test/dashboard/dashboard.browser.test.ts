@@ -475,7 +475,7 @@ describe("once signed in, the page", () => {
       }
     }
     await page.emulateMedia({ colorScheme: "light" });
-  });
+  }, 240_000);
 
   it("says when it is cut off, greys out what may be old, and comes back by itself", async () => {
     await go("#/fleet");

@@ -86,7 +86,8 @@ it("repairs its links, rules and frozen programs, restarts no pod for it, and sa
     "ip link del bramble0; ip link set bramble-wg down; sysctl -qw net.ipv4.ip_forward=0; nft flush ruleset",
   );
   const repaired = [
-    /mesh: the bridge/,
+    // The mesh repairs everything at once, and names the fault that it has noticed first.
+    /mesh: (the bridge|another program removed the rules)/,
     /pod-links: /,
     /names: the name server was frozen/,
     // A change of pods may meet the frozen proxy before the probe does.
