@@ -27,14 +27,15 @@ it("restarts the board's program after an edit, keeps its pods, and removes the 
   try {
     await waitUntil("the lab is up", 300_000, () => output.includes("export KUBECONFIG="));
     const lab = openLab(name);
-    await lab.kubectl(["run", "web", "--image=hello"]);
+    await lab.kubectl(["run", "web", "--image=bramble/hello:1"]);
     await lab.kubectl(["wait", "pod/web", "--for=condition=Ready", "--timeout=120s"]);
     const containers = await lab.docker("b1", "ps", "--all", "--quiet");
 
     output = "";
     utimesSync(join(root, "src/daemon/run.ts"), new Date(), new Date());
     await waitUntil("the program has started again", 180_000, () => /Restarting.*leading/s.test(output));
-    await lab.kubectl(["wait", "pod/web", "--for=condition=Ready", "--timeout=120s"]);
+    const canExec = () => lab.kubectl(["exec", "web", "--", "sh", "-c", "echo there"]).catch(() => "");
+    await waitUntil("the new process serves the pod", 120_000, async () => (await canExec()).includes("there"));
     expect(await lab.docker("b1", "ps", "--all", "--quiet")).toBe(containers);
   } finally {
     if (dev.kill("SIGINT")) await once(dev, "exit");
