@@ -86,8 +86,7 @@ it("repairs its links, rules and frozen programs, restarts no pod for it, and sa
     "ip link del bramble0; ip link set bramble-wg down; sysctl -qw net.ipv4.ip_forward=0; nft flush ruleset",
   );
   const repaired = [
-    // The mesh repairs everything at once, and names the fault that it has noticed first.
-    /mesh: (the bridge|another program removed the rules)/,
+    /mesh: the bridge/,
     /pod-links: /,
     /names: the name server was frozen/,
     // A change of pods may meet the frozen proxy before the probe does.
