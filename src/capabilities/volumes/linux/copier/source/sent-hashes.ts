@@ -9,7 +9,7 @@ import { type Extent, Scratch } from "../scratch.ts";
 
 /** This much memory holds the hashes of a gigabyte of changed files. */
 const memoryBytes = 4 * 2 ** 20;
-/** Small files are evicted first, because sending one again is cheap. */
+/** Hashes of further files are not recorded. Small files have the lower limit, because sending one again is cheap. */
 const filesMax = { small: 10_000, large: 30_000 };
 const smallBytesMax = 64 * 1024;
 const forgottenBits = 2 ** 22;
