@@ -1,7 +1,9 @@
 /** Finds the topics that a change of an object affects. */
+
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
-import type { Change, Informer } from "../client/informer.ts";
+import { versionsOf } from "../client/define-controller.ts";
+import type { Informer } from "../client/informer.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
 import { scaledResource, workloadResources } from "./applications.ts";
@@ -56,9 +58,4 @@ export function followObjects({ informers, applications }: FleetTopics, touch: T
   follow(informers.ingresses, workloadsBeside);
   for (const resource of workloadResources)
     follow<ApiObject>(informers[resource], ({ metadata }) => [{ about: "workload", resource, ...place(metadata) }]);
-}
-
-/** An object may have concerned other topics before the change. */
-function versionsOf<T>(change: Change<T>): readonly T[] {
-  return change.type === "updated" ? [change.old, change.object] : [change.object];
 }
