@@ -119,7 +119,7 @@ export class BoardMesh {
     this.#routes = found.routes;
     this.#rotation = new KeyRotation(ports.tunnel);
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
-    const probe = { everyMs: rulesProbeMs, run: () => this.#probe() };
+    const probe = { everyMs: rulesProbeMs, runsBeforeReconcile: true, run: () => this.#probe() };
     const reconcile = (damage: string | undefined) =>
       this.#reconcile(damage).catch((error: unknown) => {
         this.#lightChecksLeft = 0;
@@ -234,13 +234,15 @@ export class BoardMesh {
   async #probe(): Promise<string | undefined> {
     if (this.#podCidr === undefined) return undefined;
     const { probes } = this.#ports;
+    // The slow check comes first, so that the others are still true when the damage is named.
+    const hasRules = await probes.hasRules("mesh");
     const routes = probes.routeCounts();
     // One route to the board's pods, and one to Services.
     if ((routes.get(bridgeName) ?? 0) < 2) return `the bridge ${bridgeName} was down or gone, or had lost a route`;
     if ((routes.get(tunnelName) ?? 0) < this.#peersByKey.size)
       return `the tunnel ${tunnelName} was down or gone, or had lost a route`;
     if (!probes.forwardsPackets()) return "another program switched off net.ipv4.ip_forward";
-    if (!(await probes.hasRules("mesh"))) return "another program removed the rules of the pod network";
+    if (!hasRules) return "another program removed the rules of the pod network";
     this.#probes += 1;
     if (this.#probes % probesPerTunnelProbe !== 0) return undefined;
     if (await probes.isTunnelFrozen()) return "wireguard-go was frozen";

@@ -66,6 +66,22 @@ it("damage that the probe finds is repaired, counted, and no fault", async () =>
   expect(messages()).toEqual([]);
 });
 
+it("damage that an ordinary step would repair before the next probe is counted, too", async () => {
+  const { start, pass, health } = board();
+  let isUp = true;
+  const reconcile = async () => {
+    isUp = true;
+    return {};
+  };
+  const run = () => (isUp ? undefined : "the link was down");
+  const loop = start("mesh", { reconcile, probe: { everyMs: pulseMs, runsBeforeReconcile: true, run } });
+  await pass(5);
+  isUp = false;
+  loop.wake();
+  await pass(1);
+  expect([isUp, health.repairs.get("mesh")]).toEqual([true, 1]);
+});
+
 it("a repair that does not help is a fault, and no repair", async () => {
   const { start, pass, messages, health } = board();
   start("mesh", { probe: { everyMs: pulseMs, run: () => "the link was down" } });

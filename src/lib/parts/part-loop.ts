@@ -33,6 +33,8 @@ export interface Probe {
   readonly everyMs: number;
   /** Called after each `reconcile`. Return false while the part is unused, so that the probe needs no timer. */
   isNeeded?(): boolean;
+  /** Set this if `reconcile` repairs damage without noticing it. The probe then runs first, so the repair is reported. */
+  readonly runsBeforeReconcile?: boolean;
   /** Checks the actual state, locally and cheaply. Returns the damage since `reconcile`, or undefined if none. */
   run(): string | undefined | Promise<string | undefined>;
 }
@@ -119,11 +121,14 @@ export class PartLoop {
   }
 
   async #reconcile(): Promise<Outcome | undefined> {
+    const { probe } = this.#part;
+    // After a failure, the probe would report the part's own unfinished work as damage.
+    if (probe?.runsBeforeReconcile && this.#failures === 0) this.#damage ??= await findDamage(probe);
     const damage = this.#damage;
     const outcome = await this.#part.reconcile(damage, this.#stopping.signal);
     if (damage === undefined) return outcome;
     // Probes again: otherwise a failed repair would be repeated at every probe, and reported as a success.
-    const left = await this.#part.probe?.run();
+    const left = await probe?.run();
     if (left !== undefined) throw new Error(`${left}, and a repair did not help`);
     this.#damage = undefined;
     // After failed attempts, something else may have made the repair.
@@ -181,7 +186,7 @@ export class PartLoop {
       this.#report(stuck(this.#part.name, "a probe", probeMsMax));
     });
     this.#cancelProbe = cancel;
-    const damage = await (async () => probe.run())().catch(messageOf);
+    const damage = await findDamage(probe);
     cancel();
     if (round !== this.#round || this.#stopping.signal.aborted) return;
     if (isLate) this.#report();
@@ -197,6 +202,15 @@ export function runPart(part: Part, context: PartContext, signal: AbortSignal): 
   const loop = new PartLoop(part, context);
   loop.wake();
   return new Promise((resolve) => signal.addEventListener("abort", () => resolve(loop.stop()), { once: true }));
+}
+
+/** A probe that throws has found damage, too. */
+async function findDamage(probe: Probe): Promise<string | undefined> {
+  try {
+    return await probe.run();
+  } catch (error) {
+    return messageOf(error);
+  }
 }
 
 function stuck(part: string, what: string, limitMs: number): Fault {
