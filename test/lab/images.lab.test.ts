@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { describeBlob, digestHex } from "../../src/capabilities/images/board/bytes.ts";
 import {
   dockerArchive,
@@ -82,7 +82,9 @@ const runPod = (pod: string, image: string, more: object = {}) =>
 
 /** What the file `/version` says on each board. */
 async function versionsOf(app: string): Promise<readonly string[]> {
-  return Promise.all((await perPod(app, "metadata.name")).map((pod) => kubectl(`exec ${pod} -- cat /version`)));
+  // An overloaded machine can cost a board its link for a moment, which ends a command that is running there.
+  const read = (pod: string) => vi.waitFor(() => kubectl(`exec ${pod} -- cat /version`), patiently);
+  return Promise.all((await perPod(app, "metadata.name")).map(read));
 }
 
 const library = noise("library", 9_000_000);
