@@ -15,7 +15,7 @@ export type IsKept = (key: string, value: string) => boolean;
 
 const serviceNameLabel = "kubernetes.io/service-name";
 
-export function serviceForBoards(service: Service, hooks: readonly SliceHooks[] = []): SliceObject {
+export function serviceForBoards(service: Service, hooks: readonly SliceHooks[]): SliceObject {
   const { metadata, spec, status } = service;
   const {
     clusterIPs: _,

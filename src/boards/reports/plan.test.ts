@@ -36,7 +36,7 @@ it("Ready stays the last condition of a Node that gets further ones", () => {
       metadata: { name: "b1" },
       status: { conditions: types.map((type) => ({ type, status: "True" })) },
     });
-  const decision = planNodeReport("b1", withConditions("Degraded", "Ready"), withConditions("Ready"));
+  const decision = planNodeReport("b1", withConditions("Degraded", "Ready"), withConditions("Ready"), {}, []);
   expect(decision).toMatchObject({ status: { conditions: [{ type: "Degraded" }, { type: "Ready" }] } });
 });
 
@@ -44,23 +44,27 @@ describe("what a board may say", () => {
   it.each([
     {
       story: "of its own pod",
-      kind: planPodStatusReport("b1", "uid-p", { phase: "Failed" }, pod).kind,
+      kind: planPodStatusReport("b1", "uid-p", { phase: "Failed" }, pod, []).kind,
       expected: "update",
     },
     {
       story: "of another board's pod",
-      kind: planPodStatusReport("b2", "uid-p", { phase: "Failed" }, pod).kind,
+      kind: planPodStatusReport("b2", "uid-p", { phase: "Failed" }, pod, []).kind,
       expected: "refused",
     },
     {
       story: "of a pod that is another one by now",
-      kind: planPodStatusReport("b1", "uid-before", { phase: "Failed" }, pod).kind,
+      kind: planPodStatusReport("b1", "uid-before", { phase: "Failed" }, pod, []).kind,
       expected: "unchanged",
     },
-    { story: "nonsense", kind: planPodStatusReport("b1", "uid-p", { phase: "Happy" }, pod).kind, expected: "refused" },
+    {
+      story: "nonsense",
+      kind: planPodStatusReport("b1", "uid-p", { phase: "Happy" }, pod, []).kind,
+      expected: "refused",
+    },
     {
       story: "what is known",
-      kind: planPodStatusReport("b1", "uid-p", { phase: "Running" }, pod).kind,
+      kind: planPodStatusReport("b1", "uid-p", { phase: "Running" }, pod, []).kind,
       expected: "unchanged",
     },
     { story: "that a living pod is gone", kind: planPodGoneReport("b1", "uid-p", pod).kind, expected: "refused" },
@@ -112,15 +116,19 @@ describe("what a board may say", () => {
       kind: planVolumeGoneReport("b3", "uid-v", recycled("Released")).kind,
       expected: "refused",
     },
-    { story: "of another node", kind: planNodeReport("b1", makeNode("b2"), undefined).kind, expected: "refused" },
+    {
+      story: "of another node",
+      kind: planNodeReport("b1", makeNode("b2"), undefined, {}, []).kind,
+      expected: "refused",
+    },
     {
       story: "of itself for the first time",
-      kind: planNodeReport("b1", makeNode("b1"), undefined).kind,
+      kind: planNodeReport("b1", makeNode("b1"), undefined, {}, []).kind,
       expected: "create",
     },
     {
       story: "of itself, unchanged",
-      kind: planNodeReport("b1", makeNode("b1"), makeNode("b1")).kind,
+      kind: planNodeReport("b1", makeNode("b1"), makeNode("b1"), {}, []).kind,
       expected: "unchanged",
     },
   ])("$story: $kind", ({ kind, expected }) => {
@@ -130,16 +138,16 @@ describe("what a board may say", () => {
   it("gives a new node the labels it joined with, but none that draws pods to it, and an old node none", () => {
     const first = { zone: "attic", "node-role.kubernetes.io/voter": "" };
     const named = makeNode("b1", { metadata: { labels: { "kubernetes.io/hostname": "b1" } } });
-    expect(planNodeReport("b1", named, undefined, first)).toMatchObject({
+    expect(planNodeReport("b1", named, undefined, first, [])).toMatchObject({
       node: { metadata: { labels: { zone: "attic", "kubernetes.io/hostname": "b1" } } },
     });
-    expect(planNodeReport("b1", named, undefined, first)).not.toHaveProperty([
+    expect(planNodeReport("b1", named, undefined, first, [])).not.toHaveProperty([
       "node",
       "metadata",
       "labels",
       "node-role.kubernetes.io/voter",
     ]);
-    expect(planNodeReport("b1", named, named, first).kind).toBe("unchanged");
+    expect(planNodeReport("b1", named, named, first, []).kind).toBe("unchanged");
   });
 
   it("leaves a WireGuard key to the board that has it", () => {
@@ -161,6 +169,7 @@ describe("what a board may say", () => {
       "uid-p",
       { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
       pod,
+      [],
     );
     expect(decision).toMatchObject({
       status: {
@@ -177,7 +186,7 @@ describe("what a board may say", () => {
     const own = { cpu: "4", memory: "1Gi", pods: "110" };
     const current = makeNode("b1", { status: { capacity: { ...own, "example.com/camera": "2" }, allocatable: own } });
     const reported = makeNode("b1", { status: { capacity: { ...own, cpu: "8" }, allocatable: own } });
-    expect(planNodeReport("b1", reported, current)).toMatchObject({
+    expect(planNodeReport("b1", reported, current, {}, [])).toMatchObject({
       status: {
         capacity: { cpu: "8", "example.com/camera": "2" },
         allocatable: { cpu: "4", "example.com/camera": "2" },
@@ -201,7 +210,7 @@ describe("what a board may say", () => {
         annotations: { "bramble.io/wireguard-endpoint": "10.99.0.1:51820" },
       },
     });
-    expect(planNodeReport("b1", reported, current)).toMatchObject({
+    expect(planNodeReport("b1", reported, current, {}, [])).toMatchObject({
       kind: "update",
       metadata: {
         labels: { disk: "ssd", "kubernetes.io/arch": "arm64" },

@@ -39,8 +39,8 @@ export function planNodeReport(
   board: string,
   reported: unknown,
   current: Node | undefined,
-  firstLabels: Readonly<Record<string, string>> = {},
-  hooks: readonly SliceHooks[] = [],
+  firstLabels: Readonly<Record<string, string>> | undefined,
+  hooks: readonly SliceHooks[],
 ): NodeDecision {
   const parsed = nodeSchema.safeParse(reported);
   if (!parsed.success) return refused(`invalid node: ${parsed.error.message}`);
@@ -51,7 +51,7 @@ export function planNodeReport(
   const ownLabels = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => mayReport(label)));
   if (current === undefined) {
     const { name, annotations } = metadata;
-    const allowed = Object.entries(firstLabels).filter(([key]) => !isProtectedLabel(key));
+    const allowed = Object.entries(firstLabels ?? {}).filter(([key]) => !isProtectedLabel(key));
     const labels = { ...Object.fromEntries(allowed), ...ownLabels };
     const own = { name, ...(Object.keys(labels).length > 0 && { labels }), ...(annotations && { annotations }) };
     return { kind: "create", node: { apiVersion: "v1", kind: "Node", metadata: own, spec: {}, status } };
@@ -162,7 +162,7 @@ export function planPodStatusReport(
   uid: string,
   reported: unknown,
   current: Pod | undefined,
-  hooks: readonly SliceHooks[] = [],
+  hooks: readonly SliceHooks[],
 ): PodStatusDecision {
   if (current === undefined || boardUidOf(current) !== uid) return unchanged;
   if (current.spec.nodeName !== board) return refused(`pod "${current.metadata.name}" is not on this board`);
