@@ -12,12 +12,12 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { claimsOfPod, type PodClaim } from "../../../api/pod-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { assert } from "../../../lib/assert.ts";
+import { Lazy } from "../../../lib/lazy.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import type { HeldData, VolumeAccess } from "../contract/volume-access.ts";
 import { wasCreated } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
-import type { ClaimHolds } from "./claim-holds.ts";
 import type { CloneOrigins } from "./clone-volume.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { ownDirectory } from "./own-directory.ts";
@@ -42,8 +42,11 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   readonly #reclaimer: VolumeReclaimer;
   /** The volumes of each pod by its uid, until the pod is gone. */
   readonly #volumesOfPod = new Map<string, readonly string[]>();
+  readonly #holds = new Lazy(async () => {
+    const { ClaimHolds } = await import("./claim-holds.ts");
+    return new ClaimHolds({ ...this.#pods, clock: this.#board.clock, events: this.#board.reporter.events });
+  });
   #attached: BoardPods | undefined;
-  #holds: Promise<ClaimHolds> | undefined;
   #hasEngine = false;
   #hasSeenPods = false;
   #isStopping = false;
@@ -99,7 +102,8 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     const hasHook = ({ metadata }: Pod) => metadata.annotations?.[afterCopyAnnotation] !== undefined;
     const mayBeLeft = containers.some(({ isPaused }) => isPaused) || this.#pods.slice().pods.values().some(hasHook);
     if (!mayBeLeft || containers.length === 0) return;
-    this.#loadClaimHolds()
+    this.#holds
+      .get()
       .then((holds) => holds.recover(containers))
       .catch((err: unknown) => this.#board.log.error("cannot resume paused containers", { err }));
   }
@@ -135,22 +139,16 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
 
   async holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     if (!this.#hasEngine || this.#isStopping) throw new Error("the board's containers are not known at the moment");
-    return (await this.#loadClaimHolds()).hold(data, lastPass);
+    return (await this.#holds.get()).hold(data, lastPass);
   }
 
   async releasePods(): Promise<void> {
     this.#isStopping = true;
-    await (await this.#holds)?.end();
+    await (await this.#holds.started)?.end();
   }
 
   settled(): Promise<void> {
     return this.#reclaimer.settled();
-  }
-
-  #loadClaimHolds(): Promise<ClaimHolds> {
-    const context = { ...this.#pods, clock: this.#board.clock, events: this.#board.reporter.events };
-    this.#holds ??= import("./claim-holds.ts").then(({ ClaimHolds }) => new ClaimHolds(context));
-    return this.#holds;
   }
 
   #cloneOrigins({ metadata }: Pod): CloneOrigins {
