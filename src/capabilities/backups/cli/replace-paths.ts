@@ -7,9 +7,10 @@ import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { requireMovable, type VolumeFlags } from "../../volumes/contract/claim-operations.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { type BoardPath, isWithin, podsMounting } from "../contract/host-paths.ts";
+import { type BoardPath, podsMounting } from "../contract/host-paths.ts";
 import {
   type PathRestoreRequest,
   pathRestoreOrder,

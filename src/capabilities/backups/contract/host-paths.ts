@@ -1,10 +1,12 @@
 /** The paths of boards that applications write to: `hostPath`s, and volumes that were created by hand. */
+
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { containersOf, isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { Volume } from "../../../api/kinds/volume.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 
 export interface BoardPath {
   readonly board: string;
@@ -67,11 +69,6 @@ export function parsePathKey(key: string): BoardPath | undefined {
 export function normalizeAbsolutePath(path: string): string | undefined {
   const names = path.split("/").filter((name) => name !== "" && name !== ".");
   return path.startsWith("/") && !names.includes("..") ? `/${names.join("/")}` : undefined;
-}
-
-/** Whether `path` is `directory`, or lies below it. */
-export function isWithin(path: string, directory: string): boolean {
-  return path === directory || path.startsWith(directory === "/" ? directory : `${directory}/`);
 }
 
 /** The path of a `hostPath` that can hold data, if a container of the pod may write to it. */

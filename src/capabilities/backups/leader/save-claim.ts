@@ -1,11 +1,11 @@
 /** Makes a board save one group of claims and paths in one pause, or returns for each member why it was not saved. */
 
 import { copyingAnnotation } from "../../../api/volume-names.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { copyEmptyAnnotation, copySettingsOf } from "../../volumes/contract/copy-settings.ts";
 import type { SavedClaim } from "../contract/backup-catalogue.ts";
 import { BackupError, type GroupMember, type JobResult, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
-import { isWithin } from "../contract/host-paths.ts";
 import { readRestoreRequest } from "../contract/restoring.ts";
 import { claimDataId } from "./former-data.ts";
 import { byHandReason, restoringReason } from "./plan.ts";

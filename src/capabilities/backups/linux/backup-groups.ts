@@ -1,12 +1,14 @@
 /** This board's jobs for several claims and paths at once: saves them in one pause, and restores paths together. */
+
 import { mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isThere } from "../../../agent/volumes/is-there.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { HeldData, VolumeAccess } from "../../volumes/contract/volume-access.ts";
 import { BackupError, type GroupMember, type JobOf, type JobResult } from "../contract/backup-jobs.ts";
-import { isWithin, writableHostPath } from "../contract/host-paths.ts";
+import { writableHostPath } from "../contract/host-paths.ts";
 import { requireVolumeDirectory } from "./backup-volumes.ts";
 import { inspectPath, removeStagingDirectory, replacePath, stagingDirectory } from "./restic/board-paths.ts";
 import { fetchVolume } from "./restic/fetch-volume.ts";

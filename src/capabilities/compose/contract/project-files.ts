@@ -1,4 +1,5 @@
 /** The files of a project, as the command line, the dashboard and a ManifestSource each provide them. */
+import { isWithin } from "../../../lib/is-within.ts";
 
 /** Paths are absolute, with `/`, and without `.` and `..`. A method throws an `Error` for what it may not read. */
 export interface ProjectFiles {
@@ -44,12 +45,8 @@ export function baseName(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
-export function isWithin(folder: string, path: string): boolean {
-  return path === folder || folder === "/" || path.startsWith(`${folder}/`);
-}
-
 /** `data/db`, `../shared`, or `.` for the folder itself. */
 export function relativePath(folder: string, path: string): string {
-  if (isWithin(folder, path)) return path.slice(folder.length).replace(/^\//, "") || ".";
+  if (isWithin(path, folder)) return path.slice(folder.length).replace(/^\//, "") || ".";
   return `../${relativePath(parentFolder(folder), path)}`.replace(/\/\.$/, "");
 }

@@ -1,11 +1,13 @@
 /** Converts the Compose files of a source. It reads only the files that they name, and none outside the source. */
+
 import { posix } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
 import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
-import { isWithin, type ProjectFiles } from "../../compose/contract/project-files.ts";
+import type { ProjectFiles } from "../../compose/contract/project-files.ts";
 import { SourceError, type SourceProject } from "../leader/ports.ts";
 import {
   checkSizes,
@@ -36,7 +38,7 @@ export async function convertComposeProjects(
       .slice(0, 1),
   );
   const folders = usual.map(posix.dirname);
-  const isOfProject = (path: string) => folders.some((folder) => isWithin(folder, path));
+  const isOfProject = (path: string) => folders.some((folder) => isWithin(path, folder));
   const projects: SourceProject[] = [];
   // Outer Compose files come first, because they may include the others.
   for (const path of [
@@ -82,7 +84,7 @@ class LazyFiles {
       const missedEntries = new Set<string>();
       const missedContents = new Set<string>();
       const entry = (path: string) => {
-        if (!isWithin(root, path)) throw new Error(`it is outside ${this.#tree.name}`);
+        if (!isWithin(path, root)) throw new Error(`it is outside ${this.#tree.name}`);
         if (!this.#entries.has(path)) missedEntries.add(path);
         return this.#entries.get(path);
       };

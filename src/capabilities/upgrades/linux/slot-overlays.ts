@@ -1,7 +1,9 @@
 /** Keeps a system upgrade from hiding or deleting data in the slots' overlays (docs/design/system-slots.md). */
+
 import { lstat, mkdir, readdir, readFile, realpath, rename, rm } from "node:fs/promises";
 import { join, matchesGlob, resolve } from "node:path";
 import { ignoreMissingPath, messageOf } from "../../../lib/errors.ts";
+import { isWithin } from "../../../lib/is-within.ts";
 import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import { otherSlot, type SlotName } from "./system-state.ts";
@@ -117,10 +119,6 @@ export class SlotOverlays {
 
 function overlayDirectory(slot: SlotName): string {
   return `/data/slots/${slot}/changes`;
-}
-
-function isWithin(path: string, directory: string): boolean {
-  return `${path}/`.startsWith(`${directory}/`);
 }
 
 /** `/a/b` gives `/a` and `/a/b`. */

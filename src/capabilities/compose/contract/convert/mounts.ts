@@ -1,6 +1,7 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
+import { isWithin } from "../../../../lib/is-within.ts";
 import { composeClaimSpec, copyAnnotation, eachBoardFolder, fillAnnotation } from "../annotations.ts";
-import { baseName, isWithin, relativePath, resolvePath } from "../project-files.ts";
+import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
 import { byteQuantity, type Conversion, type Fields, kubernetesName } from "./conversion.ts";
@@ -219,15 +220,15 @@ function convertBindMount(mount: Mount, written: string): Fields {
   const { value, pod, conversion } = mount;
   const { folder, home } = conversion.project;
   const isOfProject =
-    value.need("source").isRelativePath || (folder !== "/" && isWithin(folder, source) && !systemPath.test(source));
+    value.need("source").isRelativePath || (folder !== "/" && isWithin(source, folder) && !systemPath.test(source));
   const isInPlace = conversion.options.isOnBoard === true && !pod.isGlobal;
   if (isInPlace || !isOfProject) return mountHostPath(mount, source);
-  const isOfHome = !isWithin(resolvePath(folder, ".."), source) && isWithin(home, source);
+  const isOfHome = !isWithin(source, resolvePath(folder, "..")) && isWithin(source, home);
   // If the whole project folder is mounted, everything below it must be in the same claim.
   const isWhole = conversion.project.services.some((service) =>
     service.all("volumes").some((other) => other.get("source")?.text() === folder && !other.get("read_only")?.flag()),
   );
-  if (isWhole && source !== folder && isWithin(folder, source))
+  if (isWhole && source !== folder && isWithin(source, folder))
     return mountProjectPath(mount, source, `./${relativePath(folder, source)}`);
   return mountProjectPath(
     mount,
@@ -333,7 +334,7 @@ function isWritableByAnyService(folder: string, { project }: Conversion): boolea
     service.all("volumes").some((mount) => {
       const source = mount.get("type")?.text() === "bind" ? resolvePath("/", mount.need("source").text()) : "/";
       return (
-        source !== "/" && !mount.get("read_only")?.flag() && (isWithin(source, folder) || isWithin(folder, source))
+        source !== "/" && !mount.get("read_only")?.flag() && (isWithin(folder, source) || isWithin(source, folder))
       );
     }),
   );

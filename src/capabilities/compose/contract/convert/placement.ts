@@ -2,10 +2,10 @@
 
 import { labelKey, labelValue } from "../../../../api/validation/names.ts";
 import { hashName } from "../../../../lib/hash-name.ts";
+import { isWithin } from "../../../../lib/is-within.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { hostnameLabel } from "../../../rollouts/contract/values/variant.ts";
 import { appNameLabel } from "../annotations.ts";
-import { isWithin } from "../project-files.ts";
 import type { Value } from "../value.ts";
 import { type Conversion, type Fields, omitIfEmpty } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
@@ -84,7 +84,7 @@ function groupPodsSharingBoard(pods: readonly DraftPod[]): DraftPod[][] {
       (one.meetsAtLocalhost && other.meetsAtLocalhost) ||
       one.dataPaths
         .keys()
-        .some((path) => other.dataPaths.keys().some((second) => isWithin(path, second) || isWithin(second, path))));
+        .some((path) => other.dataPaths.keys().some((second) => isWithin(second, path) || isWithin(path, second))));
   const left = new Set(pods);
   const groups: DraftPod[][] = [];
   for (const start of left) {
