@@ -1,7 +1,9 @@
 /** Commands in containers that nobody watches, such as probes and hooks. */
+
 import { addAbortSignal } from "node:stream";
 import type { Exec } from "dockerode";
 import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
+import { untilAborted } from "../../lib/until-aborted.ts";
 import { demultiplex } from "./demultiplex.ts";
 import { statusOf } from "./docker-errors.ts";
 import { endExec } from "./docker-session.ts";
@@ -26,10 +28,14 @@ export async function runInside(
   try {
     const options = { Cmd: [...command], AttachStdout: true, AttachStderr: true, abortSignal };
     exec = await starts.create(id, options);
-    const stream = await exec.start({ hijack: true, stdin: false, abortSignal });
+    // The start is never aborted: if its client disconnects, Podman runs the command but records no pid to kill.
+    const starting = exec.start({ hijack: true, stdin: false }).then((stream) => {
+      stream.on("error", () => {});
+      return addAbortSignal(abortSignal, stream);
+    });
     const parts: Uint8Array[] = [];
     let length = 0;
-    for await (const { bytes } of demultiplex(addAbortSignal(abortSignal, stream))) {
+    for await (const { bytes } of demultiplex(await untilAborted(starting, abortSignal))) {
       if (length < outputBytesMax) parts.push(bytes);
       length += bytes.length;
     }

@@ -172,6 +172,17 @@ describe("the engine", () => {
     expect(questionsAfterEnd).toHaveBeenCalledOnce();
   });
 
+  it("ends a command whose time runs out while the engine starts it", async () => {
+    const id = await runtime.create({ ...base, name: "starting", command: ["sleep", "600"] });
+    await runtime.start(id);
+    for (const timeoutMs of [5, 10, 15, 20, 30, 45, 70, 100]) {
+      await expect(runtime.exec(id, ["sleep", "60"], timeoutMs)).rejects.toThrow("timed out");
+      await runtime.exec(id, ["true"], 20_000);
+    }
+    const commands = async () => (await runtime.exec(id, ["sh", "-c", "cat /proc/[0-9]*/cmdline"], 20_000)).output;
+    await eventually("all have ended", async () => !(await commands()).includes("sleep\u000060\0"));
+  });
+
   it("ends a command that outlasts its time", async () => {
     const id = await runtime.create({ ...base, name: "slow", command: ["sleep", "600"] });
     await runtime.start(id);
