@@ -26,7 +26,7 @@ export async function installProgram(program: string, packages = program): Promi
   const failure = (await apt("update")) ?? (await apt(install));
   if (failure === undefined) return;
   throw new UsageError(
-    `The program ${program} is missing, and could not be installed (${failure}): connect the board to the internet, or install it with: apt-get install ${program}`,
+    `The program ${program} is missing, and could not be installed (${failure}): connect the board to the internet, or install it with: apt-get install ${packages}`,
   );
 }
 

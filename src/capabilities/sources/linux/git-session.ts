@@ -213,7 +213,7 @@ async function prepareGitDirectory(
   const chownToGitUser = (path: string) => gitUser && lchown(path, gitUser.uid, gitUser.gid);
   try {
     if (!isInstalled("git")) await installProgram("git", "git ca-certificates");
-    if (!isHttps(url) && !isInstalled("ssh")) await installProgram("openssh-client");
+    if (!isHttps(url) && !isInstalled("ssh")) await installProgram("ssh", "openssh-client");
     await mkdir(directory, { recursive: true, mode: 0o700 });
     await chmod(dirname(directory), 0o711);
     await chownToGitUser(directory);
