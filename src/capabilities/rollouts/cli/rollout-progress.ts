@@ -24,7 +24,6 @@ const workloadSchema = z.object({
       replicas: z.number().default(0),
       updatedReplicas: z.number().default(0),
       availableReplicas: z.number().default(0),
-      readyReplicas: z.number().default(0),
       conditions: z.array(z.looseObject({ reason: z.string().optional(), message: z.string().optional() })).default([]),
     })
     .prefault({}),
@@ -45,7 +44,7 @@ export function rolloutProgress(kind: string, name: string, object: PlainObject)
   // A StatefulSet leaves the pods below its partition as they are.
   const partition = Math.min(spec.updateStrategy?.rollingUpdate?.partition ?? 0, wanted);
   const updated = isDaemonSet ? status.updatedNumberScheduled : status.updatedReplicas;
-  const available = isDaemonSet ? status.numberAvailable : (status.availableReplicas ?? status.readyReplicas);
+  const available = isDaemonSet ? status.numberAvailable : status.availableReplicas;
   const stuck = status.conditions.find(({ reason }) => reason === "ProgressDeadlineExceeded");
   if (stuck !== undefined) {
     const advice = hasEarlierRevision(`${kind}s`, object.metadata)
