@@ -145,7 +145,7 @@ function formatImageTables(rows: readonly ImageRow[]): string {
             oneLine(loaded.architectures.join(",")),
             boards(loaded.keptOn),
             boards(row.inEngines),
-            loaded.copies,
+            oneLine(loaded.copies, 300),
           ],
         ]
       : [],
