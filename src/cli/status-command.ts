@@ -75,7 +75,7 @@ async function readStatus(
 const problemsMax = 20;
 
 function overviewText(overview: Overview, extensions: readonly CliExtension[]): string {
-  const { applications, attention, upgrade } = overview;
+  const { applications, attention } = overview;
   const sections = extensions.flatMap(({ statusSection }) => statusSection?.(overview) ?? []);
   const rows = applications.map(({ namespace, resource, name, verdict, ready, desired, addresses: [address = ""] }) => [
     ...[namespace, `${resource.replace(/s$/, "")}/${name}`, resource.endsWith("jobs") ? "-" : `${ready}/${desired}`],
@@ -86,11 +86,7 @@ function overviewText(overview: Overview, extensions: readonly CliExtension[]): 
     .slice(0, problemsMax)
     .map(({ severity, title, advice }) => `${severity}: ${oneLine(title)}\n    ${oneLine(advice)}\n`);
   const more = attention.length > problemsMax ? `and ${attention.length - problemsMax} more\n` : "";
-  const isShown = upgrade !== undefined && upgrade.done < upgrade.total;
   return [
-    isShown
-      ? `\nUpgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
-      : "",
     rows.length === 0 ? "" : `\n${textTable([["NAMESPACE", "APPLICATION", "READY", "VERDICT", "ADDRESS"], ...rows])}`,
     ...sections.map((section) => `\n${section}`),
     problems.length === 0 ? "" : `\n${problems.join("")}${more}`,

@@ -1,4 +1,5 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
+import { oneLine } from "../../../lib/one-line.ts";
 import { boardOnly } from "../../../platform/host/board-only.ts";
 import { addRebootCommand } from "../cli/reboot-command.ts";
 import { addReleaseCommands } from "../cli/release-commands.ts";
@@ -27,6 +28,10 @@ export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActio
         },
         beforeCompletion: (program) => addReleaseCommands(program, actions, io),
       },
+      statusSection: ({ upgrade }) =>
+        upgrade !== undefined && upgrade.done < upgrade.total
+          ? `Upgrade to ${oneLine(upgrade.version)}: ${upgrade.phase}, ${upgrade.done} of ${upgrade.total} boards done\n`
+          : undefined,
     }),
   };
 }
