@@ -12,8 +12,5 @@ export const copyingAnnotation = "bramble.io/copying";
 /** On PersistentVolumes that are reclaimed after their claim: the boards that may have data of it, `b1,b2`. */
 export const usedOnAnnotation = "bramble.io/used-on";
 
-/** The condition of a claim whose board no longer has the volume's directory. */
-export const dataMissingCondition = "bramble.io/DataMissing";
-
 /** The finalizer of a volume that Bramble created. It stays until the board has released the directory. */
 export const localVolumeFinalizer = "bramble.io/local-volume";

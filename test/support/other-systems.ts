@@ -39,7 +39,11 @@ const podman = (system: string, ...docker: readonly string[]): AdapterFiles => (
 });
 const usual = [
   stable,
-  podman(ownSystem, "src/platform/docker/docker-runtime.docker.test.ts", "src/agent/image-volumes.docker.test.ts"),
+  podman(
+    ownSystem,
+    "src/platform/docker/docker-runtime.docker.test.ts",
+    "src/capabilities/compose/linux/image-volumes.docker.test.ts",
+  ),
 ];
 const long = [stable, testing, ...[ownSystem, otherSystem].map((system) => podman(system, "src/**/*.docker.test.ts"))];
 

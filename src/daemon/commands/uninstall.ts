@@ -10,7 +10,7 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removePodmanService } from "../../platform/podman/podman-service.ts";
-import { serviceDirectories } from "../lists/removals.ts";
+import { blockedUnits, serviceDirectories } from "../lists/removals.ts";
 import { removeData } from "./remove-data.ts";
 import { resetBoard } from "./reset.ts";
 
@@ -25,9 +25,6 @@ const placed = {
   podsEnabled: "etc/systemd/system/docker.service.wants/bramble-pods.service",
   configuration: "etc/bramble",
 } as const;
-
-/** Services of other packages that do not start on a board of bramble, as it runs these programs itself. */
-const keptOff = ["unbound", "unbound-resolvconf", "haproxy"];
 
 /** Every data directory that was ever used contains one of these names. */
 const ownNames = ["identity.json", "pki", "raft", "state", "slice", "pods", "alone", "native", "clock.json"];
@@ -73,7 +70,7 @@ export async function uninstallBramble(
     await rm(directory, { recursive: true, force: true });
   // It stays if other units are in it.
   await rmdir(dirname(path("podsEnabled"))).catch(() => {});
-  for (const unit of keptOff) await letStartAgain(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);
+  for (const unit of blockedUnits) await letStartAgain(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);
   if (existsSync(join(root, "run/systemd/system"))) await run(["systemctl", "daemon-reload"]);
   // Another's files may be in it, and then it stays.
   if (purge) await rmdir(dataDir).catch(() => {});

@@ -16,3 +16,6 @@ export const serverRemovals: readonly (() => Promise<void>)[] = [
 
 /** Directories of the service, outside its data directory. */
 export const serviceDirectories: readonly string[] = [programDirectory];
+
+/** Services of other packages that a drop-in keeps from starting, because Bramble runs these programs itself. */
+export const blockedUnits: readonly string[] = ["unbound", "unbound-resolvconf", "haproxy"];

@@ -1,15 +1,20 @@
 /** Orders a board to give a volume a trashed, stray or empty directory, and waits until that is done. */
+
 import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
-import { dataMissingCondition } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { annotate, askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../contract/copy-report.ts";
-import { beginWithAnnotation, emptyStartPrefix, startedEmptyAnnotation } from "../contract/volume-names.ts";
+import {
+  beginWithAnnotation,
+  dataMissingCondition,
+  emptyStartPrefix,
+  startedEmptyAnnotation,
+} from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
 import { splitGroupWarning } from "./claim-siblings.ts";
 import { assignVolume, readClaim, readVolumeAndBoard } from "./copy-volume.ts";

@@ -61,3 +61,6 @@ export const discardAnnotation = "bramble.io/discard";
 
 /** On Nodes, by users: comma-separated volumes directories on other disks. A reflashed board has no record of them. */
 export const volumeDisksAnnotation = "bramble.io/volume-disks";
+
+/** The condition of a claim whose board no longer has the volume's directory. */
+export const dataMissingCondition = "bramble.io/DataMissing";

@@ -1,4 +1,5 @@
 /** Records on each provisioned volume that its directory has existed, and reports a missing one on the claim. */
+
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import {
@@ -10,7 +11,7 @@ import { storageClassResource } from "../../../../api/kinds/storage/storage-clas
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
-import { boardLabel, dataMissingCondition } from "../../../../api/volume-names.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
 import { defineController, watch } from "../../../../client/define-controller.ts";
@@ -18,7 +19,7 @@ import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { byClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
-import { volumeReportAnnotation } from "../../contract/volume-names.ts";
+import { dataMissingCondition, volumeReportAnnotation } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
 import { missingDataMessage, planAnnotations, type VolumeFacts } from "./plan.ts";
 

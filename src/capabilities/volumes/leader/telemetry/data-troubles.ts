@@ -1,12 +1,13 @@
 /** Claims whose data is missing, and directories with data that no volume names. Pure. */
+
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
-import { dataMissingCondition } from "../../../../api/volume-names.ts";
 import type { Trouble } from "../../../../telemetry/attention/trouble.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
 import { findStrayDirectories } from "../../contract/stray-directories.ts";
+import { dataMissingCondition } from "../../contract/volume-names.ts";
 import { directoryTitle, volumeReportOf } from "../../contract/volume-report.ts";
 
 export function findMissingDataProblem({ metadata, status }: PersistentVolumeClaim): Trouble | undefined {
