@@ -55,7 +55,7 @@ async function measure(services: number, changes: number) {
   };
 
   for (let at = 0; at < services; at += 1) {
-    put(serviceForBoards(makeService(`s${at}`)));
+    put(serviceForBoards(makeService(`s${at}`), []));
     put(endpointSliceForBoards(makeSlice(at, 0)));
   }
   for (let board = 0; board < boardCount; board += 1) sender.begin(`b${board}`, holder.stateForHello());
