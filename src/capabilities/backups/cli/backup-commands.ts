@@ -38,7 +38,7 @@ export function addBackupCommands(
     return Object.assign(session, { claims: claimsOf(session) });
   };
   const backup = program.command("backup").description("make, list and restore the backups of a BackupSchedule");
-  administratorOptions(backup.command("now").description("make a backup, and wait for its end"))
+  administratorOptions(backup.command("now").description("make a backup, and wait until it is finished"))
     .addOption(scheduleOption())
     .action(async (flags: ScheduleFlags) => backUpNow(await open(flags), flags.schedule));
   const list = administratorOptions(backup.command("list").description("show the backups in a repository"))
@@ -59,23 +59,25 @@ export function addBackupCommands(
     });
 
   administratorOptions(
-    backup.command("release").description("give up a backup that stays because a claim or path has begun anew"),
+    backup.command("release").description("stop keeping a backup of the earlier data of a claim or path"),
   )
     .argument("<backup>")
     .addOption(scheduleOption())
     .action(async (id: string, flags: ScheduleFlags) => releaseBackup(await open(flags), id, flags.schedule));
 
-  const restore = backup.command("restore").description("bring back a claim, a path, a namespace or the whole fleet");
+  const restore = backup.command("restore").description("restore a claim, a path, a namespace or the whole fleet");
   addRestoreOptions(
-    namespacedCommand(restore.command("claim").description("bring back a claim's data; its present data is put aside")),
+    namespacedCommand(
+      restore.command("claim").description("restore a claim's data; its current data is kept separately"),
+    ),
   )
     .argument("<claim>")
-    .option("--to <board>", "the board that gets the data, if the claim's own is lost, or it has none")
+    .option("--to <board>", "the board that gets the data, if the claim has no board, or a lost one")
     .addOption(onlyOption())
     .action(async (claim: string, flags: PlaceFlags & ClaimFlags) => restoreClaim(await open(flags), claim, flags));
   addRestoreOptions(
     administratorOptions(
-      restore.command("path").description("bring back a path of a board; its present data is put aside"),
+      restore.command("path").description("restore a path of a board; its current data is kept separately"),
     ),
   )
     .argument("<path>")
@@ -89,11 +91,11 @@ export function addBackupCommands(
     administratorOptions(
       restore
         .command("namespace")
-        .description("create a namespace's missing objects, and bring back the data of its claims"),
+        .description("create a namespace's missing objects, and restore the data of its claims"),
     ),
   )
     .argument("<namespace>")
-    .option("--to <board>", "the board that gets the claims whose own is lost")
+    .option("--to <board>", "the board that gets the claims of lost boards")
     .action(async (namespace: string, flags: PlaceFlags & ClaimFlags) =>
       restoreNamespace(await open({ ...flags, namespace }), flags),
     );
@@ -112,7 +114,7 @@ export function addBackupCommands(
       [],
     )
     .option("--cordon", "place no pod on this board until it is uncordoned, so that others can join first", false)
-    .option("--fleet <name>", "a new name, for a copy that runs beside the original fleet", nameValue("--fleet"))
+    .option("--fleet <name>", "a new name, to run beside the original fleet", nameValue("--fleet"))
     .action(async (flags: FleetFlags) => {
       const options = { ...flags, ...boardOf(flags), keptBoards: flags.keepBoard };
       const restored = await io.interruptible((signal) =>
@@ -123,7 +125,7 @@ export function addBackupCommands(
 }
 
 const scheduleOption = () => new Option("--schedule <name>", "the BackupSchedule, if there are several");
-const onlyOption = () => new Option("--only", "leave the claims and paths that pods use together with it as they are");
+const onlyOption = () => new Option("--only", "do not restore other claims and paths of the same pods");
 const backupOption = () => new Option("--backup <id>", "as `bramble backup list` shows it; by default the newest");
 const repositoryOption = (description: string) =>
   new Option("--repository <address>", description).argParser(parseRepositoryFlag);

@@ -47,7 +47,7 @@ export function describeRestoredFleet(
     copied.length > 0 &&
       `These claims have a copy on a board that is kept, for \`bramble volume promote\`: ${copied.join(", ")}.\n`,
     byHand.length > 0 &&
-      `Volumes that were created by hand get no data by themselves. Put it back first: ${byHand.join(", ")}.\n`,
+      `Volumes that were created by hand are not restored automatically. Restore their data first: ${byHand.join(", ")}.\n`,
     paths.length > 0 &&
       `These paths of lost boards stay empty until you run \`bramble backup restore path PATH --board BOARD\`: ${paths.join(", ")}.\n`,
     isCordoned && `When the other boards have joined, run \`bramble uncordon ${node}\`.\n`,

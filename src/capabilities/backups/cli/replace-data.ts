@@ -116,7 +116,7 @@ export async function replaceData(
     if (failures.length === 0) return;
     if (mayBeMixed)
       session.io.err(
-        `Warning: the pods wait until all of their data is back, and the leader goes on trying. To start them all the same, remove the annotation ${copyingAnnotation} from their claims\n`,
+        `Warning: the pods wait until all of their data is back, and the leader keeps trying. To start them without the data, remove the annotation ${copyingAnnotation} from their claims\n`,
       );
     throw failures[0];
   }
@@ -196,7 +196,7 @@ async function waitUntilRestored(
     if (restored !== undefined) return `The claim ${name} is restored: ${restored}.\n`;
     if (failure !== undefined) throw new UsageError(`the claim ${name} is not restored: ${failure}`);
     if (metadata.annotations?.[copyingAnnotation] === undefined)
-      throw new UsageError(`the restore of ${name} was called off: run this again`);
+      throw new UsageError(`the restore of ${name} was cancelled: run this again`);
     const waitsForPod = spec.volumeName === undefined && isLate();
     return waitsForPod && `The claim ${name} gets its data on the board of its first pod, which waits for it.\n`;
   });

@@ -37,7 +37,7 @@ export async function preparePathRestore(
   await requireReady(session, to);
   if (pathRestoreOrder.read(await read(session, backupScheduleResource, schedule)).value !== undefined)
     throw new UsageError(
-      `other paths are being restored: wait for that, or call it off with \`bramble annotate backupschedule ${schedule} ${restorePathsAnnotation}-\``,
+      `other paths are being restored: wait for that restore, or cancel it with \`bramble annotate backupschedule ${schedule} ${restorePathsAnnotation}-\``,
     );
   const pods = await list(session, podResource, { fieldSelector: `spec.nodeName=${to}` });
   const volumes = await list(session, persistentVolumeResource);
@@ -65,7 +65,7 @@ async function replacePaths(
     const last = pathRestoreReport.read(schedule).value;
     if (last?.id === request.id) return last;
     if (pathRestoreOrder.read(schedule).value?.id !== request.id)
-      throw new UsageError(`the restore of ${what} was called off: run this again`);
+      throw new UsageError(`the restore of ${what} was cancelled: run this again`);
     if (signal.aborted) await setRestoreRequest(null);
     signal.throwIfAborted();
     return undefined;

@@ -64,7 +64,7 @@ export async function restorePath(
 ): Promise<void> {
   const path = normalizeAbsolutePath(text);
   if (path === undefined)
-    throw new UsageError(`${text} is no absolute path: name it as \`bramble volume status\` shows it`);
+    throw new UsageError(`${text} is not an absolute path: write it as \`bramble volume status\` shows it`);
   await restoreGroup(session, pathKey({ board: flags.board, path }), [], flags);
 }
 
@@ -96,7 +96,7 @@ async function restoreGroup(
   const [former] = statusEntriesByKey(schedule.status).get(key)?.formerBackups ?? [];
   if (former !== undefined && flags.backup === undefined && former !== backup.id)
     io.err(
-      `Warning: ${key} has begun anew. To get the data from before that, run this again with --backup ${former}\n`,
+      `Warning: ${key} started again without its earlier data. To get that data, run this again with --backup ${former}\n`,
     );
   await restoreClaimsAndPaths(session, [key, ...others], { ...request, backup: backup.id }, flags);
 }
@@ -187,9 +187,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   }
   for (const claim of created) await waitForClaimData(session, claim, flags);
   if (!isComplete)
-    throw new UsageError(
-      `some objects of ${namespace} are not restored: mend what is named above, then run this again`,
-    );
+    throw new UsageError(`some objects of ${namespace} are not restored: fix the errors above, then run this again`);
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
 }
 

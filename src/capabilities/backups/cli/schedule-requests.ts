@@ -90,10 +90,10 @@ export async function releaseBackup(
   const pinned = Array.from(statusEntriesByKey(status).values()).flatMap(({ formerBackups = [] }) => formerBackups);
   if (!pinned.includes(id))
     throw new UsageError(
-      `the backup ${id} does not stay for the sake of former data: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,
+      `the backup ${id} is not one of the backups that are kept for the earlier data of a claim or path: see formerBackups in \`bramble get backupschedule ${metadata.name} -o yaml\``,
     );
   const earlier = metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
   const annotations = { [releasedBackupsAnnotation]: [...earlier, id].slice(-releasedMax).join() };
   await patch(session, backupScheduleResource, metadata, { metadata: { annotations } });
-  session.io.out(`The backup ${id} goes with the next run, unless spec.keep keeps it.\n`);
+  session.io.out(`The backup ${id} will be deleted by the next run, unless spec.keep keeps it.\n`);
 }

@@ -23,7 +23,7 @@ export function readCredentials(
   for (const key of credentialKeys) {
     const text = decodeCredential(bytesOf(key) ?? new Uint8Array());
     if (text === undefined || text.includes("\0"))
-      throw new BackupError("CredentialsMissing", `${nameOf(key)} holds no text: save it as UTF-8`);
+      throw new BackupError("CredentialsMissing", `${nameOf(key)} is not valid text: save it as UTF-8`);
     if (text !== "") credentials[key] = text;
     else if (neededCredentials(address).includes(key))
       throw new BackupError("CredentialsMissing", `${nameOf(key)} is missing or empty: add it`);

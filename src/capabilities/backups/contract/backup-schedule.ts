@@ -57,7 +57,7 @@ const specSchema = define(
       { last: int32Value.default(7), daily: int32, weekly: int32, monthly: int32 },
       {
         last: "The newest backups.",
-        daily: "The last backup of so many days that have one.",
+        daily: "The number of days for which the last backup of the day is kept. Days without a backup do not count.",
         weekly: "The same for weeks.",
         monthly: "The same for months.",
       },
@@ -75,7 +75,7 @@ const specSchema = define(
   {
     repository:
       "A restic repository: `/mnt/usb/backups`, `sftp:user@nas:/backups` or `s3:https://server/bucket`. It is created if there is none.",
-    board: "The board with the disk. For a server: the board that saves the state and tends the repository.",
+    board: "The board with the disk. For a server: the board that saves the state and maintains the repository.",
     allowSystemDisk: "Allows a path on the disk that has the board's system or its volumes.",
     secretName: `A Secret in ${destinationNamespace} with the key \`password\`. SFTP also needs \`ssh-privatekey\` and \`known_hosts\`; S3 needs \`access-key-id\` and \`secret-access-key\`, and may have \`region\` and \`ca.crt\`.`,
     schedule: "Minute, hour, day, month and weekday, as for a CronJob.",
@@ -96,7 +96,7 @@ const sourceDescriptions = {
   time: "Its newest backup has everything that was written before this time.",
   pausedMs: "How long its pods were paused for that backup.",
   reason: "Why the last run did not save it.",
-  formerBackups: "Backups that stay because they have the data from before it began anew.",
+  formerBackups: "Backups that are kept because the claim or path later started again without their data.",
 };
 export type BackedUpSource = z.infer<z.ZodObject<typeof sourceFields>>;
 
@@ -141,10 +141,10 @@ const backupScheduleSchema = define(
       {
         request: `The last value of the annotation \`${backupNowAnnotation}\` that was acted on.`,
         repository: "The place at which a repository was found. No new one is created there.",
-        board: "The board that tends the repository.",
+        board: "The board that maintains the repository.",
         running: "The current step of a run.",
         lastBackup: "The ID of the newest backup.",
-        lastBackupTime: "When the last run over all claims began that ended with a backup.",
+        lastBackupTime: "The start time of the last run that covered all claims and produced a backup.",
         staleTime: "From this time on, that backup is too old.",
         conditions: "`BackedUp` and `Readable`.",
       },
@@ -172,7 +172,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
   ...brambleGroup,
   kind: "BackupSchedule",
   plural: "backupschedules",
-  usedBy: "the leader has the boards save the state and the claims",
+  usedBy: "the leader tells the boards to save the state and the claims",
   namespaced: false,
   schema: backupScheduleSchema,
   columns: [
@@ -180,7 +180,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
     { name: "Schedule", description: "When backups are made.", cell: ({ spec }) => spec.schedule },
     {
       name: "Repository",
-      description: "Where they go.",
+      description: "Where the backups are stored.",
       wide: true,
       cell: ({ spec }) => formatRepositoryLocation(spec),
     },
@@ -191,7 +191,7 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
     },
     {
       name: "State",
-      description: "In one word.",
+      description: "The state, in one word.",
       cell: (each) =>
         each.status.running === undefined ? (mostImportantCondition(each)?.reason ?? "Pending") : "Running",
     },
@@ -245,5 +245,5 @@ function checkHostPathEntry(entry: string): string | undefined {
 function checkCronSchedule(text: string): string | undefined {
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string") return schedule;
-  return nextTime(schedule, () => 0, 0) === undefined ? "names a day that never comes" : undefined;
+  return nextTime(schedule, () => 0, 0) === undefined ? "names a date that does not exist" : undefined;
 }

@@ -33,7 +33,7 @@ export function describeSuspectTimes(own: readonly Backup[], nowMs: number): str
   const remedy = "check the time with `date` on the voters";
   const leap = findRecentClockJump(own, nowMs);
   if (leap !== undefined)
-    return `by the leader's clock, the backup ${leap.id} came more than ${clockJumpMs / dayMs} days after the one before, so no earlier one makes room until ${formatTime(leap.timeMs + gracePeriodMs)}: ${remedy}`;
+    return `by the leader's clock, the backup ${leap.id} came more than ${clockJumpMs / dayMs} days after the one before, so no earlier backup is deleted until ${formatTime(leap.timeMs + gracePeriodMs)}: ${remedy}`;
   const future = own.find(({ timeMs }) => timeMs > nowMs);
   return (
     future &&

@@ -46,7 +46,10 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
   const { spec } = schedule;
   const node = await client.find(nodeResource, { name: to }, signal);
   if (node !== undefined && isTooOldForGroupBackups(node))
-    throw new BackupError("BoardTooOld", `board ${to} has a release that restores no paths: run \`bramble upgrade\``);
+    throw new BackupError(
+      "BoardTooOld",
+      `board ${to} has a release that cannot restore paths: run \`bramble upgrade\``,
+    );
   using session = await RepositorySession.open(client, ports, schedule, signal);
   const list = await session.list(listMsMax);
   const backup = parseBackups(list.snapshots).find(({ id }) => id === order.backup);
@@ -61,7 +64,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
     const saved = backup && findSavedClaim(backup, pathKey({ board, path }));
     if (saved === undefined) throw backupMissingError(pathKey({ board, path }));
     if (to === spec.board && isWithin(spec.repository, path))
-      throw new BackupError("HasRepository", `the repository lies in ${path}: move it first`);
+      throw new BackupError("HasRepository", `the repository is inside ${path}: move it first`);
     // A pod that mounts a parent could swap in a symbolic link during the restore, and so redirect the data.
     const [above] = findPodsMounting((mounted) => mounted !== path && isWithin(path, mounted));
     if (above !== undefined)

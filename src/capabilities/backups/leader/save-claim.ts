@@ -99,7 +99,7 @@ function claimJobFields(source: ClaimSource) {
   if (readRestoreRequest(claim) !== undefined)
     return new BackupError(restoringReason, "it waits for its data from a backup");
   if (copying !== undefined)
-    return new BackupError("ClaimBusy", `it is being copied (${copying}): wait for the end of that`);
+    return new BackupError("ClaimBusy", `it is being copied (${copying}): wait until that has finished`);
   if (volume === undefined)
     return new BackupError(
       "VolumeMissing",
@@ -116,9 +116,12 @@ function claimJobFields(source: ClaimSource) {
 
 function pathJobFields({ board, path, root, claim }: PathSource, { spec, isOlderBoard }: GroupSave) {
   if (isOlderBoard)
-    return new BackupError("BoardTooOld", `board ${board} has a release that saves no paths: run \`bramble upgrade\``);
+    return new BackupError(
+      "BoardTooOld",
+      `board ${board} has a release that saves no paths: to back up hostPaths, run \`bramble upgrade\``,
+    );
   if (board === spec.board && isWithin(spec.repository, path))
-    return new BackupError("HasRepository", "the repository lies in it: move that, or narrow spec.hostPaths");
+    return new BackupError("HasRepository", "it contains the repository: move that, or narrow spec.hostPaths");
   return { type: "path" as const, path, root, claim };
 }
 

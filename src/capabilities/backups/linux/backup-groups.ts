@@ -62,7 +62,7 @@ export function restorePaths(
       if (found.type === "mountPoint" && chosen.isUsed)
         throw new BackupError(
           "PathInUse",
-          `${chosen.path} is a mount point, which cannot be exchanged under running pods: stop the workloads that use it, then run this again`,
+          `${chosen.path} is a mount point, which cannot be replaced while pods use it: stop the workloads that use it, then run this again`,
         );
       const place = stagingDirectory(found);
       // The path may belong on a disk that is not mounted.
@@ -95,7 +95,7 @@ async function findMemberDirectory(
 ): Promise<{ directory: string; origin?: string | undefined }> {
   if (member.type === "claim") return { directory: await requireVolumeDirectory(member, volumes) };
   const { real, type, origin } = await inspectPath(member);
-  if (type === "missing") throw new BackupError("PathMissing", "it does not exist");
+  if (type === "missing") throw new BackupError("PathMissing", "the path does not exist");
   return { directory: real, origin };
 }
 

@@ -59,7 +59,7 @@ export async function restoreFleetFromBackup(
         (name) => name === node || !objects.nodes.some(({ metadata }) => metadata.name === name),
       );
       if (stranger !== undefined)
-        throw new UsageError(`--keep-board ${stranger} is no other board of the backup: correct the name`);
+        throw new UsageError(`--keep-board ${stranger} is not one of the other boards in the backup: correct the name`);
       changes = planLostBoards(objects, {
         backup,
         backups,

@@ -11,7 +11,7 @@ import { readInput } from "./read-input.ts";
 export function addConvertCommand(program: Command, actions: CliActions, io: CliContext): void {
   const command = program
     .command("convert")
-    .description("print the manifests that apply makes of a Compose file")
+    .description("print the manifests that apply creates from a Compose file")
     .argument("[files...]", "as with -f")
     .option(
       "-f, --filename <files...>",

@@ -50,7 +50,7 @@ export async function refuseDataLoss(
     if (isAsked && (await wouldReplacePods(session, workload, flags.fieldManager)))
       throw new ComposeError(
         at,
-        `${workload.service} would be restarted, but ${unkept.message}. To give it up, use --force-conflicts`,
+        `${workload.service} would be restarted, but ${unkept.message}. To discard that data, use --force-conflicts`,
       );
     session.io.err(`Warning: ${workload.service}: ${unkept.message}\n`);
   }

@@ -58,7 +58,7 @@ export function unmountedVolumePaths(
 }
 
 const needsClaims =
-  "the leader replaces this pod by one with claims; if it does not, delete the pod. The image's VOLUMEs are ";
+  "the leader replaces this pod with one that has claims; if it does not, delete the pod. The image's VOLUMEs are ";
 const pathsSchema = z.array(z.string().startsWith("/").max(1_024)).max(imageVolumesMax);
 
 export function needsClaimsMessage(paths: readonly string[]): string {

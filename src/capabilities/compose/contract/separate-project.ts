@@ -47,7 +47,7 @@ export interface Finding {
 }
 
 export interface Separated {
-  /** What to apply for each of the project's objects. A claim of another project is left out. */
+  /** The object to apply for each of the project's objects. A claim of another project is left out. */
   readonly objects: ReadonlyMap<PlainObject, PlainObject>;
   /** The names of claims that differ from the converter's. */
   readonly renamed: ReadonlyMap<string, string>;

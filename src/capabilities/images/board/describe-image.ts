@@ -21,7 +21,7 @@ export async function describeImage(repository: Repository, version: string, sig
 async function readArchitectures(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
   const read = async (blob: Blob) => {
     const bytes = await collect(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
-    if (describeBlob(bytes).digest !== blob.digest) throw new Error("a wrong digest");
+    if (describeBlob(bytes).digest !== blob.digest) throw new Error("the content does not match its digest");
     return bytes;
   };
   const document = parseManifest(await read({ ...root, isManifest: true }));

@@ -56,7 +56,7 @@ function parse<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {
   try {
     return schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch (cause) {
-    throw new FetchError("unsupported", `the image's ${what} has an unknown form`, { cause });
+    throw new FetchError("unsupported", `the image's ${what} has an unknown format`, { cause });
   }
 }
 

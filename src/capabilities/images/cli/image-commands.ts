@@ -28,11 +28,11 @@ import type { ImageActions } from "./image-actions.ts";
 import { type LoadFlags, loadImage } from "./load-images.ts";
 
 export function addImageCommands(program: Command, actions: CliActions & ImageActions, io: CliContext): void {
-  const image = program.command("image").description("give your own images to the fleet, without a registry");
+  const image = program.command("image").description("load your own images into the fleet, without a registry");
   const command = (name: string, description: string) =>
     administratorOptions(image.command(name).description(description));
   const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
-  command("load", "send images to the fleet; only what it lacks is sent")
+  command("load", "send images to the fleet; only missing layers are sent")
     .argument(
       "<source...>",
       "an archive of Docker, Podman or OCI, - for standard input, or an image of this machine's engine",
@@ -40,7 +40,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     .option("--name <name>", "the name for pods, instead of the one in the archive")
     .option(
       "--copies <number>",
-      `on how many boards it is kept; ${defaultCopies} at first, and later as before`,
+      `how many boards store the image; by default ${defaultCopies} for a new image, otherwise unchanged`,
       parseCopies,
     )
     .option(
@@ -65,7 +65,7 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
       const rows = imageRows((await client.list(loadedImageResource)).items, (await client.list(nodeResource)).items);
       io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : formatImageTables(rows));
     });
-  command("remove", "forget loaded images; pods that run them go on")
+  command("remove", "remove loaded images from the fleet; pods that use them keep running")
     .alias("rm")
     .argument("<image...>")
     .action(async (names: string[], flags: AdministratorFiles) => {

@@ -84,7 +84,7 @@ export async function loadImage(
   }
   const tooOld = nodes.filter(lacksLoadedImageSupport).map(({ metadata }) => metadata.name);
   if (tooOld.length > 0)
-    onWarning(`boards of a release before 0.5.0 ask a registry for it: upgrade ${tooOld.join(", ")}`);
+    onWarning(`boards of a release before 0.5.0 try to pull it from a registry: upgrade ${tooOld.join(", ")}`);
   await reportStoringBoards(client, written, io);
   if (before !== undefined && before.spec.digest !== build.digest && flags.restartsPods !== true)
     io.out("Running pods keep the build that they have: restart their workloads with `bramble rollout restart`.\n");
@@ -100,7 +100,7 @@ async function reportStoringBoards(client: ApiClient, written: LoadedImage, io: 
     if (isCurrent && copied?.status === "True") io.out(`It is kept on ${boardsWithLatestBuild(image).join(", ")}.\n`);
     else if ((isCurrent && copied?.reason !== "Copying") || isLate())
       io.err(
-        `Warning: too few copies so far (${oneLine(copied?.message ?? "the leader has not chosen boards", 300)}): see \`bramble image list\`\n`,
+        `Warning: too few boards store the image so far (${oneLine(copied?.message ?? "the leader has not chosen boards", 300)}): see \`bramble image list\`\n`,
       );
     else return false;
     return true;

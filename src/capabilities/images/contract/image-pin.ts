@@ -14,7 +14,7 @@ const prefix = definitionPrefix.bramble;
 
 const imagePinSchema = define(
   `${prefix}.ImagePin`,
-  "The build that a tag stands for, so that all boards run the same one. The fleet makes and deletes these.",
+  "The build that a tag stands for, so that all boards run the same one. The fleet creates and deletes these objects.",
   {
     ...typeMeta("bramble.io/v1", "ImagePin"),
     metadata: objectMetaSchema,
@@ -32,9 +32,9 @@ const imagePinSchema = define(
       {
         image: "The full name, such as `docker.io/library/nginx:1`.",
         origin: "`pulled` from a registry, or `loaded` into the fleet.",
-        digest: "Of the image's manifest, or of the index of its manifests.",
-        size: "Of that document, in bytes.",
-        architectures: "Those for which there is a build; absent if they are unknown.",
+        digest: "The digest of the image's manifest, or of the index of its manifests.",
+        size: "The size of that manifest or index, in bytes.",
+        architectures: "The architectures for which there is a build; absent if they are unknown.",
         podUID: "The first pod that needed the image; absent while boards only fetch it ahead of a rollout.",
       },
     ),
@@ -57,7 +57,7 @@ export const imagePinResource: Resource<ImagePin> = defineResource<ImagePin>({
     { name: "Origin", description: "Pulled or loaded.", cell: ({ spec }) => spec.origin },
     {
       name: "Architectures",
-      description: "Those for which there is a build.",
+      description: "The architectures for which there is a build.",
       cell: ({ spec }) => spec.architectures?.join(",") ?? "<unknown>",
     },
     ageColumn,

@@ -34,7 +34,7 @@ export const imageLayerSchema = define(
   `${prefix}.ImageLayer`,
   "A layer, as the boards store it.",
   { diffID: digestSchema, digest: digestSchema, size: int64Value },
-  { diffID: "The digest of the layer when it is unpacked.", size: "In bytes, compressed." },
+  { diffID: "The digest of the layer when it is unpacked.", size: "The compressed size, in bytes." },
 );
 
 const platformSchema = define(`${prefix}.ImagePlatform`, "The image for one architecture.", {
@@ -45,9 +45,9 @@ export type ImagePlatform = z.infer<typeof platformSchema>;
 
 const keptBuildSchema = define(
   `${prefix}.KeptBuild`,
-  "A build that the keepers store.",
+  "A build that boards store for the fleet.",
   { digest: digestSchema, size: int64Value, holders: textList },
-  { holders: "The boards that have a whole copy." },
+  { holders: "The boards that store the complete build." },
 );
 export type KeptBuild = z.infer<typeof keptBuildSchema>;
 
@@ -70,10 +70,10 @@ const loadedImageSchema = define(
       },
       {
         image: "The full name, such as `docker.io/library/myapp:1`.",
-        digest: "Of the index of the image's manifests.",
-        size: "Of that index, in bytes.",
+        digest: "The digest of the index of the image's manifests.",
+        size: "The size of that index, in bytes.",
         copies: `On how many boards the image is kept; ${defaultCopies} by default.`,
-        receivedBy: "The board that got the first copy.",
+        receivedBy: "The board that received the image first.",
       },
     ),
     status: define(
@@ -85,7 +85,7 @@ const loadedImageSchema = define(
         conditions: mapList(conditionSchema, "type").optional(),
       },
       {
-        keepers: "The boards that are to have a copy.",
+        keepers: "The boards that should store the image.",
         builds: "The last build, followed by earlier ones that pods still run.",
       },
     ).default({}),
@@ -119,13 +119,13 @@ export const loadedImageResource: Resource<LoadedImage> = defineResource<LoadedI
     { name: "Size", description: "Compressed.", cell: (image) => byteText(storedBytes(image)) },
     {
       name: "Kept on",
-      description: "The boards with a copy.",
+      description: "The boards that store the image.",
       cell: (image) => boardsWithLatestBuild(image).join(",") || "<none>",
     },
     ageColumn,
     {
       name: "Copies",
-      description: "Whether there are enough, or why not.",
+      description: "Whether enough boards store the image, or why not.",
       cell: ({ status }) => findCondition(status.conditions, copiedCondition)?.message ?? "",
     },
   ],

@@ -28,7 +28,7 @@ export async function answerImageQuestion(
     const pod = pods.cache.get(`${namespace}/${name}`);
     if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) throw new Error("the pod is not on this board");
     const isAhead = nextVersion !== undefined;
-    if (isAhead && announcedVersion(pod)?.version !== nextVersion) throw new Error("this version is not announced");
+    if (isAhead && announcedVersion(pod)?.version !== nextVersion) throw new Error("no rollout announces this version");
     const user = (isAhead ? announcedPodPlaceholder(pod) : undefined) ?? pod;
     const use = imageUsesOf(user).find((each) => each.image === image && each.policy === policy);
     if (use === undefined) throw new Error("the pod does not name this image");

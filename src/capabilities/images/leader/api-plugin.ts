@@ -14,7 +14,7 @@ export const imagesApiPlugin: ApiPlugin = {
     {
       name: "loaded images",
       since: "0.5.0",
-      onOlderBoards: "they ask a registry for them",
+      onOlderBoards: "they try to pull these images from a registry",
       kinds: [loadedImageResource],
     },
   ],

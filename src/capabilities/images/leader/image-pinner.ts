@@ -18,7 +18,7 @@ export type FoundImage = Pick<ImagePin["spec"], "digest" | "size" | "architectur
 /** Asks the image's registry, with the pod's credentials. Rejects within seconds if that does not answer. */
 export type LookUpImage = (pod: Pod, image: string, client: ApiClient, signal: AbortSignal) => Promise<FoundImage>;
 
-export const noRegistry: LookUpImage = () => Promise.reject(new Error("this voter asks no registries"));
+export const noRegistry: LookUpImage = () => Promise.reject(new Error("this voter does not contact registries"));
 
 export interface ImagePinnerOptions {
   readonly client: ApiClient;

@@ -38,7 +38,7 @@ const listenRetryMs = 5_000;
 
 const failure: Fault = {
   reason: "ImagesNotStored",
-  message: "the board cannot look after its stored images",
+  message: "the board cannot maintain its stored images",
   remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
   condition: "Degraded",
 };
@@ -231,7 +231,7 @@ function readSlice({ objects, view }: BoardSlice, { node, board }: Context) {
 function imageNotKeptFault(image: string, why = ""): Fault {
   return {
     reason: "ImageNotKept",
-    message: `the board cannot get its copy of ${shortImageName(image)}: ${why}`,
+    message: `the board cannot download ${shortImageName(image)}, which it should store for the fleet: ${why}`,
     remedy: "see bramble image list",
     condition: "Degraded",
   };
@@ -240,7 +240,7 @@ function imageNotKeptFault(image: string, why = ""): Fault {
 function imagesNotSharedFault(why: string): Fault {
   return {
     reason: "ImagesNotShared",
-    message: `other boards cannot take images from this one: ${why}`,
+    message: `other boards cannot download images from this board: ${why}`,
     remedy: `find what else listens on port ${blobPort}, with: ss -ltnp`,
     condition: "Degraded",
   };

@@ -84,7 +84,7 @@ async function* readResponseBody(answer: Chunks, board: string): Chunks {
     const end = head.indexOf("\r\n\r\n");
     if (end < 0 && head.length < headBytesMax) continue;
     if (end < 0 || !/^HTTP\/1\.. 200 /.test(head.toString("latin1", 0, 13)))
-      throw new FetchError("unreachable", `${board} does not give it away: see bramble image list`);
+      throw new FetchError("unreachable", `${board} does not give it away (download refused): see bramble image list`);
     yield head.subarray(end + 4);
     head = undefined;
   }

@@ -88,7 +88,9 @@ function requireImageNames({ names }: ArchiveImage, given: string | undefined, s
   const wrong = all.find((name) => !isImageName(name) || name.includes("@"));
   if (all.length > 0 && wrong === undefined) return all.map(fullImageName);
   const what =
-    wrong === undefined ? `${source} has an image without a name` : `${oneLine(wrong, 100)} is no name with a tag`;
+    wrong === undefined
+      ? `${source} has an image without a name`
+      : `${oneLine(wrong, 100)} is not an image name with a tag`;
   throw new UsageError(`${what}: give it one, as in --name myapp:1`);
 }
 

@@ -160,7 +160,7 @@ export class RegistryEndpoint {
     const url = URL.parse(field("realm") ?? "");
     const options = this.exchangeOptions(signal);
     if (url === null || ![this.#scheme, "https:"].includes(url.protocol))
-      throw new FetchError("unsupported", `${options.who} signs in at an address without TLS`);
+      throw new FetchError("unsupported", `${options.who} asks for a login at an address without TLS`);
     const service = field("service");
     if (service !== undefined) url.searchParams.set("service", service);
     url.searchParams.set("scope", `repository:${this.#place.path}:pull`);
@@ -177,7 +177,7 @@ export class RegistryEndpoint {
         .regex(/^[!-~]+$/)
         .parse(token || other)}`;
     } catch (cause) {
-      throw new FetchError("unsupported", `${options.who} gives no token`, { cause });
+      throw new FetchError("unsupported", `${options.who} returned no access token`, { cause });
     }
   }
 
@@ -214,6 +214,6 @@ function rateLimitError(who: string): FetchError {
 function loginPageError(who: string): FetchError {
   return new FetchError(
     "final",
-    `${who} answers with a web page: the network may want a login first, or this is no registry`,
+    `${who} answers with a web page: the network may require a login first, or this is not a registry`,
   );
 }

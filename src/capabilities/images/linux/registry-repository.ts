@@ -92,10 +92,7 @@ async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal
   const length = Number(headers["content-length"] ?? size);
   if (!(start <= from) || (statusCode === 200 && length !== size)) {
     response.destroy();
-    throw new FetchError(
-      "final",
-      `${options.who} answers with something else than the image: check proxies and mirrors`,
-    );
+    throw new FetchError("final", `${options.who} returned something other than the image: check proxies and mirrors`);
   }
   return start === from ? bodyOf(response, options) : skipBytes(bodyOf(response, options), from - start);
 }
@@ -110,7 +107,8 @@ async function* skipBytes(chunks: Chunks, bytes: number): Chunks {
     }
   } catch (thrown) {
     if (left < 0 || !isFailure(thrown, "unreachable")) throw thrown;
-    const remedy = "it ignores ranges, so that each attempt begins anew: use a mirror, or bramble image load";
+    const remedy =
+      "it ignores ranges (HTTP Range requests), so each attempt starts from the beginning: use a mirror, or bramble image load";
     throw new FetchError("unreachable", `${thrown.message}; ${remedy}`, { cause: thrown });
   }
 }

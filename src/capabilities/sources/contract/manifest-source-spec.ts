@@ -18,7 +18,8 @@ const gitSchema = define(
     path: "The folder in the repository, with its subfolders; by default the whole repository.",
     secretName:
       "A Secret in this namespace. For HTTPS: `token`, or `username` and `password`, and `ca.crt`. For SSH: `ssh-privatekey` and `known_hosts`.",
-    allowRewrites: "Whether a commit that does not follow from the last one is applied without asking.",
+    allowRewrites:
+      "Whether a commit that does not descend from the last applied one, as after a forced push, is applied without confirmation.",
   },
 );
 export type GitManifests = z.infer<typeof gitSchema>;

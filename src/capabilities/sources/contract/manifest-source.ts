@@ -19,7 +19,7 @@ export const undoneReason = "Undone";
 /** On a source: the revision that a person has accepted, although it is empty or comes from a rewritten history. */
 export const acceptAnnotation = "bramble.io/accept";
 
-const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a source keeps.", {
+const appliedObjectSchema = define(`${prefix}.AppliedObject`, "An object that a source manages.", {
   apiVersion: requiredText,
   kind: requiredText,
   namespace: text,
@@ -84,7 +84,11 @@ export const manifestSourceResource: Resource<ManifestSource> = defineResource<M
       description: "The commit that was applied last.",
       cell: ({ status }) => shortRevision(status.revision ?? "<none>"),
     },
-    { name: "State", description: "In one word.", cell: (source) => findSyncedCondition(source)?.reason ?? "Pending" },
+    {
+      name: "State",
+      description: "The state, in one word.",
+      cell: (source) => findSyncedCondition(source)?.reason ?? "Pending",
+    },
     ageColumn,
     {
       name: "Message",

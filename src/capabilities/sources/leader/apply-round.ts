@@ -130,7 +130,7 @@ function refuseIfOwnedByOtherSource(
   const owner = live?.metadata.annotations?.[sourceAnnotation];
   if (owner === undefined || owner === objectKey(source)) return;
   if (sourceAt(owner)?.status.objects?.some((each) => appliedObjectKey(each) === appliedObjectKey(ref)) === true)
-    throw new UsageError(`the source ${owner} keeps it: remove it from one of the two`);
+    throw new UsageError(`the source ${owner} already manages it: remove it from one of the two sources`);
 }
 
 /** Returns the objects that could not be read or deleted, to retry in the next round. */
@@ -161,7 +161,11 @@ async function prune(options: RoundOptions, earlier: readonly AppliedObject[], p
   for (const each of source.spec.prune ? plan.remove : [])
     await attempt(each.ref, async () => {
       await objects.remove(each, each.live);
-      record({ type: "Normal", reason: "Pruned", message: `${kindAndName(each.ref)} has left the manifests` });
+      record({
+        type: "Normal",
+        reason: "Pruned",
+        message: `${kindAndName(each.ref)} has left the manifests, so it was deleted`,
+      });
     });
   return remaining;
 }

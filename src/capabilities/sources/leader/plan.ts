@@ -43,7 +43,7 @@ export function whyApprovalNeeded(snapshot: Snapshot, source: ManifestSource): S
   const shown = revisionName(source, revision);
   const accept = `bramble annotate -n ${metadata.namespace} manifestsource ${metadata.name} --overwrite ${acceptAnnotation}=${shortRevision(revision)}`;
   if (objects.length === 0) {
-    const remedy = status.objects === undefined ? "" : `. If all objects of this source shall go, run: ${accept}`;
+    const remedy = status.objects === undefined ? "" : `. To remove all objects of this source, run: ${accept}`;
     const place = spec.folder ?? spec.git?.path ?? "the repository";
     return new SourceError("Empty", `${shown} has no objects in ${place}: check the path, or add manifests${remedy}`);
   }

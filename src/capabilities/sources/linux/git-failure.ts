@@ -12,7 +12,7 @@ const known: readonly (readonly [said: RegExp, reason: SourceError["reason"], wo
   [
     /Authentication failed|returned error: 40[13]/,
     "AccessDenied",
-    "refuses the token or password: put one that may read it into the source's Secret",
+    "refuses the token or password: put one with read access into the source's Secret",
   ],
   [
     /Host key verification failed/,

@@ -55,7 +55,8 @@ export async function findManifestPaths(tree: FileTree, folder: string): Promise
       if (++entries > limits.entries) throw tooLargeError(`there are more than ${limits.entries} files in ${folder}`);
       const inner = posix.join(path, name);
       const resolved = await resolveInTree(tree, path, name);
-      if (resolved === undefined) throw invalidManifestError(`the link ${inner} leads nowhere: remove it`);
+      if (resolved === undefined)
+        throw invalidManifestError(`the link ${inner} leads nowhere: create its target, or remove the link`);
       await visit(inner, resolved);
     }
   };

@@ -51,7 +51,10 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
       if (next.digest === content.digest) return next;
       content = next;
     }
-    throw new SourceError("InvalidManifest", `the manifests in ${folder} keep changing: stop what writes them`);
+    throw new SourceError(
+      "InvalidManifest",
+      `the manifests in ${folder} keep changing: stop the program that writes them`,
+    );
   }
 
   return {

@@ -138,7 +138,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   async holdStill<T>(data: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
-    if (!this.#hasEngine || this.#isStopping) throw new Error("the board's containers are not known at the moment");
+    if (!this.#hasEngine || this.#isStopping) throw new Error("the board cannot list its containers at the moment");
     return (await this.#holds.get()).hold(data, lastPass);
   }
 
@@ -158,7 +158,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       directoryOf: (name) => {
         const volume = volumeNamed(name);
         const directory = volume && ownDirectory(volume, this.directories.volumesDirectory);
-        if (directory === undefined) throw failedMount("it is not on this board any more");
+        if (directory === undefined) throw failedMount("the volume is not on this board any more");
         if (this.isUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
         return directory;
       },

@@ -73,7 +73,7 @@ export class ClaimHolds {
     const running = before.filter(({ state }) => state === "running");
     const ends = running.map(({ id }) => ({ id, end: paused.begin(id) }));
     const late = new AbortController();
-    const tooLong = `the last pass took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
+    const tooLong = `the last pass of copying took longer than the ${pauseMsMax / 1_000} s for which a pod may be paused`;
     const cancel = running.length === 0 ? () => {} : clock.after(pauseMsMax, () => late.abort(new Error(tooLong)));
     try {
       // Waits for every pause request: a late one would take effect after the resume.
@@ -83,7 +83,7 @@ export class ClaimHolds {
       const after = await this.#listWriters(claims);
       const isNew = ({ id }: PodContainer) => !before.some((known) => known.id === id && known.state !== "created");
       if (after.some((one) => (one.state === "running" ? !one.isPaused : one.state === "exited" && isNew(one))))
-        throw new Error("a container that uses the claim has started during the last pass");
+        throw new Error("a container that uses the claim has started during the last pass of copying");
       return result;
     } finally {
       cancel();

@@ -152,7 +152,7 @@ async function prepareOwnDirectory(
   }
   if (state === "new") state = await directories.create(volume, directory);
   if (state === "ordered")
-    throw new StepError("FailedMount", `${directory} is about to get its data`, { isPassing: true });
+    throw new StepError("FailedMount", `${directory} is still waiting for its data`, { isPassing: true });
   if (state === "missing")
     throw failedMount(
       `${directory} is missing (DataMissing), and the pod does not begin with an empty volume: see the claim's conditions`,

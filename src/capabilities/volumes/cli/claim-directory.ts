@@ -51,7 +51,7 @@ export async function createClaimFromDirectory(
   // After a downgrade, the Node keeps the last report of the later release.
   if (isTooOldForTrash(await read(session, nodeResource, board)))
     throw new UsageError(
-      `${board} has gone back to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
+      `${board} was downgraded to a release that cannot give this directory a claim: run \`bramble upgrade\` first`,
     );
   const present = await new ApiClient(session.api).find(persistentVolumeClaimResource, { namespace, name });
   if (present?.metadata.deletionTimestamp !== undefined)
@@ -85,7 +85,7 @@ async function replaceData(
   const paths = [localVolumePath(name, disk), localVolumePath(name, disk ?? `${defaultDataDir}/volumes`)];
   if (!paths.includes(volume.spec.local?.path ?? ""))
     throw new UsageError(
-      `the volume of ${claim.metadata.name} belongs on another disk than that data: delete the claim first, or use --as`,
+      `the volume of ${claim.metadata.name} must be on a different disk from the one that has this directory: delete the claim first, or use --as`,
     );
   await withPodsStopped(session, claim, { why: `getting the directory ${id}`, board }, flags, (signal) =>
     assignVolumeWithData(session, volume, { board, id }, signal),
@@ -165,7 +165,7 @@ async function addVolume(
   if (known === undefined)
     await session.ask({ method: "POST", path: collectionPath(persistentVolumeResource, undefined), body });
   else if (known.metadata.annotations?.[beginWithAnnotation] !== id)
-    throw new UsageError(`${name} has got a volume meanwhile: run this again with --replace`);
+    throw new UsageError(`${name} got a volume in the meantime: run this again with --replace`);
   await waitForVolumeData(session, volumeName, { board, id }, session.io.signal);
   // A leader of 0.6.0 does not remove the order, which would block the pods after the volume's next move or restore.
   await annotateVolume(session, { metadata: { name: volumeName } }, { [beginWithAnnotation]: null });

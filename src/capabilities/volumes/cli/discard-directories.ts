@@ -33,7 +33,7 @@ export async function emptyTrash(session: ObjectSession, ids: readonly string[],
   const chosen = listed.filter(({ id }) => ids.length === 0 || ids.includes(id));
   if (chosen.length === 0) return io.out("The trash is empty.\n");
   io.out(trashTable(chosen, io.nowMs()));
-  if (!flags.yes && (await io.ask?.("Remove this data for good?")) !== true)
+  if (!flags.yes && (await io.ask?.("Remove this data permanently?")) !== true)
     throw new UsageError("nothing was removed: confirm with --yes");
   await discardDirectories(session, chosen);
   io.out(`Removed ${chosen.length} ${chosen.length === 1 ? "directory" : "directories"} from the trash.\n`);

@@ -91,7 +91,7 @@ async function requireNoVolume(session: ObjectSession, claim: string, namespace:
   if (retained === undefined) return;
   const free = `kubectl patch pv ${retained} -p '{"spec": {"claimRef": {"uid": null}}}'`;
   throw new UsageError(
-    `the data of ${claim} is not in the trash, but in the retained volume ${retained}: run \`${free}\`, and create the claim anew`,
+    `the data of ${claim} is not in the trash, but in the retained volume ${retained}: run \`${free}\`, and create the claim again`,
   );
 }
 

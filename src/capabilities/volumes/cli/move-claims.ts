@@ -226,7 +226,7 @@ async function watchMove<T extends string | true>(
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);
     for (const state of states) {
-      const obstacle = isLate ? "the time is up" : (state.obstacle ?? lastingDamage(state));
+      const obstacle = isLate ? "the timeout has expired" : (state.obstacle ?? lastingDamage(state));
       if (obstacle === undefined) continue;
       // Once one volume has changed its board, the leader completes or undoes the move for all.
       const isTakenAlong = states.some(({ plan }) => plan?.takeover?.along?.includes(state.claim));
@@ -247,7 +247,7 @@ async function readMoveState(session: ObjectSession, bound: BoundClaim, { from, 
   const away = nodes.find((node) => !isNodeReady(node))?.metadata.name;
   const failure = source?.failures?.find(({ keeper }) => keeper === to)?.message ?? source?.problem ?? target?.problem;
   const isAsked = volume.metadata.annotations?.[moveToAnnotation] === to;
-  const ended = isAsked ? undefined : "the move was called off: see the claim's events";
+  const ended = isAsked ? undefined : "the move was cancelled: see the claim's events";
   const unreadable = nodes.find((node) => hasUnreadableReport(node, name));
   const unknown = unreadable && unreadableReportText(unreadable.metadata.name);
   const obstacle = away === undefined ? (unknown ?? failure ?? ended) : `board ${away} is not connected`;

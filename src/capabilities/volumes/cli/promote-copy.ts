@@ -207,7 +207,7 @@ function describePromotionLoss(
 ): string {
   const state =
     ageMs === undefined || claim === undefined
-      ? `${node} has not told the age of its copy yet. All changes since that copy are lost.`
+      ? `${node} has not reported the age of its copy yet. All changes since that copy are lost.`
       : `The copy on ${node} has everything up to ${formatTime(nowMs - ageMs)}, ${shortDuration(ageMs)} ago.\nLost with ${board}: ${describeLostChanges(claim, ageMs)}.`;
   return `${state}\nIf ${board} still has its data, it puts that aside in a claim of its own. Nothing is merged or deleted.\n`;
 }

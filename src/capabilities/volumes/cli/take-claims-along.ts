@@ -101,7 +101,7 @@ export async function moveClaimsBeforeRemoval(
   for (const { claim, volume } of staying.flatMap(({ claims }) => claims)) {
     const { namespace, name } = claim.metadata;
     const remedy = copyPlanOf(volume)?.wasCopied
-      ? `to go on with its copy: bramble volume promote ${name} -n ${namespace}`
+      ? `to continue with its copy: bramble volume promote ${name} -n ${namespace}`
       : "it has no copy: restore it from a backup";
     io.err(`Warning: the claim ${namespace}/${name} is on ${board}, which is not connected; ${remedy}\n`);
   }

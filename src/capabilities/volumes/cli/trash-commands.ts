@@ -40,13 +40,13 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
       const entry = await findInTrash(session, name, namespace);
       await createClaimFromDirectory(session, entry, flags, transferFor(flags));
     });
-  withNamespaceFilter(trash.command("empty").description("remove data from the trash for good"))
+  withNamespaceFilter(trash.command("empty").description("remove data from the trash permanently"))
     .argument("[ids...]", "IDs from the list; by default all")
-    .option("--board <board>", "only that of this board")
+    .option("--board <board>", "only the trash of this board")
     .option("--yes", "do not ask", false)
     .action(async (ids: string[], flags: Flags & EmptyFlags) => emptyTrash(await open(flags), ids, flags));
 
-  administratorOptions(volume.command("strays").description("show the directories that no volume names")).action(
+  administratorOptions(volume.command("strays").description("show the directories that belong to no volume")).action(
     async (flags: Flags) => {
       const session = await open(flags);
       const strays = await readStrays(session);
@@ -62,15 +62,15 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
   administratorOptions(volume.command("discard").description("move a stray directory to the trash"))
     .argument("<id>", "from `bramble volume strays`")
     .action(async (id: string, flags: Flags) => discardStray(await open(flags), id));
-  namespacedCommand(volume.command("start-empty").description("let a claim whose data is missing begin again, empty"))
+  namespacedCommand(volume.command("start-empty").description("give an empty volume to a claim whose data is missing"))
     .argument("<claim>")
-    .option("--to <board>", "the board that gets the volume, if its own was removed")
-    .option("--force", "also if a board has a copy, which is then overwritten", false)
+    .option("--to <board>", "the board that gets the volume, if the claim's board was removed")
+    .option("--force", "do it even if a board has a copy, which is then overwritten", false)
     .action(async (claim: string, flags: Flags & StartEmptyFlags) => startEmpty(await open(flags), claim, flags));
 }
 
 function withNamespaceFilter(command: Command): Command {
-  return administratorOptions(command).option("-n, --namespace <namespace>", "only that of this namespace");
+  return administratorOptions(command).option("-n, --namespace <namespace>", "only the trash of this namespace");
 }
 
 function claimCreationCommand(command: Command): Command {

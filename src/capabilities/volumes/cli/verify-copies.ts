@@ -91,7 +91,7 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
     if (copy.damage !== undefined)
       return { isSound: false, text: `The copy on ${keeper} is damaged (${copy.damage}): check that board's disk.` };
     if (copy.sourceDamage !== undefined) {
-      const remedy = `To go on with the copy on ${keeper}: bramble volume move ${question.claim} --to ${keeper}`;
+      const remedy = `To continue with the copy on ${keeper}: bramble volume move ${question.claim} --to ${keeper}`;
       return { isSound: false, text: `The volume on ${plan.source} is damaged (${copy.sourceDamage}). ${remedy}` };
     }
     const state = copy.repaired === undefined ? "is sound" : `was damaged, and is repaired: ${copy.repaired}`;

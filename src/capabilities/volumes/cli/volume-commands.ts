@@ -38,7 +38,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     .option("--yes", "do not ask", false)
     .option(
       "--force",
-      "also a damaged copy, and also while the claim's board is online: go back to the state of the copy",
+      "promote even if the copy is damaged or the claim's board is online; the claim goes back to the state of the copy",
       false,
     )
     .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await open(flags), claim, flags));
@@ -70,7 +70,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
         await saveVolume(await open(flags), claim, file, flags, createArchiveTransfer(actions, flags, io));
       },
     );
-  namespacedCommand(volume.command("restore").description("replace a claim's data by that of a tar file"))
+  namespacedCommand(volume.command("restore").description("replace a claim's data with the content of a tar file"))
     .argument("<claim>")
     .argument("<file>", "a file written by `bramble volume save`, or any tar file")
     .option("--to <board>", "the board that gets the data; by default the one that has the volume")

@@ -110,7 +110,9 @@ export function explainUnusableVolume(volume: PersistentVolume, board: string | 
   const owner = volume.metadata.labels?.[boardLabel];
   if (owner !== board) return `is on the board ${owner} now`;
   if (plan.stage === "lastPass") return `is moving to ${plan.moveTo}`;
-  return plan.takeover === undefined ? undefined : "is being made of its copy";
+  return plan.takeover === undefined
+    ? undefined
+    : "is being made of its copy: the pod starts when the promotion or move has finished";
 }
 
 /** Throws `UsageError` for an unreadable plan. Call this before changing the volume's board or data. */

@@ -25,10 +25,12 @@ export function remedyWithoutCopy(claim: ClaimName, aside: AsideClaim | undefine
   const restore = `bramble backup restore claim ${name} -n ${namespace}${isBoardThere ? "" : " --to BOARD --force"}`;
   const first = isBoardThere ? "Restore" : "Start its board, or restore";
   if (aside === undefined) {
-    const empty = isBoardThere ? `, or let it begin empty: bramble volume start-empty ${name} -n ${namespace}` : "";
+    const empty = isBoardThere
+      ? `, or give it an empty volume: bramble volume start-empty ${name} -n ${namespace}`
+      : "";
     return `${first} the claim with \`${restore}\`${empty}`;
   }
   const save = `bramble volume save ${aside.name} ${name}.tar -n ${namespace}`;
   const load = `bramble volume restore ${name} ${name}.tar -n ${namespace} --to ${aside.board} --force`;
-  return `The claim ${aside.name} has the data as it was when the volume left ${aside.board}. To go on with that: \`${save}\`, then \`${load}\`. If a backup is newer: ${restore}`;
+  return `The claim ${aside.name} has the data as it was when the volume left ${aside.board}. To continue with that data: \`${save}\`, then \`${load}\`. If a backup is newer: ${restore}`;
 }

@@ -32,7 +32,7 @@ const trashReasons = {
   discarded: "it was discarded",
   reassigned: "another board got its volume",
   moved: "its volume moved away",
-  dropped: "the copy was given up",
+  dropped: "the copy was no longer needed",
 } as const;
 export type TrashReason = keyof typeof trashReasons;
 

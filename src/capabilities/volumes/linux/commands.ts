@@ -28,7 +28,7 @@ export const volumeCommands: CommandSet<VolumeActions> = {
       },
     },
     beforeBoardRemoval: {
-      option: leaveClaims("cut it off at once, without moving its claims first; for a board that was stolen"),
+      option: leaveClaims("disconnect the board at once, without moving its claims first; for a board that was stolen"),
       async run({ fleet, board }, flags) {
         if (!flags["leaveClaims"])
           await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io));

@@ -28,7 +28,7 @@ const recordsEveryMs = 10_000;
 
 const failure: Fault = {
   reason: "CopiesNotKept",
-  message: "the board cannot look after its copies of volumes",
+  message: "the board cannot maintain its copies of volumes",
   remedy: `see bramble doctor on the board; if port ${copyPort} is in use, find the program with: ss -ltnp`,
   condition: "Degraded",
 };
@@ -151,7 +151,8 @@ export class CopyWork {
     const { node, board } = this.#context;
     const address = this.#meshAddressOf(name);
     const localAddress = this.#meshAddressOf(node);
-    if (address === undefined || localAddress === undefined) throw new Error("it has no address there");
+    if (address === undefined || localAddress === undefined)
+      throw new Error("one of the two boards has no mesh address");
     return dialBoard({ name, address }, { localAddress, credentials: board.credentials.current }, signal);
   }
 

@@ -51,7 +51,7 @@ export function requestArchiveTransfer(
       if (read !== undefined) send(read).catch(fail);
     });
     socket.on("close", () => {
-      const lost = () => reject(new UsageError("the connection was lost before the copy was complete: run it again"));
+      const lost = () => reject(new UsageError("the connection was lost during the transfer: run the command again"));
       handled.then(lost, lost);
     });
 

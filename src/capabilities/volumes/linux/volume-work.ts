@@ -47,7 +47,7 @@ function recordEvent(change: DirectoryChange, { reporter: { events, ownNode } }:
     const message = `${title} is in the trash, because ${trashReasonText(note)}: \`bramble volume trash restore ${id}\` brings it back`;
     events.recordOf(ownNode, "Normal", "MovedToTrash", message);
   } else if (change.cause === "space") {
-    const message = `${title} was removed from the trash before its time, because the disk needed the space`;
+    const message = `${title} was removed from the trash early, because the disk needed the space`;
     events.recordOf(ownNode, "Warning", "TrashEmptiedEarly", message);
   }
 }

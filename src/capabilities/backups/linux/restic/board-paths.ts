@@ -31,7 +31,7 @@ export async function inspectPath({ path, root }: ChosenPath): Promise<FoundPath
   if (real !== expected || found?.isSymbolicLink() === true)
     throw new BackupError(
       "PathIsLink",
-      `${path} leads through a link, which a pod may have made: if it is yours, add the path itself to spec.hostPaths`,
+      `${path} leads through a link, which a pod may have made: if you made the symbolic link, add the path itself to spec.hostPaths`,
     );
   if (found === undefined) return { real, type: "missing" };
   if (found.isFile()) return { real, type: "file" };

@@ -26,7 +26,7 @@ export async function fetchVolume(
   // The top directory has the name that the volume had at the time of the backup.
   const [top, ...others] = await readdir(place, { withFileTypes: true });
   if (top === undefined || !(top.isDirectory() || (mayBeFile && top.isFile())) || others.length > 0)
-    throw new BackupError("BackupMissing", `the snapshot ${snapshot} is not that of a claim: choose another backup`);
+    throw new BackupError("BackupMissing", `the snapshot ${snapshot} has no claim's data: choose another backup`);
   await runLongCommand(["sync", "--file-system", place]);
   return join(place, top.name);
 }

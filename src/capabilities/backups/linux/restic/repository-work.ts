@@ -40,7 +40,7 @@ export async function openRepository(restic: Restic, mayCreate: boolean): Promis
     if (!mayCreate)
       throw new BackupError(
         thrown.reason,
-        `${thrown.message}; to begin a new one, delete the schedule and create it again`,
+        `${thrown.message}; to create a new repository, delete the schedule and create it again`,
       );
   }
   await requireNoOtherFiles(restic);
@@ -56,7 +56,7 @@ async function requireNoOtherFiles({ repository: { address, place } }: Restic): 
   if (names.every((name) => harmlessNames.includes(name))) return;
   throw new BackupError(
     "RepositoryMissing",
-    `${place} has other files, and no repository: name a directory of its own`,
+    `${place} has other files, and no repository: choose an empty directory for the repository`,
   );
 }
 

@@ -58,7 +58,10 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
   const full = find(fullPattern);
   const denied = find(deniedPattern);
   if (status === wrongPasswordStatus || find(/wrong password/))
-    return new BackupError("WrongPassword", `the password does not open ${at}: use the one that it was created with`);
+    return new BackupError(
+      "WrongPassword",
+      `the password does not open ${at}: use the password that the repository was created with`,
+    );
   if (status === lockedStatus || find(/already locked/))
     return new BackupError(
       "Locked",
@@ -82,7 +85,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
   const damagedError = (line: string | undefined) =>
     new BackupError(
       "CheckFailed",
-      `${at} is damaged (${quote(line)}): \`restic check --read-data\` tells which files are concerned`,
+      `${at} is damaged (${quote(line)}): \`restic check --read-data\` shows which files are affected`,
     );
   // The message for a refused signature also contains "does not match".
   const damage = lines.find((line) => damagePattern.test(line) && !deniedPattern.test(line));
@@ -97,7 +100,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
   if (denied !== undefined)
     return new BackupError(
       "AccessDenied",
-      `${at} cannot be entered (${quote(denied)}): check the credentials, and the rights on the server`,
+      `${at} denies access (${quote(denied)}): check the credentials, and the rights on the server`,
     );
   const transport = find(transportPattern);
   // `check` ends in the same way for damage and for data that it could not fetch.

@@ -167,7 +167,7 @@ async function runWhilePaused({ holdStill, pauseMsMax }: Pause, pass: () => Prom
     });
   } catch (thrown) {
     if (thrown instanceof BackupError) throw thrown;
-    throw new BackupError("HoldFailed", `its pods could not be held still (${messageOf(thrown)}): see their events`);
+    throw new BackupError("HoldFailed", `its pods could not be paused (${messageOf(thrown)}): see their events`);
   }
 }
 

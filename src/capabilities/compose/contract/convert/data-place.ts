@@ -26,5 +26,5 @@ export function whyDataWouldMove(live: PlainObject, next: PlainObject): string |
       ? "the fleet's choice of a board"
       : `${folder.length > 0 ? `${folder.join(":")} of ` : ""}the board ${board}`;
   };
-  return `${next.metadata.name} would lose sight of its data, which would change from ${describeLocation(before)} to ${describeLocation(after)}: apply the file from where it was applied before`;
+  return `${next.metadata.name} would lose sight of its data, which would change from ${describeLocation(before)} to ${describeLocation(after)}: apply the file from the same folder and board as before`;
 }

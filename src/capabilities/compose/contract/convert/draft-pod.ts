@@ -72,7 +72,7 @@ export function groupServicesIntoPods(services: readonly Value[]): DraftPod[] {
     );
     if (owner === undefined || seen.includes(owner))
       throw mode.error(
-        `network_mode names ${name}, which is no other service of this project: move both into one file`,
+        `network_mode names ${name}, which is not another service of this project: move both into one file`,
       );
     return findNetworkOwner(owner, [...seen, owner]);
   };

@@ -59,7 +59,7 @@ export function convertImage(service: Value, pod: DraftPod, conversion: Conversi
   if (policy !== undefined && !["always", "never", "missing", "if_not_present", "build"].includes(text))
     conversion.note(
       policy,
-      `pull_policy ${text} counts as missing: write always, and restart the service to get a new build`,
+      `pull_policy ${text} is treated as the policy missing: write always, and restart the service to get a new build`,
     );
   return { image, imagePullPolicy: text === "always" ? "Always" : text === "never" ? "Never" : "IfNotPresent" };
 }

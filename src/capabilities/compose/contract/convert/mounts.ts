@@ -67,7 +67,7 @@ function collectServiceVolumes(service: Value, conversion: Conversion): readonly
     const [name, mode] = from.text().split(":");
     const other = conversion.project.services.find(({ key }) => key === name);
     if (other === undefined)
-      throw from.error(`volumes_from names ${from.quoted()}, which is no service: use a named volume`);
+      throw from.error(`volumes_from names ${from.quoted()}, which is not a service: use a named volume`);
     conversion.note(
       from,
       `volumes_from brings the mounts of ${name}, but not the VOLUMEs of its image: list those under its volumes, too`,
@@ -195,7 +195,7 @@ function noteDockerVolume(declared: Value, claim: string, conversion: Conversion
   }
   conversion.note(
     declared,
-    `Docker's volume ${name} is not used. To take its data over: ${restoreCommand(folder, claim, namespace)}`,
+    `Docker's volume ${name} is not used. To import its data: ${restoreCommand(folder, claim, namespace)}`,
   );
 }
 

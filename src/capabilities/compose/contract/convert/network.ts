@@ -38,7 +38,7 @@ export function readPorts(pod: DraftPod, conversion: Conversion): Port[] {
     if (pod.isOnHostNetwork)
       conversion.note(
         value,
-        "ports has no effect with network_mode: host, where the program's own ports count: remove it",
+        "ports has no effect with network_mode: host, where the program listens directly on the board: remove it",
       );
     else if (address?.includes(":"))
       conversion.note(
@@ -90,7 +90,7 @@ export function publishPorts(
   }
   for (const { value, published, protocol, address } of ports) {
     if (published === 22 && protocol === undefined && address === undefined)
-      conversion.note(value, "port 22 stays with the boards' SSH server: publish another one, such as 2222");
+      conversion.note(value, "port 22 is reserved for the boards' SSH server: publish another one, such as 2222");
     if (address !== undefined && address !== "127.0.0.1" && conversion.options.board === undefined)
       conversion.note(
         value,
@@ -230,7 +230,7 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
   if (hostname !== written.text().toLowerCase())
     conversion.note(
       written,
-      `the container's own host name is ${hostname ?? (pod.isOnHostNetwork ? "its board's" : "its pod's")}: if the program needs ${written.text()}, say so in its settings`,
+      `the container's own host name is ${hostname ?? (pod.isOnHostNetwork ? "its board's" : "its pod's")}: if the program needs ${written.text()}, set that name in the program's own settings`,
     );
   return hostname;
 }
@@ -248,7 +248,7 @@ function hostAliases(pod: DraftPod, conversion: Conversion): Fields[] {
       if (isAddress(ip)) return { name, ip };
       conversion.note(
         host,
-        `${name} is not defined, because ${ip} is no fixed address: use a board's name, which every pod can resolve`,
+        `${name} is not defined, because ${ip} is not a fixed address: use a board's name, which every pod can resolve`,
       );
       return [];
     });
@@ -280,7 +280,7 @@ export function noteNetworks(conversion: Conversion): void {
     if (internal?.flag())
       conversion.note(
         internal,
-        `the network ${name} is not internal: keep its services from the internet with a NetworkPolicy`,
+        `the network ${name} is not internal: block its services' access to the internet with a NetworkPolicy`,
       );
     if (driver !== undefined && !/^(bridge|overlay)$/.test(driver.text()))
       conversion.note(

@@ -56,14 +56,14 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
     if (routes === undefined)
       conversion.note(
         rule,
-        "this rule makes no Ingress: use only Host, PathPrefix and Path, or write the Ingress yourself",
+        "this rule cannot be converted to an Ingress: use only Host, PathPrefix and Path, or write the Ingress yourself",
       );
     else if (named?.text().includes("@internal"))
       conversion.note(named, "Traefik's own pages have no Ingress: remove the router");
     else if (port === undefined)
       conversion.note(
         rule,
-        `this rule makes no Ingress, because its port is unknown: add the label traefik.http.services.${router}.loadbalancer.server.port`,
+        `this rule cannot be converted to an Ingress, because its port is unknown: add the label traefik.http.services.${router}.loadbalancer.server.port`,
       );
     else if (routes.length > 0) {
       for (const route of routes) served.add(JSON.stringify(route));
@@ -77,7 +77,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
           middlewares,
           guards.length === 0
             ? "these middlewares have no effect: the Ingress's annotations can redirect and rewrite"
-            : `the site answers 503, because ${guards.join(", ")} may protect it and is not run: protect it with the Ingress's annotations, or remove the label`,
+            : `the site answers 503, because ${guards.join(", ")} may protect it, and Bramble does not run Traefik's middlewares: protect it with the Ingress's annotations, or remove the label`,
         );
       const annotations = {
         "traefik.ingress.kubernetes.io/router.middlewares": guards.join(",") || undefined,

@@ -100,7 +100,7 @@ function jobRetryLimit(pod: DraftPod, pods: readonly DraftPod[], conversion: Con
       if (each !== undefined && /^(no|none|false|on-failure)/.test(each.text()))
         conversion.note(
           each,
-          `${each.key}: ${each.text()} counts as always, because this service is a server: stop it with \`bramble scale\``,
+          `${each.key}: ${each.text()} is treated as always, because this service is a server: stop it with \`bramble scale\``,
         );
     return undefined;
   }
@@ -137,7 +137,7 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
     if (condition === "healthy" && service?.get("healthcheck")?.map().has("test") !== true)
       conversion.note(
         written,
-        `${name} counts as healthy once it runs, because the check of its image is not run: give it a healthcheck with a test`,
+        `${name} counts as healthy once it runs, because its image's HEALTHCHECK is not run: give it a healthcheck with a test`,
       );
     if (condition !== "started" || !waits.has(other.name)) waits.set(other.name, condition);
   }

@@ -76,7 +76,7 @@ function refuseUnknownKeys(document: Value): void {
       );
     throw value.error(
       document.map().has("services")
-        ? `the service ${key} stands beside services: indent it`
+        ? `the service ${key} is at the top level, not under services: indent it`
         : "this is version 1 of the Compose format, which Docker Compose no longer reads either: put the services under a line `services:`",
     );
   }

@@ -9,7 +9,7 @@ import { expandDeviceSyntax, expandMountSyntax, expandPortSyntax, splitCommand }
 export interface FileContext {
   /** The base folder for relative paths. */
   readonly folder: string;
-  /** What `~` stands for. */
+  /** The directory that `~` expands to. */
   readonly home: string;
   readonly notes: Notes;
   readonly reader: FileReader;

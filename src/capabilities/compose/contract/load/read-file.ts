@@ -8,7 +8,7 @@ import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
 
-/** Also the size limit of a ConfigMap or Secret, less space for its key names. */
+/** This is also the size limit of a ConfigMap or Secret, minus space for its key names. */
 export const fileBytesMax = 1_000_000;
 /** Kept small, because the leader parses the file without yielding. */
 const composeBytesMax = 250_000;
@@ -79,7 +79,8 @@ export class FileReader {
     if (isAlias(node)) {
       const target = document.targets.get(node);
       if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);
-      if (open.includes(target)) throw new ComposeError(at, `*${node.source} refers to what contains it`);
+      if (open.includes(target))
+        throw new ComposeError(at, `*${node.source} refers to a value that contains this alias`);
       return this.#convertNode(document, target, key, at, [...open, target]);
     }
     const nodeLocation = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });

@@ -104,7 +104,7 @@ export function splitCommand(command: Value): { readonly words: string[]; readon
     done = token.lastIndex;
   }
   const rest = text.slice(done);
-  if (/^['"\\]/.test(rest)) throw command.error(`${command.key} has a ${rest[0]} without its end: close it`);
+  if (/^['"\\]/.test(rest)) throw command.error(`${command.key} has a ${rest[0]} that is not closed: close it`);
   const isDescriptor = rest.startsWith(">") && /^\d$/.test(word ?? "");
   return { words: word === undefined || isDescriptor ? words : [...words, word], rest };
 }

@@ -95,7 +95,7 @@ class Limits {
       type === "symlink" && !linkname.startsWith("/") ? posix.join(posix.dirname(name), linkname) : linkname;
     if ([name, target].some((path) => /^(\/|\.\.(\/|$))/.test(posix.normalize(path)))) {
       const what = `${oneLine(name, 100)}, which leads outside the archive`;
-      throw new UsageError(`${this.#name} contains ${what}, so it is no image: save one with docker save`);
+      throw new UsageError(`${this.#name} contains ${what}, so it is not an image: save one with docker save`);
     }
     this.#entries += 1;
     this.#declaredBytes += size;
@@ -110,7 +110,7 @@ class Limits {
     for await (const chunk of chunks) {
       bytes += chunk.length;
       if (bytes > this.#declaredBytes + overheadBytes.whole + this.#entries * overheadBytes.entry)
-        throw new UsageError(`${this.#name} goes on far beyond its last file: save the image again`);
+        throw new UsageError(`${this.#name} goes on far beyond its last file, so it is invalid: save the image again`);
       yield chunk;
     }
   }

@@ -41,7 +41,7 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
   const classic = archive.file("manifest.json");
   if (index === undefined && classic === undefined) {
     throw new UsageError(
-      `${archive.name} has neither manifest.json nor index.json: it is cut short, or no image. Save one with docker save; docker export writes only files`,
+      `${archive.name} has neither manifest.json nor index.json: it is cut short, or is not an image. Save one with docker save; docker export writes only files`,
     );
   }
   try {
@@ -52,7 +52,7 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
     const runnable = images.filter(({ platform }) => isForLinux(platform));
     if (runnable.length > 0) return runnable;
     throw new UsageError(
-      `${archive.name} has no whole image for Linux: it is cut short, or was built for another system`,
+      `${archive.name} has no complete image for Linux: it is cut short, or was built for another system`,
     );
   } catch (cause) {
     if (cause instanceof UsageError) throw cause;

@@ -90,4 +90,4 @@ export class BaseLayer {
   }
 }
 
-const baseMismatchError = () => new Error("the difference does not fit the layer that the board has");
+const baseMismatchError = () => new Error("the delta does not match the base layer on the board");

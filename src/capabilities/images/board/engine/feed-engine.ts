@@ -153,7 +153,7 @@ function streamedLayerFile(
       }
     }
     if (store.truncationCount(digest) !== cuts)
-      throw new ImageRefusedError("wrong bytes of a layer were replaced while it was loaded");
+      throw new ImageRefusedError("a damaged part of a layer was replaced while the engine was loading the layer");
   }
   return { name: blobPath(layer), size, content };
 }

@@ -100,7 +100,8 @@ export class BlobTransfer {
     this.#awaited = undefined;
     try {
       await this.#downloadFromOrigin().finally(() => site.release(this.#question.digest));
-      if (this.#spool.bytes === before) throw new FetchError("unreachable", "the download ends without a byte");
+      if (this.#spool.bytes === before)
+        throw new FetchError("unreachable", "the download ended before any data arrived");
     } catch (thrown) {
       if (!isFailure(thrown, "unreachable")) throw thrown;
       this.#failures = this.#spool.bytes > before ? 0 : this.#failures + 1;
@@ -121,7 +122,7 @@ export class BlobTransfer {
     const holder = holders[this.#failures % holders.length];
     if (holder !== undefined) return this.#downloadFromPeer(holder);
     const shunned = [...this.#shunned].join(", ");
-    const why = shunned === "" ? "no board has a copy of it" : `${shunned} sent wrong bytes, or none`;
+    const why = shunned === "" ? "no board stores the image" : `${shunned} sent wrong bytes, or none`;
     throw new FetchError("final", `${why}: see bramble image list, and load the image again if it is lost`);
   }
 
@@ -172,7 +173,10 @@ export class BlobTransfer {
         `${who} sent wrong bytes for ${shortDigest(digest)}, whose digest does not match: push the image again, and check proxies and mirrors`,
       );
     }
-    log.warn("a blob from other boards has a wrong digest", { digest, boards: suppliers.map(({ name }) => name) });
+    log.warn("a blob from other boards does not match its digest", {
+      digest,
+      boards: suppliers.map(({ name }) => name),
+    });
     for (const peer of suppliers) {
       this.#shunned.add(peer.name);
       void neighbours.reportWrongBytes(peer, this.#question);

@@ -93,7 +93,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
   let manifest = parseManifest(manifestBytes);
   if ("manifests" in manifest) {
     const built = linuxArchitectures(manifest.manifests);
-    if (built.length === 0) throw new FetchError("unsupported", "the image's index names no platform of Linux");
+    if (built.length === 0) throw new FetchError("unsupported", "the image's index lists no Linux platform");
     const chosen =
       chooseForArchitecture(arch, manifest.manifests) ??
       (takesAny ? chooseForArchitecture(built[0] ?? "", manifest.manifests) : undefined);
@@ -110,7 +110,7 @@ async function readImage(transfer: BuildTransfer, root: Blob, arch: string, take
     const { message } = noBuildError(arch, [config.os === "linux" ? config.architecture : config.os]);
     throw new FetchError(
       "final",
-      `${message}; if it runs there all the same, annotate the pod with ${anyArchitectureAnnotation}=true`,
+      `${message}; if the image can run on this board anyway, annotate the pod with ${anyArchitectureAnnotation}=true`,
     );
   }
   return { manifest, manifestBytes, config, configBytes };

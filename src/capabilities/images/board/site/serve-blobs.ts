@@ -49,7 +49,7 @@ export class BlobServer implements BlobService {
     this.#checked.add(digest);
     clock.after(checkEveryMs, () => this.#checked.delete(digest));
     if (!(await store.dropIfDamaged(digest, new AbortController().signal))) return;
-    log.warn("the disk has damaged a blob, which is removed", { digest });
+    log.warn("a blob is damaged on the disk, and is removed", { digest });
     onChange();
   }
 

@@ -123,7 +123,7 @@ class UploadSession implements AsyncDisposable {
       let bytes = 0;
       for await (const chunk of chunks) {
         bytes += chunk.length;
-        if (bytes > imageBytesMax) throw new Error("the layer that the board has is too large");
+        if (bytes > imageBytesMax) throw new Error("the base layer on the board is too large for a delta");
         onMoved(chunk.length, "disk");
         yield chunk;
       }
@@ -149,7 +149,7 @@ class UploadSession implements AsyncDisposable {
     const path = join(this.#scratch ?? "", "layer");
     const blob = await writeHashed(path, gzipped(hashed()));
     onMoved(bytes, "upload");
-    if (finishDigest(hash) !== diffID) throw new Error("the difference has given a layer with a wrong digest");
+    if (finishDigest(hash) !== diffID) throw new Error("the layer that was rebuilt from the delta has a wrong digest");
     this.#recordUploadedBlob(blob.digest);
     await store.adopt(path, blob.digest);
     return blob;
@@ -163,7 +163,7 @@ class UploadSession implements AsyncDisposable {
   }
 
   #requireBase(): BaseLayer {
-    if (this.#base === undefined) throw new Error("a difference needs a base");
+    if (this.#base === undefined) throw new Error("the delta names no base layer");
     return this.#base;
   }
 

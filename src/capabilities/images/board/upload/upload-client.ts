@@ -45,7 +45,7 @@ export class UploadClient implements Disposable {
     send().catch(() => link[Symbol.dispose]());
     try {
       const line = await reader.line(uploadLineBytesMax).catch(() => {
-        throw new Error("the connection was lost: run the command again, which goes on where it stopped");
+        throw new Error("the connection was lost: run the command again, which continues where it stopped");
       });
       this.bytes += line.length;
       const answer: unknown = JSON.parse(line);

@@ -57,7 +57,7 @@ async function receiveArchive(
     const sum = await copy.unpack(stream.read(0));
     await stream.write(1, encodeNote({ type: "received", ...sum }));
     const { value: decision } = await readNotes(stream.read(2)).next();
-    if (decision?.type !== "keep") throw new StreamRefusal("Unavailable", "the copy was interrupted");
+    if (decision?.type !== "keep") throw new StreamRefusal("Unavailable", "the transfer of the volume was interrupted");
     await copy.keep();
   } finally {
     await copy.discard();

@@ -62,7 +62,7 @@ export class VolumeArchives {
     const other = this.#arriving.get(directory);
     if (other?.signal.aborted === true) await other.ended;
     if (this.#arriving.has(directory)) {
-      throw new StreamRefusal("Unavailable", `another copy to persistentvolume "${target.volume}" is in progress`);
+      throw new StreamRefusal("Unavailable", `another transfer to persistentvolume "${target.volume}" is in progress`);
     }
     const parent = dirname(directory);
     const { directories } = this.#options;

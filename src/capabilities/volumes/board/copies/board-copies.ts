@@ -79,7 +79,7 @@ export class BoardCopies {
       else
         await writeLine(link, { refusal: passRefusalReason(undefined, node, { name: from, epoch: offer.epoch }, 0) });
     } catch (thrown) {
-      log.debug("a pass of a copy has failed", { from, reason: messageOf(thrown) });
+      log.debug("an update of a volume's copy has failed", { from, reason: messageOf(thrown) });
     } finally {
       link.close();
     }

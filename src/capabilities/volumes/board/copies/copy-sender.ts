@@ -46,7 +46,7 @@ export class CopySender {
     this.#context = context;
     this.#options = options;
     this.#running = this.#run().catch((err: unknown) => {
-      if (!this.#stopping.signal.aborted) context.log.error("copies of a volume have stopped", { err });
+      if (!this.#stopping.signal.aborted) context.log.error("the copies of a volume are no longer updated", { err });
     });
   }
 
@@ -172,7 +172,7 @@ class PassError extends Error {
   readonly volume: PlannedVolume;
 
   constructor(volume: PlannedVolume, cause: unknown) {
-    super(`the pass of ${volume.name} has failed`, { cause });
+    super(`copying ${volume.name} has failed`, { cause });
     this.volume = volume;
   }
 }
@@ -186,7 +186,7 @@ function toSendFailure(keeper: string, thrown: unknown): SendFailure {
   const reason = thrown instanceof CopyError ? thrown.reason : undefined;
   const message =
     reason === "SourceEmpty"
-      ? `the volume is empty, and does not replace a copy that has files. If it may, annotate the claim with ${copyEmptyAnnotation}=true`
+      ? `the volume is empty, and does not replace a copy that has files. To allow that, annotate the claim with ${copyEmptyAnnotation}=true`
       : oneLine(messageOf(thrown), 400);
   return { keeper, message, isKeepersFault: reason !== undefined && keeperFaults.includes(reason) };
 }

@@ -48,7 +48,7 @@ export async function readLine<T>(
   }
   const end = bytes.indexOf(lineFeed);
   const parsed = schema.safeParse(jsonOf(bytes.toString("utf8", 0, end)));
-  if (!parsed.success) throw new Error("the other board's greeting cannot be read: both need the same release");
+  if (!parsed.success) throw new Error("the other board's first message cannot be read: both need the same release");
   const rest: CopyLink = {
     write: (more) => link.write(more),
     close: () => link.close(),

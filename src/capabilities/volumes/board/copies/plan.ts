@@ -32,10 +32,11 @@ export function passRefusalReason(
   sender: { readonly name: string; readonly epoch: number },
   keptEpoch: number,
 ): string | undefined {
-  if (plan === undefined || !plan.keepers.includes(board)) return `${board} has not heard that it keeps a copy`;
+  if (plan === undefined || !plan.keepers.includes(board))
+    return `${board} has not yet received the order to keep a copy of this volume`;
   if (plan.source !== sender.name || plan.epoch !== sender.epoch)
-    return `as far as ${board} has heard, the volume is not on ${sender.name}`;
+    return `according to the last order that ${board} received, the volume is not on ${sender.name}`;
   if (keptEpoch > sender.epoch)
-    return `${board} has a copy from a later board of the volume, as after a restore of the fleet: promote it, or remove the claim's copies`;
+    return `${board} has a copy from a board that had the volume more recently, which can happen after a restore of the fleet: promote that copy, or remove the claim's copies`;
   return plan.stage === "choosing" ? "a copy is being promoted" : undefined;
 }

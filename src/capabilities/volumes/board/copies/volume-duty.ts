@@ -97,7 +97,7 @@ export class VolumeDuty {
     const refusal = this.#refusalReason(from, offer.epoch);
     if (refusal !== undefined) return writeLine(link, { refusal });
     // The source makes one pass at a time, so an earlier link is dead.
-    this.#incoming?.ending.abort(new Error("the source has begun another pass"));
+    this.#incoming?.ending.abort(new Error("the volume's board has started another update of the copy"));
     const incoming = { from, epoch: offer.epoch, ending: new AbortController() };
     this.#incoming = incoming;
     try {
@@ -165,7 +165,7 @@ export class VolumeDuty {
       this.#presence = isSource ? directoryPresence(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
     if (!isSource || !hasRoleInPlan(volume.plan, node)) return undefined;
-    if (!isThere && volume.plan.moveTo !== undefined) throw new Error("it has no data of the volume");
+    if (!isThere && volume.plan.moveTo !== undefined) throw new Error("the board has no data of the volume");
     return isThere ? volume.plan.intervalMs : directoryEveryMs;
   }
 
@@ -234,7 +234,7 @@ export class VolumeDuty {
   async #takeOver({ directory, plan: { epoch } }: PlannedVolume): Promise<void> {
     if (this.#took === epoch) return;
     if (this.#record.taking !== epoch && !this.kept.isComplete)
-      throw new Error("it has no complete copy of the volume");
+      throw new Error("the board has no complete copy of the volume");
     await this.#updateRecord({ taking: epoch });
     await this.#context.copier.promote(this.kept.place, directory);
     this.kept.forget();

@@ -7,7 +7,7 @@ import { isVolumePath } from "./volume-path.ts";
 export const wireVersion = 1;
 
 const count = z.int().nonnegative();
-const path = z.string().refine(isVolumePath, "leads outside the volume, or is no path");
+const path = z.string().refine(isVolumePath, "leads outside the volume, or is not a valid path");
 const entryPath = path.refine((text) => text !== "", "is the volume itself");
 const digest = z.string().regex(/^[0-9a-f]{32}$/);
 const id = count.max(2 ** 32 - 2);

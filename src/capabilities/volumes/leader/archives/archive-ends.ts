@@ -62,7 +62,10 @@ export async function openBoardSink(
       const { value: note } = await notes.next();
       if (note?.type !== "received") throw await streamEndError(stream, node);
       if (note.sha256 !== whole.sha256 || note.bytes !== whole.bytes) {
-        throw new BoardStreamError("Internal", `the copy on board ${node} differs from its source: try again`);
+        throw new BoardStreamError(
+          "Internal",
+          `the data that board ${node} received differs from its source: try again`,
+        );
       }
       await stream.write(2, encodeNote({ type: "keep" }));
       stream.finish(2);
@@ -79,5 +82,5 @@ export async function openBoardSink(
 async function streamEndError(stream: BoardStream, node: string): Promise<BoardStreamError> {
   const end = await stream.ended;
   if (end.type === "failed") return new BoardStreamError(end.reason, end.message);
-  return new BoardStreamError("Unavailable", `board ${node} ended the copy early: try again`);
+  return new BoardStreamError("Unavailable", `board ${node} ended the transfer early: try again`);
 }

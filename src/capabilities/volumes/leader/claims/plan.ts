@@ -175,12 +175,12 @@ function findCloneSource(
   const failed = (message: string) => warningStep("ProvisioningFailed", message);
   if ("refusal" in wanted) return failed(wanted.refusal);
   const name = `persistentvolumeclaim "${wanted.claim}"`;
-  if (source === undefined) return failed(`${name}, whose data the claim begins with, not found`);
+  if (source === undefined) return failed(`${name}, the claim's data source, was not found`);
   const volume = volumeOfClaim(source, (named) => volumes.get(named));
-  if (volume === undefined) return failed(`${name}, whose data the claim begins with, is not bound yet`);
+  if (volume === undefined) return failed(`${name}, the claim's data source, is not bound yet`);
   const { labels, finalizers } = volume.metadata;
   if (finalizers?.includes(localVolumeFinalizer) !== true)
-    return failed(`${name} has a volume that a person created: copy its data yourself`);
+    return failed(`${name} has a volume that was created by hand: copy its data yourself`);
   if (labels?.[boardLabel] !== board)
     return failed(`the data of ${name} is on the board ${labels?.[boardLabel]}, and the pod is on ${board}`);
   const size = storageBytes(volume.spec.capacity);

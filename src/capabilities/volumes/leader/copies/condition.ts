@@ -67,11 +67,11 @@ function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): Co
     return sourceDamage === undefined ? undefined : falseCondition("SourceDamaged", sourceDamage);
   const holders = keepersWithCompleteCopy(facts, plan);
   const { obstacle } = promotionCandidates(facts, plan);
-  const withheld = obstacle === undefined ? "" : `; it is not promoted by itself, because ${obstacle}`;
+  const withheld = obstacle === undefined ? "" : `; it is not promoted automatically, because ${obstacle}`;
   const force = holders.every((holder) => copyDamageOn(facts, holder) !== undefined) ? " --force" : "";
   const remedy =
     holders.length > 0
-      ? `${holders.map((holder) => describeCopy(facts, holder)).join(", and ")}${withheld}. To go on with it: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
+      ? `${holders.map((holder) => describeCopy(facts, holder)).join(", and ")}${withheld}. To use the copy: bramble volume promote ${claim.name} -n ${claim.namespace}${force}`
       : describeMissingCopy(facts, plan, claim);
   if (isThere) return falseCondition("DataMissing", `${source} no longer has the volume's directory; ${remedy}`);
   return falseCondition("BoardAway", `${source} ${facts.boards.has(source) ? "is offline" : "was removed"}; ${remedy}`);
@@ -90,7 +90,8 @@ function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition)
   const adding = (text: string) => ({ ...own, message: `${own.message}; ${text}` });
   const copied = copiedSiblings(facts);
   const together = `it is copied together with ${claimNames(copied)}`;
-  if (own.reason === "Stale" && copied.length > 0) return adding(`${together}, and waits while one of them cannot be`);
+  if (own.reason === "Stale" && copied.length > 0)
+    return adding(`${together}, and is not updated while one of them cannot be copied`);
   if (own.status === "False" || facts.siblings.length === 0) return own;
   const elsewhere = facts.siblings.find(({ board }) => board !== plan.source);
   if (elsewhere !== undefined)
@@ -100,7 +101,7 @@ function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition)
     );
   const uncopied = facts.siblings.filter(({ settings }) => settings.copies === 0);
   if (uncopied.length > 0) {
-    const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot go on with this copy alone: add ${copiesAnnotation}=1 there`;
+    const text = `its pods also need ${claimNames(uncopied)}, without copies, and cannot run with this copy alone: add ${copiesAnnotation}=1 there`;
     return facts.settings.promoteAfterMs === undefined ? adding(text) : falseCondition("Apart", text);
   }
   if (plan.keepers.some((keeper) => areCopiesFromSameMoment([facts, ...copied], keeper))) return adding(together);
@@ -114,10 +115,12 @@ function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition)
   const earlier =
     siblingsWithCopyOn(facts, shared).length === copied.length ? boardWithoutGroupSupport(facts, shared) : undefined;
   if (earlier !== undefined)
-    return adding(`the copies of ${claimNames(copied)} are from other moments, until ${earlier} has release 0.7.0`);
+    return adding(
+      `the copies of ${claimNames(copied)} are from different points in time, until ${earlier} has release 0.7.0`,
+    );
   return falseCondition(
     "Copying",
-    `the copy on ${shared} is not yet from one moment with those of ${claimNames(copied)}`,
+    `the copy on ${shared} is not yet from the same point in time as those of ${claimNames(copied)}`,
   );
 }
 
@@ -145,7 +148,7 @@ function keeperProblemCondition(facts: CopyFacts, plan: CopyPlan, keeper: string
   if (!isReady(facts, keeper)) return falseCondition("KeeperAway", `${keeper}, which keeps a copy, is offline`);
   const failure = problem ?? findSendFailure(facts, plan, keeper)?.message;
   if (copy?.damage !== undefined) {
-    const repair = failure === undefined ? "the next pass repairs it" : `its repair fails: ${failure}`;
+    const repair = failure === undefined ? "the next update of the copy repairs it" : `its repair fails: ${failure}`;
     return falseCondition("Damaged", `the copy on ${keeper} is damaged (${copy.damage}); ${repair}`);
   }
   const stale = copy?.isStale ? describeCopy(facts, keeper) : undefined;

@@ -23,7 +23,7 @@ export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string
   const [keeper] = keepersWithIntactFiles(facts, plan);
   if (keeper === undefined) return undefined;
   const damage = boardReport(facts, keeper).copy?.sourceDamage;
-  return `the disk of ${plan.source} has damaged the volume (${damage}). To go on with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
+  return `the disk of ${plan.source} has damaged the volume (${damage}). To continue with the copy on ${keeper}: bramble volume move ${claim} --to ${keeper}. If you have replaced these files: bramble volume verify ${claim}`;
 }
 
 /** Returns why the volume must not move to the board `to`; undefined if it may. */

@@ -133,7 +133,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   // No pod has run since the takeover began, so the previous board still has the newest data.
   const { problem = "it has not answered" } = boardReport(hanging, source);
   const copy = hanging.volume === facts.volume ? "its copy" : `its copy of ${hanging.claim}`;
-  const message = `${source} has not made the volume of ${copy} (${problem}), so the volume stays on ${from}`;
+  const message = `${source} has not turned ${copy} into the volume (${problem}), so the volume stays on ${from}`;
   return {
     plan: planSourceFromLabel({ ...facts, board: from }, plan),
     news: { type: "Warning", reason: "TakeoverFailed", message },
@@ -165,8 +165,8 @@ function promotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: r
   const time = formatTime(boardReport(facts, board).copy?.time ?? 0);
   const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
   const moment = areCopiesFromSameMoment([facts, ...siblings], board)
-    ? "which is of the same moment"
-    : "which may be of another moment";
+    ? "whose copy is from the same time"
+    : "whose copy may be from another time";
   const message = [
     `the copy on ${board} replaces the volume on ${plan.source}; it has everything up to ${time}`,
     damage === undefined ? "" : `, but is damaged (${damage})`,

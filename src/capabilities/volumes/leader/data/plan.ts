@@ -69,7 +69,7 @@ export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeCl
   const isOwn = (entry: { readonly volume: string }) => entry.volume === volume.metadata.name;
   const problem = reports.get(board)?.begun.find(isOwn)?.problem;
   if (problem !== undefined)
-    return `${board} cannot give the volume its data: ${problem}. To call that off: \`kubectl annotate pv ${volume.metadata.name} ${beginWithAnnotation}-\``;
+    return `${board} cannot give the volume its data: ${problem}. To cancel that: \`kubectl annotate pv ${volume.metadata.name} ${beginWithAnnotation}-\``;
   const missing = reports.get(board)?.missing.find(isOwn);
   if (missing === undefined) return undefined;
   if (missing.cause !== undefined) return `${board} cannot reach the volume's directory: ${missing.cause}`;
@@ -92,7 +92,7 @@ function describeRecovery({ volume, board, reports }: VolumeFacts, { metadata }:
     return `${stray.board} has a directory of it: \`bramble volume adopt ${stray.id} --replace\``;
   if (copyPlanOf(volume)?.wasCopied === true) return `Use its copy: \`bramble volume promote ${claim}\``;
   const trashed = find(({ trash }) => trash);
-  const others = `\`bramble backup restore claim ${claim}${place}\` restores a backup, and \`bramble volume start-empty ${claim}${place}\` gives the data up`;
+  const others = `\`bramble backup restore claim ${claim}${place}\` restores a backup, and \`bramble volume start-empty ${claim}${place}\` starts with an empty volume`;
   if (trashed === undefined) return others;
   return `The trash of ${trashed.board} has an earlier state: \`bramble volume trash restore ${trashed.id} --replace\`. ${others}`;
 }

@@ -21,6 +21,6 @@ export function findFullClaimProblem(claim: MeasuredClaim, lasts: boolean): Trou
     ...about,
     severity: "warning",
     title: `The claim ${namespace}/${name} is ${usedBytes < capacityBytes ? "nearly full" : "full"}`,
-    advice: "Delete files, or let it request more. Its size is not enforced, so it may fill the disk of its board.",
+    advice: "Delete files, or raise its request. Its size is not enforced, so it may fill the disk of its board.",
   };
 }

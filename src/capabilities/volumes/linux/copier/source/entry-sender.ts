@@ -70,7 +70,7 @@ export class EntrySender {
   /** Opens all entries at once, and sends them in order. */
   async #sendSiblings(siblings: readonly Suspect[], doubts: Map<Entry, string | undefined>): Promise<void> {
     const path = siblings[0]?.entry.path ?? "";
-    if (!isVolumePath(path)) rethrowWithPath(path)(`it lies more than ${levelsMax} directories deep`);
+    if (!isVolumePath(path)) rethrowWithPath(path)(`it is more than ${levelsMax} directories deep`);
     const parent = (await this.#tree.locate(path).catch(rethrowWithPath(path)))?.parent;
     const turns = siblings.map((suspect) => {
       const stack = new AsyncDisposableStack();

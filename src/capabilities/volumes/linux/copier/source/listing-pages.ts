@@ -31,7 +31,7 @@ export class ListingPages implements AsyncDisposable {
     await this.#channel.send({ type: "askPage", digest });
     const { payload } = await this.#channel.expect("page");
     if (digestOf(payload) === digest) return payload;
-    const remedy = "Check the other board's disk, and let the copy be made anew";
+    const remedy = "Check the other board's disk, and have the copy created again";
     throw new CopyError("TargetFailed", `the copy's list of files is damaged. ${remedy}`);
   }
 

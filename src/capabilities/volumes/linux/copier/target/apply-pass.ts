@@ -62,7 +62,7 @@ async function* readPass(path: string): Changes {
     if (!(thrown instanceof CopyError)) throw thrown;
     cause = thrown;
   }
-  const remedy = "Check this board's disk, and let the copy be made anew";
+  const remedy = "Check this board's disk, and have the copy created again";
   throw new CopyError("TargetFailed", `the journal ${path} is damaged. ${remedy}`, { cause });
 }
 

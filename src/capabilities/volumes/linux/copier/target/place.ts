@@ -160,7 +160,7 @@ async function readRecord(path: string): Promise<z.infer<typeof storedRecord> | 
   } catch (cause) {
     throw new CopyError(
       "TargetFailed",
-      `${path} is damaged or from a later release. Upgrade the board, or let the copy be made anew`,
+      `${path} is damaged or from a later release. Upgrade the board, or have the copy created again`,
       { cause },
     );
   }

@@ -64,7 +64,7 @@ export async function receiveVolume(
       } else if (message.type === "passEnd") await journal?.endPass();
       else if (message.type === "unchanged") {
         if (copy === undefined || journal !== undefined)
-          throw badPeerError("that nothing has changed, which is not so");
+          throw badPeerError("a message that nothing has changed, although the copy is missing or has pending changes");
         await agree?.(copy.time, channel.signal);
         return result({ ...copy, time: message.time }, false);
       } else {
