@@ -62,6 +62,16 @@ describe("bramble status", () => {
     expect(code).toBe(0);
   });
 
+  it("shows an upgrade until all boards are done", async () => {
+    const shown = async (done: number) => {
+      const upgrade = { version: "1.1.0", target: "program", phase: "Running", done, total: 3, message: "" };
+      const overview = { applications: [], attention: [], upgrade };
+      return (await brambleCommand("status", { actions: { ownNode: answering({ ...own, overview }) } })).out;
+    };
+    expect(await shown(1)).toContain("\n\nUpgrade to 1.1.0: Running, 1 of 3 boards done\n");
+    expect(await shown(3)).not.toContain("Upgrade");
+  });
+
   it("names manifests of static pods that have a problem", async () => {
     const staticPodProblems = async () => ["/etc/bramble/pods/web.yaml: metadata.name is missing"];
     const { code, err } = await brambleCommand("status", { actions: { ownNode: answering(own), staticPodProblems } });
