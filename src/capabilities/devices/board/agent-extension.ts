@@ -1,4 +1,4 @@
-/** Adds Devices to the agent. The code behind it is loaded when the board gets its first Device, or a pod asks for one. */
+/** Adds Devices to the agent. Their code is loaded when the board gets its first Device, or a pod requests one. */
 
 import type { AgentExtension, ExtensionHost } from "../../../agent/extension.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";

@@ -1,4 +1,4 @@
-/** Follows the hardware that the board's Devices name, and offers it on the Node. Without Devices it has no timer. */
+/** Watches the hardware of the board's Devices, and offers it on the Node. No timer runs without Devices. */
 
 import { type Clock, pulseMs, untilNext } from "../../../lib/clock.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
@@ -18,7 +18,7 @@ const sharedAmount = "110";
 export interface WatchedDevice {
   readonly spec: DeviceSpec;
   readonly match: Match;
-  /** The last departure. `sinceMs` and `backMs` are monotonic. */
+  /** When the device last disappeared. `sinceMs` and `backMs` are monotonic times. */
   readonly left?: {
     readonly atMs: number;
     readonly sinceMs: number;
@@ -132,7 +132,7 @@ export class DeviceWatch implements Part {
     return fileInstancesKey(before.match) === fileInstancesKey(match) ? before.left : { ...leaves, backMs: nowMs };
   }
 
-  /** Depends on time too: timeouts change which devices are offered, and which containers are stopped. */
+  /** Must also run as time passes: timeouts change which devices are offered, and which containers are stopped. */
   #publishOffers(): void {
     const states = Array.from(this.#devices, ([name, device]) => {
       const isThere = device.match.files.size > 0;

@@ -38,7 +38,7 @@ import {
 /** The grace period is short: the container has lost its device, and its replacement is waiting. */
 const graceSecondsMax = 2;
 
-/** On a container: the files that it got for its Devices, as JSON. */
+/** The container label that lists the container's device files, as JSON. */
 const devicesLabel = "bramble.io/devices";
 
 const givenFileSchema = z.object({
@@ -54,7 +54,7 @@ const recordSchema = z.object({ resets: z.number(), given: z.array(z.tuple([z.st
 interface PodDevicesOptions extends BoardContext {
   readonly podsDirectory: string;
   readonly runtime: Runtime;
-  /** Plans a pod again. */
+  /** Makes the agent reconcile the pod again. */
   readonly wake: (uid: string) => void;
 }
 
@@ -72,7 +72,7 @@ export class DeviceWork {
   readonly #files: DeviceFiles;
   readonly #watch: DeviceWatch;
   readonly #loop: PartLoop;
-  /** By uid. */
+  /** The state of each pod, by the pod's uid. */
   readonly #pods = new Map<string, PodState>();
   #isAdopted = false;
 
@@ -98,7 +98,7 @@ export class DeviceWork {
     return this.#loop.stop();
   }
 
-  /** Call this when nothing of the pod is left, so that other pods may have its devices. */
+  /** Releases the pod's devices for other pods. Call this after the pod is completely removed. */
   forget(uid: string): void {
     if (this.#pods.delete(uid)) this.#wakePods();
   }

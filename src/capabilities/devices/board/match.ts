@@ -1,10 +1,10 @@
-/** Decides which files a Device stands for on this board, and where a container sees them. Pure. */
+/** Finds the files that match a Device on this board, and their paths in a container. Pure. */
 import type { DeviceSpec } from "../contract/device.ts";
 import { matchesUsb } from "../contract/device-access.ts";
 import type { DeviceFile, FoundDevice, PathContent } from "./ports.ts";
 
 export interface Match {
-  /** By their paths below `place`; the empty path is `place` itself. None if the board cannot offer the device. */
+  /** The device's files by path relative to `place` ("" is `place` itself). Empty if the board cannot offer it. */
   readonly files: ReadonlyMap<string, DeviceFile>;
   /** Where a container sees the device unless its pod names another path. */
   readonly place: string;

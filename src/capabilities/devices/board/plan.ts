@@ -8,16 +8,16 @@ import type { GivenFile } from "./match.ts";
 
 /** A container keeps running this long without its device, in case the device is only resetting. */
 export const absenceMsMax = 15_000;
-/** A device that is back within this time may have reset itself. Its board goes on offering it meanwhile. */
+/** A device that returns within this time may have reset itself. The board keeps offering it meanwhile. */
 export const resetMsMax = 8_000;
 /** A device that disappears this soon after a container's start may have been reset by that container. */
 const startingMs = 60_000;
-/** Up to this many resets in a row get a new container at once. */
+/** The container is replaced immediately for up to this many resets in a row. */
 export const resetsMax = 3;
 
-/** The last time that a device left or changed. */
+/** The last time that a device disappeared or changed. */
 export interface Departure {
-  /** Wall time. */
+  /** When the device disappeared, by the wall clock. */
   readonly atMs: number;
   /** How long the device was absent, or has been so far. */
   readonly absentMs: number;
@@ -28,7 +28,7 @@ export interface DeviceUse {
   readonly given: readonly GivenFile[];
   /** The files that a new container would get; empty while the board does not offer the device. */
   readonly current: readonly GivenFile[];
-  /** Undefined if this process has seen no departure. */
+  /** Undefined if the device has not disappeared since this process started. */
   readonly departure: Departure | undefined;
   readonly startedAtMs: number;
   /** How many containers in a row before this one were replaced after a reset. */
@@ -40,11 +40,11 @@ export interface RunningUse extends DeviceUse {
   readonly isIntact: boolean;
   /** One of the container's device numbers now belongs to another device. */
   readonly isNumberTaken: boolean;
-  /** Whether the container is started again after any end. */
+  /** Whether the container is restarted regardless of its exit code. */
   readonly isRestarted: boolean;
 }
 
-/** `giveUp`: the container runs on without its device, because another one would only cause another reset. */
+/** `giveUp`: the container keeps running without its device, because a new container would reset the device again. */
 export type RunningDecision = "keep" | "giveUp" | "replaced" | "unplugged" | "replugged";
 
 export function planRunningContainer(use: RunningUse): RunningDecision {
@@ -63,7 +63,7 @@ export function planRunningContainer(use: RunningUse): RunningDecision {
 }
 
 export interface Successor {
-  /** The last container has probably ended because its device left, so there is no back-off. */
+  /** Whether to skip the back-off, because the last container probably exited when its device disappeared. */
   readonly isAtOnce: boolean;
   readonly resets: number;
 }

@@ -23,7 +23,7 @@ export type PathContent =
   | { readonly type: "unusable"; readonly why: string };
 
 export interface DeviceFiles {
-  /** A text that changes when any device comes or goes, or one of the paths changes. It costs a few system calls. */
+  /** Returns a string that changes when a device is added or removed, or a path changes. Costs a few system calls. */
   changeMark(paths: readonly string[]): string;
   /** False while udev may still be about to add links. */
   isSettled(): boolean;

@@ -1,4 +1,4 @@
-/** Why a container does not get its device, with the remedy. Pure. */
+/** Messages that explain why a container does not get its device, and what to do. Pure. */
 
 import type { Problem } from "../../../agent/pod/container-status.ts";
 import { type DeviceSpec, describeDeviceMatch } from "../contract/device.ts";
@@ -43,7 +43,7 @@ export function deviceMissingProblem(name: string, spec: DeviceSpec, { unusable 
 export function repeatedResetProblem(name: string): Problem {
   return {
     reason: "DeviceKeepsResetting",
-    message: `the Device ${name} came back under another number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,
+    message: `the Device ${name} reappeared with a different device number after more than ${resetsMax} starts in a row, so the container now runs without it. Switch off the program's reset of the device (Z-Wave JS: "soft reset") or check the power supply, and delete the pod`,
   };
 }
 

@@ -1,4 +1,4 @@
-/** `bramble devices`: what is plugged into the boards, and the names by which pods ask for it. */
+/** `bramble devices`: lists the boards' plugged devices, and names them so that pods can request them. */
 
 import type { Command } from "commander";
 import { nodeResource } from "../../../api/kinds/node.ts";
@@ -54,7 +54,10 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     .argument("<name>", "as in zigbee", nameValue("the name"))
     .argument("<path>", "as `bramble devices` shows it, or another file or folder below /dev")
     .option("--board <name>", "the board with this path, if there are several")
-    .option("--namespaces <names>", "those whose pods may ask for it, with commas, or '*'; by default `default`")
+    .option(
+      "--namespaces <names>",
+      "the namespaces whose pods may request it, separated by commas, or '*'; by default `default`",
+    )
     .option("--shared", "let several pods use it at once; the default for graphics")
     .option("--anywhere", "accept it in any port of any board, also without a serial number")
     .option("--replace", "give an existing name to this device, as after buying a new stick")

@@ -17,13 +17,13 @@ export interface NamingFlags {
 
 export interface Naming {
   readonly spec: Pick<DeviceSpec, "usb" | "path" | "nodeName" | "shared">;
-  /** Undefined for a path that boards do not list. */
+  /** The plugged device at the path; undefined if no board lists that path. */
   readonly sighting: Sighting | undefined;
   /** Explains the consequences of this choice to the user. */
   readonly note: string;
 }
 
-/** `all`: the plugged devices of the whole fleet. Throws `UsageError`. */
+/** Plans the Device for `path`. `all` lists the plugged devices of the whole fleet. Throws `UsageError`. */
 export function planNaming(path: string, all: readonly Sighting[], { board, anywhere = false }: NamingFlags): Naming {
   const candidates = all.filter((one) => (board ?? one.board) === one.board && [one.path, ...one.links].includes(path));
   const [sighting] = candidates;
@@ -34,7 +34,7 @@ export function planNaming(path: string, all: readonly Sighting[], { board, anyw
   if (sighting?.usb === undefined || type === undefined) {
     if (nodeName === undefined && !anywhere)
       throw new UsageError(
-        `no board lists ${oneLine(path)}: see \`bramble devices\`. To name the path nevertheless, add --board or --anywhere`,
+        `no board lists ${oneLine(path)}: see \`bramble devices\`. To name the path anyway, add --board or --anywhere`,
       );
     const spec = { path, ...(!anywhere && { nodeName }), ...(sighting?.type === "graphics" && { shared: true }) };
     return {
@@ -49,11 +49,13 @@ export function planNaming(path: string, all: readonly Sighting[], { board, anyw
   const usb = { ...model, ...(serial !== undefined && { serial }) };
   const twins = all.filter((one) => matchesUsb(usb, one) && !siblings.includes(one));
   if (anywhere && twins.some((twin) => twin.board === nodeName))
-    throw new UsageError(`${nodeName} has two such devices, which only their ports tell apart: leave out --anywhere`);
+    throw new UsageError(
+      `${nodeName} has two such devices, which differ only in their USB ports: leave out --anywhere`,
+    );
   if (anywhere || (serial !== undefined && twins.length === 0))
     return { spec: { usb }, sighting, note: "It keeps this name in any port of any board." };
   const cause = serial === undefined ? "It has no serial number" : "Another device has the same serial number";
-  const remedy = twins.length === 0 ? " If you have only one of this model, --anywhere lifts that." : "";
+  const remedy = twins.length === 0 ? " If you have only one of this model, --anywhere removes this restriction." : "";
   return {
     spec: { usb: { ...model, port }, nodeName },
     sighting,

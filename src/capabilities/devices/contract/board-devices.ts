@@ -1,11 +1,11 @@
-/** A board's answer that lists its plugged devices. Texts come from the devices themselves, and may hold anything. */
+/** A board's list of its plugged devices. Its strings come from the devices, and must not be trusted. */
 import { z } from "zod";
 import { matchesUsb, type UsbMatch } from "./device-access.ts";
 
 const pluggedDeviceSchema = z.object({
   /** serial, video, sound, graphics, gpio, i2c, spi, hid or usb; later releases may add others. */
   type: z.string(),
-  /** The kernel's present name of its file, or the folder of its files. */
+  /** The current path of the device's file, or of the folder with its files. */
   path: z.string(),
   /** Other names of `path`, such as those in `/dev/serial/by-id`. */
   links: z.array(z.string()),
@@ -59,7 +59,7 @@ export function isWorthListing({ type, usb }: PluggedDevice, onBoard: readonly P
   return type !== "usb" || !onBoard.some(isBetter);
 }
 
-/** `10c4:ea60, serial number 0001`, or with the port if it has no serial number; empty for a device that is built in. */
+/** Returns `10c4:ea60, serial number 0001`, with the port if there is no serial number; "" for a built-in device. */
 export function formatUsbIdentity({ usb }: PluggedDevice): string {
   if (usb === undefined) return "";
   return `${usb.vendor}:${usb.product}, ${usb.serial === undefined ? `port ${usb.port}` : `serial number ${usb.serial}`}`;

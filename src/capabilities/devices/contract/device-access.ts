@@ -2,7 +2,7 @@
 import type { DeviceSpec } from "./device.ts";
 import { everyNamespace } from "./device-names.ts";
 
-/** Why pods of the namespace cannot have the Device, with the remedy. `spec` is undefined if there is none of that name. */
+/** Explains why the namespace cannot use the Device, and what to do. `spec` is undefined for a missing Device. */
 export function whyDeviceRefused(name: string, spec: DeviceSpec | undefined, namespace: string): string | undefined {
   if (spec === undefined)
     return `there is no Device ${name}: find the device with "bramble devices", and name it with "bramble devices name ${name} PATH"`;
@@ -33,7 +33,7 @@ export function matchesUsb(
   );
 }
 
-/** The reason of a board's fault. Its message names each Device with `notOfferedMessage`. */
+/** The reason code of a board's fault about unusable Devices. Its message has a `notOfferedMessage` for each. */
 export const unusableReason = "DeviceUnusable";
 
 export function notOfferedMessage(name: string): string {

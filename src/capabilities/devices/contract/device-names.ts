@@ -11,7 +11,7 @@ export function deviceResourceName(device: string): string {
   return `${devicePrefix}${device}`;
 }
 
-/** The annotation of a pod whose value is the path under which its containers see the device. It is spelled like the resource. */
+/** The pod annotation that sets the device's path in the containers. Its key equals the resource name. */
 export function devicePathAnnotation(device: string): string {
   return deviceResourceName(device);
 }
@@ -32,6 +32,6 @@ export const devicePath: TextRule = (text) => {
     return "must not end with '/', or contain '//', '.' or '..'";
   if (/\p{Cc}/u.test(text)) return "must not contain control characters";
   return reservedNames.has(parts[0] ?? "")
-    ? `must not be /dev/${parts[0]}, which every container has for itself`
+    ? `must not be /dev/${parts[0]}, because every container has its own`
     : undefined;
 };

@@ -81,7 +81,7 @@ const deviceSchema = define(
 );
 export type Device = z.infer<typeof deviceSchema>;
 
-/** `USB 10c4:ea60, serial number "0001"`, or the path. */
+/** Returns a text such as `USB 10c4:ea60, serial number "0001"`, or the Device's path. */
 export function describeDeviceMatch({ usb, path }: DeviceSpec): string {
   if (usb === undefined) return path ?? "";
   return [
@@ -113,7 +113,7 @@ export const deviceResource: Resource<Device> = defineResource<Device>({
     },
     {
       name: "Namespaces",
-      description: "Those that may ask for it.",
+      description: "The namespaces that may request it.",
       cell: ({ spec }) => spec.namespaces.join(",") || "<none>",
     },
     ageColumn,

@@ -3,10 +3,10 @@ import type { Container } from "../../../api/kinds/container.ts";
 import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
 import { devicesOfContainer } from "./pod-devices.ts";
 
-/** The engine lets every container open these. */
+/** The device files that the engine lets every container open. */
 const openToAll = /^\/dev\/(null|zero|full|u?random|tty|ptmx)$/;
 
-/** One message for each such volume. A container that asks for a Device may get access through that Device. */
+/** Returns one warning for each such volume. A container that requests a Device may get access through it. */
 export function hostPathDeviceWarnings({ volumes = [] }: PodSpec, container: Container): readonly string[] {
   return volumes.flatMap(({ name, hostPath }) => {
     if (hostPath?.type !== "CharDevice" && hostPath?.type !== "BlockDevice") return [];

@@ -1,4 +1,4 @@
-/** Which Devices a pod asks for, and which of a board's resources are Devices. */
+/** Finds the Devices in a pod's requests and in a board's resources. */
 import type { Container } from "../../../api/kinds/container.ts";
 import type { PodSpec } from "../../../api/kinds/pod-spec.ts";
 import { quantityValue } from "../../../api/meta/quantity.ts";
@@ -10,7 +10,7 @@ export function isDeviceResource(name: string): boolean {
   return name.startsWith(devicePrefix);
 }
 
-/** The names of the Devices of which there is at least one in `amounts`. */
+/** The names of the Devices whose amount in `amounts` is at least 1. */
 function deviceNamesInResources(amounts: Amounts = {}): readonly string[] {
   return Object.keys(amounts).flatMap((name) =>
     isDeviceResource(name) && quantityValue(amounts[name] ?? "0") > 0 ? name.slice(devicePrefix.length) : [],

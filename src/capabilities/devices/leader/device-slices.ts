@@ -1,4 +1,4 @@
-/** The Devices of each board's slice: those that are tied to it, and those that may be plugged in anywhere. */
+/** Adds Devices to each board's slice: the Devices tied to that board, and those that any board may have. */
 
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../lib/content-version.ts";

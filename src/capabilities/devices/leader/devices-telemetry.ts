@@ -1,4 +1,4 @@
-/** Reports Devices that no board has. A board that is offline or cannot tell two devices apart has an entry of its own. */
+/** Reports Devices that no board has. Offline boards and ambiguous devices are reported separately. */
 
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";

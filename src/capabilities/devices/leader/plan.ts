@@ -61,7 +61,7 @@ export interface MoveView {
   /** Includes at least the pods that ask for the Device. */
   readonly pods: readonly Pod[];
   readonly podsOn: (node: string) => readonly Pod[];
-  /** Whether a controller replaces the pod by one that the scheduler places. */
+  /** Whether a controller would replace the pod, and the scheduler could choose the new pod's board. */
   readonly isReplacedFreely: (pod: Pod) => boolean;
 }
 

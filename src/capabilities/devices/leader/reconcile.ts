@@ -1,4 +1,4 @@
-/** Writes where each Device is, and deletes pods whose device has moved, so that their successors start beside it. */
+/** Records where each Device is. Deletes pods whose device has moved, so that new pods start on its new board. */
 
 import { replicaSetResource } from "../../../api/kinds/apps/replica-set.ts";
 import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
@@ -71,7 +71,7 @@ export function deviceController(context: ControllerContext): Controller {
   }
 
   async function evictPodForMove(name: string, { pod, to }: Move, signal: AbortSignal): Promise<void> {
-    const message = `The Device ${name} has left ${pod.spec.nodeName}, and ${to} has it: replacing the pod`;
+    const message = `The Device ${name} was unplugged from ${pod.spec.nodeName}, and is now plugged into ${to}: replacing the pod`;
     const gracePeriodSeconds = Math.max(1, Math.min(pod.spec.terminationGracePeriodSeconds, graceSecondsMax));
     await endPod(context, pod, disruption("DeletionByDeviceController", message), { gracePeriodSeconds }, signal);
     recorder.record(pod, { type: "Normal", reason: "DeviceMoved", message });

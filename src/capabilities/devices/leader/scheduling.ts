@@ -1,4 +1,4 @@
-/** Explains why a pod that asks for Devices is not placed. Boards count as having them by their resources. Pure. */
+/** Explains why a pod that requests Devices is not scheduled. A Node's resources show which Devices it has. Pure. */
 
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { otherAllocatable, podDemand } from "../../../api/rules/scheduling/resource-demand.ts";

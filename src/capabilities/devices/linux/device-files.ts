@@ -9,10 +9,10 @@ import { scanDevices } from "./scan-devices.ts";
 
 const folderFilesMax = 256;
 const folderDepthMax = 3;
-/** `/dev/mem`, `/dev/kmem` and `/dev/port`. */
+/** The device numbers of `/dev/mem`, `/dev/kmem` and `/dev/port`. */
 const memoryNumbers = new Set(["c 1 1", "c 1 2", "c 1 4"]);
 
-/** `root` is another directory only in tests. */
+/** Gives access to the board's device files. Only tests pass a different `root`. */
 export function boardDeviceFiles(root = "/"): DeviceFiles {
   const isSettled = () => !existsSync(join(root, "run/udev/queue"));
   return {
@@ -70,7 +70,7 @@ async function readPath(root: string, path: string): Promise<PathContent> {
   const real = await realPath(root, path);
   if (real === undefined) return { type: "missing" };
   if (devicePath(real) !== undefined)
-    return { type: "unusable", why: `${path} is a link to ${real}, where no device may be taken from` };
+    return { type: "unusable", why: `${path} is a link to ${real}, which is not an allowed path for a device` };
   const found = await stat(join(root, real)).catch(() => undefined);
   if (found?.isDirectory() === true) return readFolder(root, real);
   const file = await statDeviceFile(root, real);

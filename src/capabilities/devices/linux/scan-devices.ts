@@ -53,7 +53,7 @@ export async function scanDevices(root: string, fileAt: FileAt): Promise<readonl
   return Array.from(Map.groupBy(found, deviceGroupKey).values(), mergeDevices);
 }
 
-/** Files that programs use together are one device. */
+/** Returns one key for all files that programs use together, so that they count as one device. */
 function deviceGroupKey({ type, path, usb }: FoundDevice): string {
   if (type === "graphics") return type;
   return type === "sound" || (type === "video" && usb !== undefined) ? `${type} ${usb?.port}` : path;

@@ -4,7 +4,7 @@ import { type KeyList, readKeyList } from "../contract/key-list.ts";
 import type { TrustOrder } from "../contract/orders.ts";
 import { isSignedBy, parsePublicKey, parseSignature } from "./minisign.ts";
 
-/** Returns `kept` itself if nothing changes. */
+/** Returns the board's new key list, or `kept` itself if nothing changes. */
 export function applyKeyChanges(kept: KeyList | undefined, { changes }: TrustOrder): KeyList | undefined {
   if (kept === undefined) return readKeyList(changes.at(-1)?.list ?? "");
   return changes.reduce((current, { list, signature: text = "" }) => {

@@ -29,7 +29,8 @@ const laterMs = 60_000;
 
 const keysDiffer: Fault = {
   reason: "ReleaseKeysDiffer",
-  message: "the board trusts other keys than the fleet lists, because none of its own has signed the change",
+  message:
+    "the board trusts other keys than the fleet lists, because the change is not signed with a key that the board trusts",
   remedy: "if the fleet's keys are right, run on the board: bramble upgrade trust --local KEY.pub",
   condition: "Degraded",
 };

@@ -21,7 +21,7 @@ export interface SecretKey {
 
 export interface Signature {
   readonly keyId: string;
-  /** Whether it signs the content's BLAKE2b hash, as is usual, or the content itself. */
+  /** True if the content's BLAKE2b hash is signed, as is usual; false if the content itself is signed. */
   readonly isPrehashed: boolean;
   readonly ofContent: Buffer;
   readonly trustedComment: string;
@@ -41,7 +41,7 @@ const secretDer = Buffer.from("302e020100300506032b657004220420", "hex");
 export function parsePublicKey(text: string): PublicKey {
   const bytes = decodeKeyBytes(text);
   if (bytes?.length === secretKeyBytes)
-    throw new UsageError("this is a secret key: keep it to yourself, and give the public key, whose file ends in .pub");
+    throw new UsageError("this is a secret key: do not share it, and give the public key, whose file ends in .pub");
   if (bytes?.length !== publicKeyBytes)
     throw new UsageError("this is not a public key of minisign, which is a line of 56 characters that begins with RW");
   return buildPublicKey(bytes.subarray(2, 10), bytes.subarray(10));

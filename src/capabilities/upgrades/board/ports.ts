@@ -25,7 +25,7 @@ export interface Slots {
   read(): Promise<Installed>;
   /** The bytes that `stage` needs for this file, and the bytes that are free. */
   space(file: ReleaseFile): Promise<{ readonly needed: number; readonly free: number }>;
-  /** Why a new system would not see the data at one of these paths, with the remedy. Not needed for a program. */
+  /** Explains why a new system would not see the data at one of these paths, and what to do. Only for system slots. */
   obstacle?(paths: readonly DataPath[]): Promise<string | undefined>;
   /** Fills the other slot from `path`. The caller has checked the signature of `file`; this checks the bytes against it. */
   stage(version: string, file: ReleaseFile, path: string, signal: AbortSignal): Promise<void>;

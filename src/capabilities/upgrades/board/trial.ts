@@ -29,7 +29,7 @@ export type TrialVerdict = { readonly type: "confirm" | "wait" } | { readonly ty
 const steadyMs = 70_000;
 const defaultLimitMs = 80_000;
 
-/** These faults depend on the site's uplink, power and weather, not on the version. */
+/** These faults depend on the site's uplink, power supply and temperature, not on the version. */
 const faultsOfSite = ["ResolverSilent", "UnderVoltage", "Hot"];
 
 const faultKey = ({ part, reason }: HealthRow) => `${part}/${reason}`;

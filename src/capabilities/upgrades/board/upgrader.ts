@@ -59,7 +59,7 @@ export class Upgrader {
       if (trial === undefined) continue;
       const isRecalled = orders.some((order) => order.isBack && order.target === target && order.version === version);
       const verdict = isRecalled
-        ? ({ type: "giveUp", cause: "the upgrade was taken back" } as const)
+        ? ({ type: "giveUp", cause: "the upgrade was rolled back" } as const)
         : evaluateTrial(target, trial, condition());
       if (verdict.type === "wait") return true;
       if (verdict.type === "giveUp") {

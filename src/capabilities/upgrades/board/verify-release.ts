@@ -17,7 +17,7 @@ export type VerifiedRelease =
   | { readonly list: ReleaseList; readonly keyId: string }
   | { readonly refusal: ReleaseRefusal; readonly message: string };
 
-/** For a release without a signature file, the signature is `""`. */
+/** Verifies the release's signature against `keys`. Pass `""` as the signature if its file is missing. */
 export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[]): VerifiedRelease {
   if (signed.signature.trim() === "")
     return refused("Unsigned", "the release is not signed: sign it with 'bramble release sign DIRECTORY --key FILE'");
@@ -43,7 +43,7 @@ export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[])
   return list === undefined
     ? refused(
         "Malformed",
-        `${releaseListName} is signed, but is not the list of a release: make it with scripts/release`,
+        `${releaseListName} is signed, but is not the file list of a release: make it with scripts/release`,
       )
     : { list, keyId };
 }

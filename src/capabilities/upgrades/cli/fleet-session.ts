@@ -29,7 +29,7 @@ export class FleetSession {
     return new FleetSession(await connect(), connect, io);
   }
 
-  /** Distinguishes a voter that does not know the kind from an object that does not exist. */
+  /** Reads an object. Distinguishes a missing object from a kind that the voter does not support. */
   async find<T extends ApiObject>(resource: Resource<T>, name: string): Promise<T | undefined> {
     const { items } = await this.client.list(resource).catch((cause: unknown) => {
       if (!isNotFound(cause)) throw cause;

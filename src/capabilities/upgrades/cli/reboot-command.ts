@@ -27,9 +27,9 @@ export function addRebootCommand(program: Command, actions: CliActions, io: CliC
     .option("-l, --selector <labels>", "the boards with these labels, as in site=barn")
     .addOption(new Option("--all", "all boards").conflicts("selector"))
     .option("--when-required", "from now on, whenever a board has /run/reboot-required; by default all boards")
-    .option("--policy <name>", "the RolloutPolicy within whose hours for switching boards reboot")
-    .option("--cancel", "reboot no further board; with --when-required, end that")
-    .option("--no-wait", "return at once; the fleet goes on by itself")
+    .option("--policy <name>", "reboot only during the switch hours of this RolloutPolicy")
+    .option("--cancel", "cancel the remaining reboots; with --when-required, stop the automatic reboots")
+    .option("--no-wait", "do not wait; the fleet continues by itself")
     .action(async (names: string[], flags: RebootFlags) => {
       const name = flags.whenRequired ? "when-required" : "requested";
       const next = flags.cancel ? undefined : buildReboot(name, names, flags);
@@ -64,7 +64,7 @@ function buildReboot(name: string, nodeNames: readonly string[], flags: RebootFl
   return parseOrRefuse(rebootResource, { apiVersion: "bramble.io/v1", kind: "Reboot", metadata: { name }, spec });
 }
 
-/** An empty selector, as from an unset variable, must not reboot the whole fleet. */
+/** Parses `--selector`. An empty selector, as from an unset variable, must not reboot the whole fleet. */
 function parseNodeSelector(text: string) {
   const parsed = parseLabelSelector(text);
   if ("requirements" in parsed && parsed.requirements.length > 0) return { matchExpressions: parsed.requirements };

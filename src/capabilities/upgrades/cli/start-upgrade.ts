@@ -51,8 +51,8 @@ export async function startUpgrade(session: FleetSession, release: OpenedRelease
   const files = neededFiles(list, target, boards, nodes);
   if (files.length === 0) {
     if (!boards.some(({ state }) => state === "Done"))
-      throw new UsageError(`no board can take the ${target} of this release: see the notes above`);
-    io.out(`There is nothing to do: the boards that can take ${version} have it.\n`);
+      throw new UsageError(`no board can install the ${target} of this release: see the notes above`);
+    io.out(`There is nothing to do: all boards that can install ${version} already have it.\n`);
     return undefined;
   }
   const bar = new ProgressBar(io);

@@ -58,7 +58,7 @@ async function signKeyChange(
   if (last === undefined || (signed !== undefined && last.keys.includes(signed.signer))) return signed?.signature;
   const why = signed === undefined ? "the fleet has keys already" : `the fleet does not trust ${signWith}`;
   throw new UsageError(
-    `${why}, and boards take only a change that one of its keys has signed: give that secret key with --sign-with. If all are lost, see the guide on upgrading`,
+    `${why}, and boards accept only a change that is signed with one of the trusted keys: give that secret key with --sign-with. If all are lost, see the guide on upgrading`,
   );
 }
 
@@ -83,12 +83,12 @@ async function waitForBoardsToStoreKeys({ client, io }: FleetSession, keys: read
     const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
     const awaited = lacking.filter((node) => isNodeReady(node) && whyOrdersUnsupported(node) === undefined);
     if (awaited.length > 0 && !isLate()) return false;
-    io.out(`${items.length - lacking.length} of ${items.length} boards have stored that.\n`);
+    io.out(`${items.length - lacking.length} of ${items.length} boards have stored the keys.\n`);
     for (const node of lacking.filter((each) => !awaited.includes(each)))
       io.err(`${node.metadata.name}: ${whyOrdersUnsupported(node) ?? "it follows when it is back"}\n`);
     if (awaited.length === 0) return true;
     throw new UsageError(
-      `${names(awaited)} did not take the keys: a board that has others needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,
+      `${names(awaited)} did not accept the keys: a board that already trusts other keys needs a change signed by one of them, or \`bramble upgrade trust --local\` on the board`,
     );
   });
 }

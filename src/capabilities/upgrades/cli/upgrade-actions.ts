@@ -1,4 +1,4 @@
-/** The actions behind `bramble upgrade` and `bramble release`. Each throws `UsageError` for a user's problem. */
+/** The actions of `bramble upgrade` and `bramble release`. Each throws `UsageError` for a user's mistake. */
 import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
 import type { ReleaseFile, ReleaseList, SignedRelease } from "../contract/release-list.ts";
 import type { UpgradeFile } from "../contract/upgrade.ts";
@@ -33,11 +33,11 @@ export interface UpgradeActions {
   /** Writes two new files, and resolves with the key's id. */
   makeReleaseKey(secretPath: string, publicPath: string): Promise<string>;
   signRelease(directory: string, options: SignOptions): Promise<SignedList>;
-  /** `source` is a directory, a file in one, or the URL of either. */
+  /** Opens a release. `source` is its directory, a file in that directory, or the URL of either. */
   openRelease(files: AdministratorFiles, source: string, signal: AbortSignal): Promise<OpenedRelease>;
-  /** `text` is the key on one line. */
+  /** Reads a public key file. The returned `text` is the key on one line. */
   readPublicKey(path: string): Promise<{ readonly id: string; readonly text: string }>;
-  /** `signer` is the public key that belongs to the secret key in `keyPath`. */
+  /** Signs a key list with the secret key in `keyPath`. The returned `signer` is the matching public key. */
   signKeyList(list: string, keyPath: string): Promise<{ readonly signature: string; readonly signer: string }>;
   /** Replaces the keys that the board on this machine trusts. */
   keepKeys(dataDir: string, keys: readonly string[]): Promise<void>;

@@ -23,7 +23,7 @@ interface SteerFlags extends AdministratorFiles {
 }
 
 const noUpgrade = "the fleet has no upgrade: start one with `bramble upgrade --to RELEASE`";
-const noWait = ["--no-wait", "return at once; the fleet goes on by itself"] as const;
+const noWait = ["--no-wait", "do not wait; the fleet continues by itself"] as const;
 
 export function addUpgradeCommands(program: Command, actions: CliActions & UpgradeActions, io: CliContext): void {
   const upgrade = program.command("upgrade").description("upgrade all boards to a signed release: --to RELEASE");
@@ -60,7 +60,7 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
       });
       if (started !== undefined && flags.wait) await followUpgrade(session, started);
     });
-  command("status", "show how far the upgrade is")
+  command("status", "show the progress of the upgrade")
     .addOption(formatOption())
     .option("--wait", "wait until it has ended; fails if it is refused or stopped")
     .action(async (flags: SteerFlags & { readonly output: OutputFormat }) => {
@@ -69,20 +69,20 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
       io.out(flags.output === "json" ? formatStatusJson(shown) : formatStatusText(shown));
       if (flags.wait) requireSuccess(shown);
     });
-  command("pause", "let no further board begin").action(
+  command("pause", "pause the upgrade: no more boards start upgrading").action(
     controlAction("pause", () => "The upgrade is paused. Boards that have restarted finish their trial."),
   );
-  command("resume", "go on after a pause, or try again after a failure")
+  command("resume", "continue after a pause, or try again after a failure")
     .addOption(skipOption())
     .option(...noWait)
     .action(controlAction("resume", () => "The upgrade goes on."));
-  command("approve", "let the stage begin that waits for a person").action(
+  command("approve", "start the stage that is waiting for approval").action(
     controlAction("approve", ({ status }) => `The stage ${status.approval} begins.`),
   );
   command("back", "return the boards to the version that they had before; needs no download")
     .option(...noWait)
     .action(controlAction("back", ({ spec }) => `Boards that run ${spec.version} go back, in turn.`));
-  command("cancel", "forget the upgrade; each board keeps the version that it has").action(
+  command("cancel", "cancel the upgrade; each board keeps the version that it has").action(
     async (flags: SteerFlags) => {
       const { session, found } = await requireCurrentUpgrade(flags);
       const switching = found.status.boards?.find(({ state }) => state === "Switching");
@@ -94,11 +94,14 @@ export function addUpgradeCommands(program: Command, actions: CliActions & Upgra
       io.out(`The upgrade to ${found.spec.version} is cancelled.\n`);
     },
   );
-  command("trust", "set the keys whose releases the boards install")
+  command("trust", "set the public keys that the boards trust to sign releases")
     .argument("<key...>", "files of public keys; they replace the earlier ones")
-    .option("--sign-with <file>", "the secret key of one that the fleet trusts now; needed for every change")
+    .option(
+      "--sign-with <file>",
+      "the secret key that belongs to a currently trusted public key; needed for every change",
+    )
     .addOption(
-      new Option("--local", "as root on a board: set its keys alone, whatever they were").conflicts("signWith"),
+      new Option("--local", "as root on a board: replace the trusted keys of this board only").conflicts("signWith"),
     )
     .action((paths: string[], flags: TrustFlags) => trustKeys(paths, flags, actions, io));
 }

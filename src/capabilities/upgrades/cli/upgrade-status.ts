@@ -60,5 +60,5 @@ export function requireSuccess({ status }: Upgrade): void {
     throw new UsageError(`the upgrade is ${phase.toLowerCase()}: ${oneLine(message)}. ${upgradeRemedy(status)}`);
   const refusing = status.boards?.find(({ state }) => state === "Refused");
   if (refusing !== undefined)
-    throw new UsageError(`${refusing.name} is left behind until it can follow: ${oneLine(refusing.message ?? "")}`);
+    throw new UsageError(`${refusing.name} is not upgraded until this is resolved: ${oneLine(refusing.message ?? "")}`);
 }

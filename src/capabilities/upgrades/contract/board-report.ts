@@ -6,7 +6,7 @@ import { defineBoardReport } from "../../../api/meta/json-annotation.ts";
 import { compareVersions, versionOfKubelet } from "../../../api/release-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 
-/** On Nodes, by the board: its report on upgrades, trusted keys and reboots, as JSON. */
+/** The Node annotation in which a board reports on upgrades, trusted keys and reboots, as JSON. */
 export const upgradeAnnotation = "bramble.io/upgrade";
 /** The first release with the part `upgrade`. */
 const firstVersion = "0.6.0";
@@ -43,7 +43,7 @@ const reportSchema = z.object({
   /** RAUC's `compatible` string, for a board image with two slots. */
   compatible: z.string().optional(),
   answers: z.array(answerSchema).optional(),
-  /** Tied to one boot ID, so it becomes invalid with the next reboot. */
+  /** The report on reboots. It names one boot ID, so the next reboot makes it invalid. */
   reboot: z.object({ bootID: z.string(), isRequired: z.boolean(), obstacle: z.string().optional() }).optional(),
 });
 export type UpgradeReport = z.infer<typeof reportSchema>;
@@ -58,7 +58,7 @@ export function mayBeOnTrial(node: Node): boolean {
   return upgradeReportOf(node).answers?.some(({ state }) => state === "staged" || state === "trying") ?? false;
 }
 
-/** Why the board takes no orders; undefined if it does. */
+/** Explains why the board cannot carry out orders; undefined if it can. */
 export function whyOrdersUnsupported(node: Node): string | undefined {
   const version = versionOfKubelet(node.status.nodeInfo.kubeletVersion);
   if (version === undefined || compareVersions(version, firstVersion) >= 0) return undefined;

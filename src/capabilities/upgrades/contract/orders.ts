@@ -17,7 +17,7 @@ export const upgradeSteps = ["check", "fetch", "stage", "start"] as const;
 export type UpgradeStep = (typeof upgradeSteps)[number];
 
 export const upgradeOrderSchema = z.object({
-  /** Changes with each step. */
+  /** The order's id, which changes with each step. */
   id: z.string(),
   /** A board tries a release once in each round. */
   round: z.string(),

@@ -14,7 +14,7 @@ const prefix = definitionPrefix.bramble;
 
 const boardSchema = define(
   `${prefix}.RebootBoard`,
-  "How far one board is.",
+  "The progress of one board.",
   {
     name: requiredText,
     bootID: text,
@@ -23,7 +23,7 @@ const boardSchema = define(
     message: text,
   },
   {
-    bootID: "The boot that is to end.",
+    bootID: "The board's boot ID before the reboot.",
     state: "`Missing`: the board has not come back, and the others wait until it does.",
     ordered: "The board may reboot now.",
   },
@@ -43,13 +43,13 @@ const rebootSchema = define(
       {
         nodeNames: "These boards.",
         nodeSelector: "Boards with these labels; all if it is empty.",
-        whenRequired: "Not once, but whenever one of the boards has the file /run/reboot-required.",
-        policy: "The RolloutPolicy within whose hours for switching the boards reboot.",
+        whenRequired: "Reboot a board whenever it has the file /run/reboot-required.",
+        policy: "Boards reboot only during the switch hours of this RolloutPolicy.",
       },
     ),
     status: define(
       `${prefix}.RebootStatus`,
-      "How far the reboots are.",
+      "The progress of the reboots.",
       {
         phase: z.enum(["Watching", "Running", "Stopped", "Complete"]).optional(),
         message: text,
@@ -58,7 +58,7 @@ const rebootSchema = define(
       { phase: "`Watching`: no board requires a reboot. `Stopped`: a board is missing." },
     ).default({}),
   },
-  { spec: "Which boards, and when.", status: "How far the reboots are." },
+  { spec: "Which boards, and when.", status: "The progress of the reboots." },
 );
 export type Reboot = z.infer<typeof rebootSchema>;
 

@@ -8,7 +8,7 @@ export const releaseFile = z.looseObject({
   name: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._+~-]*$/),
   /** `program`: the single executable. `system`: a RAUC bundle for board images. Other kinds are for manual use. */
   kind: z.string(),
-  /** As in the label `kubernetes.io/arch`. */
+  /** The CPU architecture, as in the label `kubernetes.io/arch`. */
   architecture: z.string().optional(),
   /** For a system: the RAUC `compatible` string of the boards that it runs on. */
   compatible: z.string().optional(),
@@ -21,7 +21,7 @@ export type ReleaseFile = z.infer<typeof releaseFile>;
 
 export const releaseList = z.looseObject({
   version: z.string(),
-  /** Checked when a person starts an upgrade, and never by a board, whose clock may be wrong. */
+  /** The expiry time. It is checked when a user starts an upgrade, never by a board, whose clock may be wrong. */
   expires: z.string().optional(),
   files: z.array(releaseFile).max(64),
 });

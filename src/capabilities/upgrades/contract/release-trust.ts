@@ -19,7 +19,8 @@ const changeSchema = define(
   { list: requiredText, signature: text },
   {
     list: "JSON with a rising `serial`, and `keys` in minisign's format.",
-    signature: "Of `list`, by one of the keys before it. Only a board without keys takes a list without one.",
+    signature:
+      "The signature of `list`, by a key of the previous list. Only a board without keys accepts an unsigned list.",
   },
 );
 export type KeyChange = z.infer<typeof changeSchema>;

@@ -14,7 +14,7 @@ interface Steered {
 
 export type Steering = "pause" | "resume" | "approve" | "back";
 
-/** A merge patch for exactly this object, or why there is nothing to do. `skip` adds boards to leave unchanged. */
+/** Returns a merge patch for exactly this object, or the reason why none is needed. `skip` adds boards to skip. */
 export function upgradeControlPatch(upgrade: Steered, how: Steering, skip: readonly string[] = []) {
   const change = computeSpecChange(upgrade, how, skip);
   return typeof change === "string" ? change : { metadata: { uid: upgrade.metadata.uid }, spec: change };
@@ -43,6 +43,6 @@ function computeSpecChange(
         ? "no stage waits for approval"
         : { approved: [...(spec.approved ?? []), approval] };
     case "back":
-      return spec.back ? "the upgrade has been taken back already" : { back: true, paused: false };
+      return spec.back ? "the upgrade has already been rolled back" : { back: true, paused: false };
   }
 }

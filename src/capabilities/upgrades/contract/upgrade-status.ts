@@ -4,12 +4,12 @@ import { upgradeSteps } from "./orders.ts";
 
 const prefix = definitionPrefix.bramble;
 
-/** No stage of a RolloutPolicy can have this name. */
+/** The name of the voters' stage. No stage of a RolloutPolicy can have this name. */
 export const votersStage = "Voters";
 
 const boardSchema = define(
   `${prefix}.UpgradeBoard`,
-  "How far one board is.",
+  "The progress of one board.",
   {
     name: requiredText,
     stage: text,
@@ -38,7 +38,7 @@ const boardSchema = define(
     file: "The file of the release that is for this board.",
     state:
       "`Failed`: the release could not be installed. `Returned`: it did not pass its trial. `Missing`: the board has not come back from its restart.",
-    step: "How far the board may go.",
+    step: "The last step that the board may perform.",
     order: "Counts the changes of `step`. The board's answer names the one that it has seen.",
   },
 );
@@ -49,7 +49,7 @@ export type UpgradeStage = z.infer<typeof stageSchema>;
 
 export const upgradeStatusSchema = define(
   `${prefix}.UpgradeStatus`,
-  "How far the upgrade is.",
+  "The progress of the upgrade.",
   {
     phase: z
       .enum(["Checking", "Refused", "Running", "Paused", "Stopped", "Complete", "GoingBack", "Undone"])
@@ -66,10 +66,10 @@ export const upgradeStatusSchema = define(
     phase: "`Refused`: a check has failed, and nothing has changed. `Stopped`: the release has failed on a board.",
     message: "What the upgrade waits for, or why it has ended.",
     attempt: "The one that the boards' states belong to.",
-    back: "The boards' states are about going back.",
-    approval: "The stage that waits for a person.",
+    back: "Whether the boards' states describe a rollback.",
+    approval: "The stage that is waiting for approval.",
     stages: "In their order. The voters follow the last one.",
-    boards: "Those that the fleet had when the upgrade began, in their order.",
+    boards: "The boards that the fleet had when the upgrade began, in their order.",
   },
 );
 export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;

@@ -59,8 +59,8 @@ const specSchema = define(
     target: "Whether the boards replace Bramble's program, or the whole system of a board image.",
     list: "The text of `release.json`.",
     signature: "The text of `release.json.minisig`. Each board checks it with the keys that it keeps.",
-    files: "Those that were sent to the fleet.",
-    receivedBy: "The board that got them.",
+    files: "The files that were sent to the fleet.",
+    receivedBy: "The board that received the files.",
     policy: "The RolloutPolicy with stages and hours.",
     skip: "Boards that stay as they are.",
     approved: "Stages with `approval` that may begin.",
@@ -79,7 +79,7 @@ const upgradeSchema = define(
     spec: specSchema,
     status: upgradeStatusSchema.default({}),
   },
-  { spec: "The release, and how it reaches the boards.", status: "How far the upgrade is." },
+  { spec: "The release, and how it reaches the boards.", status: "The progress of the upgrade." },
 );
 export type Upgrade = z.infer<typeof upgradeSchema>;
 

@@ -1,4 +1,4 @@
-/** The fleet's upgrade: how far each node is, and the buttons that steer it. */
+/** Shows the fleet's upgrade: the progress of each node, and the buttons that control it. */
 import { useSignal } from "@preact/signals";
 import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import { ActionButton, type ActionButtonProps } from "../../../dashboard/parts/actions.tsx";

@@ -32,7 +32,7 @@ export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undef
   return step === "check" || upgrade.spec.back ? undefined : upgrade.spec.files?.find(({ name }) => name === file);
 }
 
-/** Built from the status, so that a board never acts on a spec change before the leader has processed it. */
+/** Builds a board's order from the status, so that no board acts on a spec change before the leader processes it. */
 function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
   const { metadata, spec, status } = upgrade;
   const { step, order = 0 } = boardStatusByName(upgrade).get(board) ?? {};

@@ -5,7 +5,7 @@ import { findCondition } from "../../../api/meta/condition.ts";
 import type { TimeZones } from "../../../api/rules/cron-job/time-zone.ts";
 import type { RolloutPolicy } from "../../rollouts/contract/rollout-policy.ts";
 
-/** A voter need not have a Node. */
+/** A voter of the fleet. A voter-only machine has no Node. */
 export interface Voter {
   readonly node: string;
   readonly isLeader: boolean;
@@ -14,13 +14,13 @@ export interface Voter {
 }
 
 export interface FleetState {
-  /** By name. */
+  /** The fleet's Nodes, by name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly voters: readonly Voter[];
   /** How long this leader has seen the board's `nodeReadiness` and boot ID unchanged. */
   presenceMs(board: string): number;
   policy(name: string): RolloutPolicy | undefined;
-  /** Undefined while the clock may be wrong. */
+  /** The wall-clock time; undefined while the clock may be wrong. */
   readonly timeMs: number | undefined;
   readonly zones: TimeZones;
 }
@@ -46,7 +46,7 @@ export type Turn =
   | { readonly type: "wait"; readonly why: string }
   | { readonly type: "handOver"; readonly to: string };
 
-/** `isDone` marks the voters that will not need to hand over the leadership again. */
+/** Decides whether the board may restart now. `isDone` marks voters that need not hand over leadership again. */
 export function decideRestartTurn(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
   const own = findVoter(fleet, board);
   if (own === undefined) return { type: "go" };

@@ -32,6 +32,6 @@ export function assignStages(policyStages: readonly RolloutStage[], fleet: Fleet
   }
   for (const name of names.slice(plain.length)) boards.push({ name, stage: votersStage, state: "Checking", order: 0 });
   for (const { name } of free)
-    boards.push({ name, state: "Skipped", message: "no stage of the policy has it", order: 0 });
+    boards.push({ name, state: "Skipped", message: "no stage of the policy includes it", order: 0 });
   return { stages, boards };
 }

@@ -39,7 +39,7 @@ function isChangingDirection({ spec, status }: Pick<Upgrade, "spec" | "status">)
   return (spec.back ?? false) !== (status.back ?? false);
 }
 
-/** `stateMs` is how long the board has been in its state. */
+/** Computes the board's next state. `stateMs` is how long the board has been in its current state. */
 export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node, stateMs: number): ObservedBoard {
   const id = orderId(upgrade.metadata.uid, before.order);
   const answer = isNewRound(upgrade) ? undefined : upgradeReportOf(node).answers?.find(({ order }) => order === id);
@@ -55,7 +55,7 @@ export function observeBoard(upgrade: Upgrade, before: UpgradeBoard, node: Node,
   const isOverdue = before.state === "Missing" || (before.state === "Switching" && stateMs >= limitMs);
   const message = isOnTrial
     ? "its trial has not ended in time: see journalctl -u bramble on it"
-    : `it has not come back within ${limitMs / 60_000} minutes: see to its power and its link`;
+    : `it has not come back within ${limitMs / 60_000} minutes: check its power and its network`;
   const isMissing = board.state === "Switching" && isOverdue && !isNewRound(upgrade);
   return { ...board, ...(isMissing && { state: "Missing", message }), node, answer: answer?.state };
 }
@@ -75,7 +75,7 @@ function nextBoardState(
   const isUndecided = answer === undefined ? isSwitching(before) && !isGivenUp : isRestarting(answer, before);
   if (isUndecided && !isGivenUp) return { state: "Switching" };
   if (answer?.state === "done") return { state: "Done" };
-  if (isSkipped) return { state: "Skipped", message: "it is left out on request" };
+  if (isSkipped) return { state: "Skipped", message: "it is skipped on request" };
   if ((state === "Returned" || state === "Failed") && !isNewRound(upgrade)) return same;
   const obstacle = whyOrdersUnsupported(node);
   if (obstacle !== undefined) return { state: "Refused", message: obstacle };

@@ -63,7 +63,7 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
 
 const nodeBootId = (node: Node | undefined) => node?.status.nodeInfo.bootID;
 
-/** A one-time Reboot covers the boards that existed at its start. A standing one covers those that need it now. */
+/** A one-time Reboot covers the boards that existed at its start; a recurring one, those that need a reboot now. */
 function boardsToReboot(reboot: Reboot, fleet: FleetState): readonly RebootBoard[] {
   const { spec, status } = reboot;
   if (!spec.whenRequired && status.boards !== undefined) return status.boards;
@@ -106,7 +106,7 @@ function nextRebootState(before: RebootBoard, node: Node, fleet: FleetState, { s
     return withState("Failed", `it has not rebooted within ${minutes} minutes: see journalctl on the board`);
   return withState(
     "Missing",
-    `it is not Ready ${minutes} minutes after its reboot: see to it, or remove it from the fleet`,
+    `it is not Ready ${minutes} minutes after its reboot: repair it, or remove it from the fleet`,
   );
 }
 

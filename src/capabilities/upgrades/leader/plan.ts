@@ -81,7 +81,7 @@ function planCheckPhase(
   return { phase: "Complete", message: ["the checks have passed", ...manualUpgradeText(fleet)].join("; ") };
 }
 
-/** Until `isLate`, the checks wait for problems that may resolve themselves. */
+/** Finds what prevents the start. Until `isLate` is true, the checks wait for problems that may be temporary. */
 function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Progress | undefined {
   const refused = (message: string): Progress => ({ phase: "Refused", message });
   const silent = formatNames(
@@ -91,7 +91,7 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
   for (const { node } of fleet.voters) {
     const own = fleet.nodes.get(node);
     const why = own && whyOrdersUnsupported(own);
-    if (why !== undefined) return refused(`the voter ${node} cannot pass the upgrade on: ${why}`);
+    if (why !== undefined) return refused(`the voter ${node} cannot forward the upgrade to its boards: ${why}`);
   }
   const refusing = boards.filter(({ state }) => state === "Refused");
   if (refusing.length > 0) return refused(describeCauses(refusing));
@@ -100,7 +100,7 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unhealthyVoters(fleet);
   if (unwell.length === 0) return undefined;
-  const message = `all voters must be Ready and caught up, unlike ${formatNames(unwell)}: see bramble voters list`;
+  const message = `all voters must be Ready and caught up, but these are not: ${formatNames(unwell)}; see bramble voters list`;
   const mayCatchUp = !isLate && unwell.every((voter) => nodeReadiness(fleet.nodes.get(voter)) === "ready");
   return mayCatchUp ? { phase: "Checking", message } : refused(message);
 }
@@ -158,7 +158,7 @@ function planRolloutPhase(
   };
 }
 
-/** No further board starts. The stop persists under a new leader, whose timers start from zero. */
+/** Keeps more boards from starting. The stop persists under a new leader, whose timers start from zero. */
 function planHaltForLostBoards(
   lost: readonly string[],
   { spec, status }: Pick<Upgrade, "spec" | "status">,

@@ -17,7 +17,7 @@ import { Stopwatches } from "./stopwatches.ts";
 
 export interface UpgradePorts {
   voters(): readonly Voter[];
-  /** Resolves when the voter on this board leads. */
+  /** Hands leadership to the voter on `board`, and resolves when that voter is the leader. */
   handOver(board: string, signal: AbortSignal): Promise<void>;
 }
 

@@ -1,4 +1,4 @@
-/** Decides how far each board may go now: which ones fetch, which ones stage, and which ones restart. Pure. */
+/** Decides each board's next step: which boards fetch the release, which stage it, and which restart. Pure. */
 
 import type { ClosedFor } from "../../rollouts/contract/stages/switch-hours.ts";
 import type { UpgradeStep } from "../contract/orders.ts";

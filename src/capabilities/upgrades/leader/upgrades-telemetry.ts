@@ -46,7 +46,7 @@ export function findUpgradeProblem({ kind, metadata: { name }, spec, status }: U
   }
   const refusing = phase === "Checking" ? undefined : boards.find(({ state }) => state === "Refused");
   if (refusing === undefined) return undefined;
-  const advice = `${refusing.message}. The board follows by itself once it can.`;
+  const advice = `${refusing.message}. The board upgrades by itself as soon as it can.`;
   return { severity: "warning", title: `${subject} waits for ${refusing.name}`, advice, kind, name };
 }
 

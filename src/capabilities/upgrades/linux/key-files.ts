@@ -17,7 +17,7 @@ export async function writeNewKey(secretPath: string, publicPath: string): Promi
   return publicKey.id;
 }
 
-/** This function and `readPublicKey` throw `UsageError`. */
+/** Reads a secret key file. Throws `UsageError`, as `readPublicKey` does. */
 export async function readSecretKey(path: string): Promise<SecretKey> {
   try {
     return parseSecretKey(await readKeyFile(path));
@@ -35,6 +35,6 @@ export async function readPublicKey(path: string): Promise<PublicKey> {
 }
 
 async function readKeyFile(path: string): Promise<string> {
-  if ((await stat(path)).size > keyBytesMax) throw new UsageError("it is too large for a key");
+  if ((await stat(path)).size > keyBytesMax) throw new UsageError("the file is too large to be a key");
   return textOfBytes(await readFile(path));
 }

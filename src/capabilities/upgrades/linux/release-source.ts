@@ -9,15 +9,15 @@ import { releaseListName, signatureName } from "../contract/release-list.ts";
 export interface ReleaseSource {
   /** The file's location for messages, without a URL's password or query. */
   displayLocation(name: string): string;
-  /** Undefined for a web server. */
+  /** The release's local directory; undefined for a web server. */
   readonly directory: string | undefined;
-  /** Undefined if there is no such file. The call and its chunks throw `UsageError`. */
+  /** Reads a file in chunks; undefined if it is missing. Opening and reading throw `UsageError`. */
   read(name: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array> | undefined>;
 }
 
 const silenceMsMax = 60_000;
 
-/** If `text` names a file, its directory is used. Throws `UsageError`. */
+/** Finds the release at a path or URL. If `text` names a file, its directory is used. Throws `UsageError`. */
 export async function findReleaseSource(text: string): Promise<ReleaseSource> {
   if (/^[a-z][a-z0-9+.-]+:\/\//i.test(text)) return webSource(text);
   const found = await stat(text).catch((cause: unknown) => {

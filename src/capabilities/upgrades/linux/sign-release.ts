@@ -1,4 +1,4 @@
-/** `bramble release sign`. */
+/** Implements `bramble release sign`. */
 import type { SignedList, SignOptions } from "../cli/upgrade-actions.ts";
 import { readSecretKey } from "./key-files.ts";
 import { writeReleaseLists } from "./list-release.ts";

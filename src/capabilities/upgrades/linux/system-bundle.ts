@@ -23,7 +23,7 @@ export async function checkBundle(
   const signature = await readBundleSignature(path, file.size);
   const { certificate, manifest } = await extractCertificateAndManifest(signature).catch((cause: unknown) => {
     if (!(cause instanceof CommandError) || cause.isKilled) throw cause;
-    throw new TerminalError(`${file.name} is no RAUC bundle in the format verity: build it with scripts/build-image`, {
+    throw new TerminalError(`${file.name} is no RAUC bundle in the verity format: build it with scripts/build-image`, {
       cause,
     });
   });

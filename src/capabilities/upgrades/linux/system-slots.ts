@@ -28,7 +28,7 @@ const slotsScript = `${scripts}/slots`;
 const directory = "/data/slots";
 const recordPath = `${directory}/record.json`;
 const causePath = `${directory}/cause`;
-/** Made by the initramfs. */
+/** The link to the booted slot. The initramfs creates it. */
 const bootedLink = "/dev/bramble/booted";
 const deadlinePath = "/dev/bramble/deadline";
 /** Space for the copied settings, and for the files that a first boot writes. */
@@ -52,7 +52,7 @@ class SystemSlots implements Slots {
   readonly #booted: SlotName;
   readonly #other: SlotName;
   readonly #overlays: SlotOverlays;
-  /** Cached: `read` runs twice a second during an upgrade, and the counter's script starts a dozen processes. */
+  /** Caches the boot counter: `read` runs twice a second in an upgrade, and the script starts a dozen processes. */
   #shown: string | undefined;
 
   constructor(system: SystemDescription, booted: SlotName) {

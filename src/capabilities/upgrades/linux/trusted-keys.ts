@@ -1,4 +1,4 @@
-/** The files behind `bramble upgrade trust`. */
+/** Reads and writes the key files for `bramble upgrade trust`. */
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { signContent } from "../board/minisign.ts";
 import { readKeptKeys, writeKeptKeys } from "./kept-keys.ts";
@@ -9,7 +9,7 @@ export async function signKeyList(list: string, keyPath: string) {
   return { signature: signContent(Buffer.from(list), key, "keys of a Bramble fleet"), signer: key.publicKey.text };
 }
 
-/** Keeps the serial, so that the fleet's earlier key lists are still ignored. */
+/** Replaces the board's trusted keys. Keeps the serial, so that the fleet's earlier key lists are still ignored. */
 export async function keepKeys(dataDir: string, keys: readonly string[]): Promise<void> {
   const { serial = 0 } = (await readKeptKeys(dataDir).catch(() => undefined)) ?? {};
   await writeKeptKeys(dataDir, { serial, keys: [...keys] }).catch((cause: unknown) => {

@@ -11,7 +11,8 @@ export async function unpackBlob(blob: string, path: string, bytesMax: number, s
     let bytes = 0;
     for await (const chunk of freeingBuffers(chunks)) {
       bytes += chunk.length;
-      if (bytes > bytesMax) throw new Error("the file is larger than the release's list says: send the release again");
+      if (bytes > bytesMax)
+        throw new Error("the file is larger than its size in the release's file list: send the release again");
       yield chunk;
     }
   }
