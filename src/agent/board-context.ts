@@ -44,7 +44,8 @@ export async function openBoardContext<Link extends AgentLink>(
   options: BoardContextOptions<Link>,
 ): Promise<BoardContext<Link> & Disposable> {
   const { node, link, sliceStore, isMetered, clock, log } = options;
-  const onError = (error: unknown) => log.error("a part of the board cannot take a change", { err: error });
+  const onError = (error: unknown) =>
+    log.error("a part of the board failed to apply a change from the fleet", { err: error });
   const slice = new SliceHolder(sliceStore);
   await slice.load();
   const fleetPart = new FleetHolder(sliceStore, isMetered);
@@ -80,7 +81,10 @@ function readSlice(
   { node, log }: Pick<BoardContextOptions, "node" | "log">,
 ): BoardSlice {
   const view = viewSlice(objects, node, (key, error) =>
-    log.error("the slice contains an invalid object, ignoring it", { object: key, error: error.message }),
+    log.error("the board's desired state contains an invalid object, ignoring it", {
+      object: key,
+      error: error.message,
+    }),
   );
   return { isKnown: known, objects: [...objects.values()], view };
 }

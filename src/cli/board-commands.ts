@@ -94,7 +94,10 @@ export function addBoardCommands(
     .addOption(dataDirOption())
     .option("--yes", "confirm that the data is deleted, including volumes", false)
     .action(async ({ dataDir, yes }: { dataDir: string; yes: boolean }) => {
-      if (!yes) throw new UsageError(`reset deletes everything in ${dataDir}, including volumes: confirm with --yes`);
+      if (!yes)
+        throw new UsageError(
+          `\`bramble reset\` deletes everything in ${dataDir}, including volumes: confirm with --yes`,
+        );
       await actions.reset({ dataDir });
       io.out(`${dataDir} no longer belongs to a fleet.\n`);
     });

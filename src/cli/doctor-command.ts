@@ -45,7 +45,7 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
     .option("--fix", "apply safe fixes, show them, and check again", false)
     .addOption(new Option("-o, --output <form>", "output format").choices(forms).default("text"))
     .addOption(
-      new Option("--fleet", "try the network, names and volumes of all boards, with small pods").conflicts(boardOnly),
+      new Option("--fleet", "test the network, DNS and volumes of all boards, with small pods").conflicts(boardOnly),
     )
     .addOption(
       new Option("--timeout <duration>", "with --fleet: how long a board may take to start a pod")

@@ -102,9 +102,11 @@ export function addEncryptionCommands(program: Command, actions: CliActions, io:
 
 export function addSignInCommand(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(
-    program.command("sign-in").description("check the fleet's OpenID Connect providers, and a token of theirs"),
+    program
+      .command("sign-in")
+      .description("check the fleet's OpenID Connect providers, and optionally one of their tokens"),
   )
-    .option("--token <token>", "also show whom this ID token signs in, or why it is refused")
+    .option("--token <token>", "also show which user this ID token signs in, or why it is refused")
     .addOption(formatOption())
     .action(async ({ token, ...flags }: OutputFlags & { token?: string }) =>
       checkSignIn(await actions.connect(flags), token, flags.output, io),
@@ -160,7 +162,7 @@ export function addAccessCommands(program: Command, actions: CliActions, io: Cli
     .action(async () => listDevices(await connect(), io));
   dashboard
     .command("revoke")
-    .description("sign one of them out")
+    .description("sign a browser out")
     .argument("<id>", "as `bramble dashboard devices` shows it")
     .action(async (id: string) => revokeDevice(await connect(), id, io));
 }

@@ -16,7 +16,7 @@ export async function leaveFleet(
 ): Promise<void> {
   if (!yes) {
     const loss = keepsPods ? "this board's networks and keys" : `everything in ${dataDir}, including volumes`;
-    throw new UsageError(`leave deletes ${loss}: confirm with --yes`);
+    throw new UsageError(`\`bramble leave\` deletes ${loss}: confirm with --yes`);
   }
   const { fleet, node, voter } = await actions.ownNode(dataDir);
   // While it still runs: a fleet of two voters needs both for this.

@@ -61,7 +61,7 @@ export function podCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= podPrefixBitsMin && prefix.bits <= podPrefixBitsMax) return text;
   throw new UsageError(
-    `--pod-cidr ${quoted(text)} is not a range for pods: use a prefix of /${podPrefixBitsMin} to /${podPrefixBitsMax}, as in 10.42.0.0/16`,
+    `--pod-cidr ${quoted(text)} is not a valid address range for pods: use a prefix of /${podPrefixBitsMin} to /${podPrefixBitsMax}, as in 10.42.0.0/16`,
   );
 }
 
@@ -70,7 +70,7 @@ export function serviceCidrValue(text: string): string {
   const prefix = parsePrefix(text);
   if (prefix !== undefined && prefix.bits >= servicePrefixBitsMin && prefix.bits <= servicePrefixBitsMax) return text;
   throw new UsageError(
-    `--service-cidr ${quoted(text)} is not a range for Services: use a prefix of /${servicePrefixBitsMin} to /${servicePrefixBitsMax}, as in 10.43.0.0/16`,
+    `--service-cidr ${quoted(text)} is not a valid address range for Services: use a prefix of /${servicePrefixBitsMin} to /${servicePrefixBitsMax}, as in 10.43.0.0/16`,
   );
 }
 
@@ -119,7 +119,7 @@ export function labelValue(text: string, given: Readonly<Record<string, string>>
   const wrong = boardLabelMistake(key, value);
   if (wrong === undefined) return { ...given, [key]: value };
   throw new UsageError(
-    `--label ${quoted(text)} is not a board's label (${wrong}): use a key and a value, as in zone=attic`,
+    `--label ${quoted(text)} is not a valid label (${wrong}): use a key and a value, as in zone=attic`,
   );
 }
 

@@ -75,7 +75,7 @@ export function addUpkeepOptions(command: Command): Command {
         .default(imageGc.highPercent),
     )
     .addOption(
-      add("--image-gc-low-threshold <percent>", "until it is only this full")
+      add("--image-gc-low-threshold <percent>", "stop removing images when the disk is only this full")
         .argParser(percentValue("--image-gc-low-threshold"))
         .default(imageGc.lowPercent),
     )

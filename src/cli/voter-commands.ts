@@ -82,7 +82,7 @@ export async function removeVoter(
     const successor = successorOf(before, leaving);
     if (successor === undefined)
       throw new UsageError(
-        `${reference} is the fleet's only voter that can lead: add another one first, or end the fleet with \`bramble reset --yes\` on each board`,
+        `${reference} is the fleet's only voter that can be the leader: add another one first, or end the fleet with \`bramble reset --yes\` on each board`,
       );
     io.err(`${leaving.node} is the leader: ${successor.node} takes over first\n`);
     await post(leaderApi(fleet, before), transferPath, { voter: successor.id });

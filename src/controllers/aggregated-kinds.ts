@@ -51,7 +51,7 @@ async function kindsOf(
     throw new Error(`stale GroupVersion discovery: ${group}/${version}`);
   const reply = await client.transport.request({ method: "GET", path: `/apis/${group}/${version}` }, signal);
   const listed = apiResourceListSchema.safeParse(successBody(reply));
-  if (!listed.success) throw new Error("the answer is no list of kinds");
+  if (!listed.success) throw new Error("the answer is not a list of kinds");
   return listed.data.resources
     .filter(({ name }) => !name.includes("/"))
     .map((each) => foreignResource(group, version, each))

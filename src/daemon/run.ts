@@ -175,11 +175,11 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
 
 /** While everything else still runs, because hooks and last requests may need it. */
 async function endPods(pods: Pick<Agent, "shutDownPods">, manager: ServiceManager, log: Logger): Promise<void> {
-  log.info("the board shuts down, ending its pods");
+  log.info("the board is shutting down, stopping its pods");
   await pods
     .shutDownPods((graceMsMax) => manager.extendStop(graceMsMax + stopMsMax))
     .catch((error: unknown) =>
-      log.warn("cannot end all pods, leaving them to the engine", { error: messageOf(error) }),
+      log.warn("cannot stop all pods, leaving that to the container engine", { error: messageOf(error) }),
     );
 }
 

@@ -59,7 +59,7 @@ export function parseJoinToken(text: string): JoinToken {
   const credential = rest === undefined ? undefined : parseTokenCredential(rest);
   if (caSha256 === undefined || credential === undefined) {
     throw new UsageError(
-      "the token is not one of Bramble's: copy it again, it reads BR1<64 hex digits>::<6 letters>.<16 letters>",
+      "the token is not a Bramble join token: copy it again; its format is BR1<64 hex digits>::<6 letters>.<16 letters>",
     );
   }
   return { caSha256, ...credential };

@@ -27,7 +27,7 @@ export class ApiServerSelector {
     this.#options = options;
     const failure: Fault = {
       reason: "ApiNotRouted",
-      message: "pods may not reach the API",
+      message: "pods may be unable to reach the API",
       remedy: "see journalctl -u bramble on the board",
       condition: "Degraded",
     };

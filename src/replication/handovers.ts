@@ -32,7 +32,7 @@ export class Handovers {
       case "started":
         return this.#wait(to, signal);
       case "notLeader":
-        throw new NoLeaderError("this voter does not lead: ask the leader");
+        throw new NoLeaderError("this voter is not the leader: ask the leader");
       case "notAnotherVoter":
         throw new UsageError(`${to} is not a voter: list the voters, then name one of them`);
       case "handingOver":

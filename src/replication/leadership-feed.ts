@@ -36,7 +36,7 @@ export class LeadershipFeed {
 
   update(view: LeadershipView): void {
     if (isSame(this.#current, view)) return;
-    this.#leading?.abort(new Error(`this voter no longer leads term ${this.#current.term}`));
+    this.#leading?.abort(new Error(`this voter is no longer the leader of term ${this.#current.term}`));
     this.#leading = undefined;
     if (view.role === "leader") {
       this.#leading = new AbortController();

@@ -66,7 +66,7 @@ export class Proposals {
       const expiresAtTick = this.#tick + this.#limits.callTimeoutTicks;
       const proposal: WaitingProposal = { command, expiresAtTick, notBeforeTick: this.#tick, settle };
       if (this.#waiting.length + this.#sent.size >= this.#limits.proposalsMax) {
-        settle(new NoLeaderError("too many writes wait for the leader: try again"));
+        settle(new NoLeaderError("too many writes are waiting for the leader: try again"));
       } else this.#waiting.push(proposal);
       return () => this.#forget(proposal);
     });

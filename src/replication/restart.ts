@@ -67,5 +67,5 @@ function termIn(replayed: ReplayedLog, index: number): number | undefined {
 }
 
 function disagreement(what: string): DamagedVoterError {
-  return new DamagedVoterError(`this voter's log and state do not fit together: ${what}`);
+  return new DamagedVoterError(`this voter's log and state do not match: ${what}`);
 }

@@ -49,7 +49,7 @@ export class VoterMeters {
     );
     this.#leaderChanges = registry.counter(
       "bramble_raft_leader_changes_total",
-      "How often this voter came to know of another leader.",
+      "Leader changes that this voter has seen.",
     );
   }
 
@@ -102,7 +102,7 @@ export class VoterMeters {
 
   #showDisk(voter: MeteredVoter): void {
     const registry = this.#registry;
-    registry.gauge("bramble_log_bytes", "What the Raft log takes on the disk.", () => this.disk.bytes);
+    registry.gauge("bramble_log_bytes", "Size of the Raft log on the disk.", () => this.disk.bytes);
     registry.gauge("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);
     registry.counted("bramble_log_written_bytes_total", "Written to the Raft log since the start.", () => {
       return voter.metrics.logBytesWritten;

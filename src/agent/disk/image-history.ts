@@ -44,7 +44,7 @@ export class ImageHistory {
       this.#entries = new Map(Object.entries(images));
     } catch (thrown) {
       if (hasErrorCode(thrown, "ENOENT")) return;
-      this.#options.log.warn("cannot read the record of images, beginning a new one", { error: messageOf(thrown) });
+      this.#options.log.warn("cannot read the record of images, starting a new one", { error: messageOf(thrown) });
     }
   }
 

@@ -25,7 +25,7 @@ export function diskLimitsPart(options: DiskLimitsOptions): Part {
     name: "disk-limits",
     failure: {
       reason: "DiskLimitsNotKept",
-      message: "what pods have written cannot be measured, so their limits for ephemeral storage have no effect",
+      message: "the disk use of pods cannot be measured, so their limits for ephemeral storage have no effect",
       remedy: "see bramble doctor on the board",
       condition: "Degraded",
     },

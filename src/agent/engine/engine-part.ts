@@ -68,7 +68,7 @@ export class EnginePart {
     const wasSilent = this.#silentSinceMs !== undefined;
     if (!(await this.#answers(retryAnswerMs))) {
       const down = engineDown(runtime.engine);
-      const message = `${down.message}: it takes requests and leaves them unanswered`;
+      const message = `${down.message}: it accepts requests but does not answer them`;
       throw new FaultError({ ...down, message, isSteady: wasSilent && this.#following !== undefined });
     }
     if (this.#following === undefined) await this.#connect(signal);

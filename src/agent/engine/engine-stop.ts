@@ -52,7 +52,7 @@ export class EngineStop {
     });
     await settledWithin(answerMsMax, asking, clock);
     if (!canEndPods) return;
-    log.info("the container engine is about to stop, ending its pods");
+    log.info("the container engine is about to stop, stopping its pods first");
     // Whoever asks again must wait, too.
     this.#ending ??= this.#end();
     await this.#ending;

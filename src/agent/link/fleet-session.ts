@@ -65,7 +65,7 @@ export class FleetSession {
       if (holder.isInStep) onInStep?.();
       if (isNew) await holder.save(change);
     } catch (error) {
-      log.error("cannot process the fleet part from the voter", { error: messageOf(error) });
+      log.error("cannot process the Services and endpoints from the voter", { error: messageOf(error) });
     }
   }
 
@@ -76,7 +76,7 @@ export class FleetSession {
     this.#asked = question;
     if (question === undefined || !this.#isOpen) return;
     link.send("fleet", new TextEncoder().encode(JSON.stringify(question))).catch((error: unknown) => {
-      log.debug("cannot request the fleet part from the voter", { error: messageOf(error) });
+      log.debug("cannot request the Services and endpoints from the voter", { error: messageOf(error) });
     });
     this.#cancelTimer = clock.after(backoffMs(askAgain, attempt, random), () => this.#ask(attempt + 1));
   }

@@ -57,7 +57,7 @@ export class PodLogs {
         name: "logs",
         failure: {
           reason: "LogsNotKept",
-          message: "pods' logs cannot be linked in /var/log or kept within their budget",
+          message: "pods' logs cannot be linked in /var/log or kept within their size limit",
           remedy: "check that /var/log and the engine's disk are writable and not full",
           condition: "Degraded",
         },
@@ -148,7 +148,7 @@ export class PodLogs {
       await unlinkLog(linkDirectory, container).catch(() => {});
       if (budget.bytesMax === 0) return;
       await this.#keep(root, container).catch((thrown: unknown) =>
-        log.warn("cannot keep the log of a removed container", { pod: container.pod, error: messageOf(thrown) }),
+        log.warn("cannot save the log of a removed container", { pod: container.pod, error: messageOf(thrown) }),
       );
     });
     // The first kept log also starts the expiry timer.

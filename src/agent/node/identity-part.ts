@@ -60,8 +60,8 @@ export function startIdentityPart(
 function clonedCardFault(node: string, address: string): Fault {
   return {
     reason: "IdentityCopied",
-    message: `a second machine at ${address} ran as ${node}, as with a cloned card; it was refused and stops its pods`,
-    remedy: "on that machine, stop bramble, run bramble reset, and join it under a name of its own",
+    message: `a second machine at ${address} used the identity of ${node}, probably from a cloned card; it was refused and stops its pods`,
+    remedy: "on that machine, stop bramble, run bramble reset, and join it under a different name",
     condition: "Degraded",
     isSteady: true,
   };

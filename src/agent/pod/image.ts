@@ -72,7 +72,7 @@ export async function ensureImage(
 ): Promise<LocalImage> {
   const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
   const { isRestart = false, signal } = options;
-  if (reference === "") throw new StepError("InvalidImageName", "the container names no image");
+  if (reference === "") throw new StepError("InvalidImageName", "the container has no image: set its field image");
   const local = await findNamed(reference, runtime);
   const build = await options.chooseBuild?.(local);
   const isLoaded = build?.origin === "loaded";
@@ -87,7 +87,7 @@ export async function ensureImage(
   try {
     const { sources, ...pulled } = await bring(reference, build, runtime, options);
     const image = await runtime.image(pulled.name);
-    if (image === undefined) throw new Error("it is missing after its pull");
+    if (image === undefined) throw new Error("the image is missing although it was just pulled");
     return { ...image, ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"${sources}` };
   } catch (thrown) {
     const waitsForBuild = (isLoaded && !isRestart) || (build !== undefined && options.beforePullAhead !== undefined);

@@ -43,7 +43,7 @@ function entriesOf({ metadata: { name }, data = {} }: Secret): readonly Entry[] 
       credential: auth === undefined || auth === "" ? { username, password } : readAuth(auth),
     }));
   } catch (cause) {
-    throw new Error(`the Secret ${name} is not what \`docker login\` writes`, { cause });
+    throw new Error(`the Secret ${name} is not what \`docker login\` writes (a Docker config.json)`, { cause });
   }
 }
 

@@ -56,7 +56,7 @@ export class StaticPods {
     try {
       this.#kept = await readKeptManifests(dataDir);
     } catch (thrown) {
-      log.warn("cannot read the kept manifests of static pods", { error: messageOf(thrown) });
+      log.warn("cannot read the saved manifests of static pods", { error: messageOf(thrown) });
     }
     for (const source of sources) {
       const own = this.#kept.manifests.filter(({ place }) => place === source.place);
@@ -139,7 +139,7 @@ export class StaticPods {
       onProblem(`${path}: ${reason}`);
     }
     for (const path of this.#problems.keys())
-      if (!problems.has(path)) log.info("a manifest of static pods is in order again", { manifest: path });
+      if (!problems.has(path)) log.info("a manifest of static pods is valid again", { manifest: path });
     this.#problems = problems;
   }
 
@@ -154,7 +154,7 @@ export class StaticPods {
     try {
       await writeKeptManifests(this.#options.dataDir, kept);
     } catch (thrown) {
-      this.#options.log.warn("cannot keep the manifests of static pods", { error: messageOf(thrown) });
+      this.#options.log.warn("cannot save the manifests of static pods", { error: messageOf(thrown) });
     }
   }
 }

@@ -93,7 +93,7 @@ export class StreamAcceptor {
       this.#answer(id, { type: "end", end: { type: "failed", reason: "Unavailable", message: text } });
       return;
     }
-    this.#streams.get(id)?.drop(unavailable("the stream was opened anew"));
+    this.#streams.get(id)?.drop(unavailable("the stream was opened again"));
     const ended = new AbortController();
     const link = this.#link;
     const stream: StreamEndpoint = new StreamEndpoint({

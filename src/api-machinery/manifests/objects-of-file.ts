@@ -20,7 +20,9 @@ export function* objectsOfFile(file: ManifestFile): Generator<PlacedObject> {
   // A file is empty while a program rewrites it, and often after a power cut. That must not prune its objects.
   if (bytes.length === 0) throw new UsageError(`${path} is empty: fill it or delete it`);
   if (/(^|\/)(kustomization|chart)\.ya?ml$/i.test(path))
-    throw new UsageError(`${path}: Kustomize and Helm are not run: keep what they print in a folder of its own`);
+    throw new UsageError(
+      `${path}: Kustomize and Helm are not run: run them yourself, and save their output in a separate folder`,
+    );
   try {
     for (const document of eachYamlDocument(textOfBytes(bytes))) yield* objectsOfDocument(file, document);
   } catch (cause) {

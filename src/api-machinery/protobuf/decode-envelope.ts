@@ -16,7 +16,8 @@ export function decodeKubernetesProtobuf(body: Uint8Array): Record<string, unkno
   for (const field of wireFields(body.subarray(magic.length))) {
     if (field.number === 1) [apiVersion = "", kind = ""] = textsOf(bytesOf(field), [1, 2]);
     else if (field.number === 2) raw = bytesOf(field);
-    else if (field.number === 3 && bytesOf(field).length > 0) throw new MalformedProtobufError("its object is encoded");
+    else if (field.number === 3 && bytesOf(field).length > 0)
+      throw new MalformedProtobufError("its object has a content encoding, which is not supported");
   }
   const schema = findBodySchema(apiVersion, kind);
   if (schema === undefined || !hasMessage(schema)) {

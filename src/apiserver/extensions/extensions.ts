@@ -125,7 +125,7 @@ export class Extensions {
     signal: AbortSignal,
   ): Promise<ClientRequest> {
     try {
-      if (this.#transport === undefined) throw new Error("this server reaches no extensions");
+      if (this.#transport === undefined) throw new Error("this server cannot connect to webhooks or aggregated APIs");
       const root = rootOf(place);
       this.#turns += 1;
       const target =

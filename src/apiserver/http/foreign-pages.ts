@@ -24,7 +24,7 @@ export function refuseForeignPages(
     throw refusal(`${host} is not a name of this voter: use the voter's address, or add the name with --server-name`);
   }
   if (!harmless.has(method) && (site === "cross-site" || site === "same-site")) {
-    throw refusal("pages of other sites may not change anything here");
+    throw refusal("web pages from other sites may not change anything on this server");
   }
 }
 

@@ -178,7 +178,7 @@ function listenError(error: NodeJS.ErrnoException, address: string, port: number
       );
     case "EACCES":
       return new UsageError(
-        `port ${port} may not be listened on: run as root, or change ports.api in identity.json to one above 1023`,
+        `no permission to listen on port ${port}: run as root, or change ports.api in identity.json to one above 1023`,
       );
     case "EADDRNOTAVAIL":
       return new UsageError(`no interface has the address ${address}: configure one that this board has`);

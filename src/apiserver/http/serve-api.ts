@@ -120,7 +120,7 @@ function negotiateRendering({ request, target }: HttpExchange, resource: AnyReso
     throw ApiError.notAcceptable("only application/json is served, as itself, as a Table or as PartialObjectMetadata");
   const included = target.query["includeObject"] ?? "Metadata";
   if (included !== "None" && included !== "Metadata" && included !== "Object") {
-    throw ApiError.badRequest(`includeObject: "${included}" is none of None, Metadata and Object`);
+    throw ApiError.badRequest(`includeObject: "${included}" must be None, Metadata or Object`);
   }
   return { form, included };
 }

@@ -27,7 +27,7 @@ export async function parseYamlText(text: string): Promise<YamlBody> {
       .take(tokensMax + 1)
       .reduce((count) => count + 1, 0) > tokensMax
   )
-    throw new MalformedTextError(`more than ${tokensMax} words and signs of YAML: send it as JSON`);
+    throw new MalformedTextError(`more than ${tokensMax} YAML tokens: send it as JSON`);
   try {
     const [document, second] = parseYaml(text, { keepsLast: true });
     if (document === undefined) throw new MalformedTextError("the body is empty");

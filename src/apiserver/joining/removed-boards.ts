@@ -72,7 +72,7 @@ export class RemovedBoards {
         }
       } catch (error) {
         if (signal.aborted) return;
-        log.warn("cannot follow which boards are removed, retrying", { reason: messageOf(error) });
+        log.warn("cannot watch the list of removed boards, retrying", { reason: messageOf(error) });
         await delay(clock, retryMs, signal).catch(() => {});
       }
     }

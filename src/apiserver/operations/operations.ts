@@ -120,7 +120,7 @@ export function createOperations(options: OperationsOptions): Operations {
 /** Throws `ApiError` (400). */
 async function reportSignIn(tokens: Pick<ProviderTokens, "report">, body: unknown): Promise<SignInReport> {
   const asked = signInRequestSchema.safeParse(body);
-  if (!asked.success) throw ApiError.badRequest("the request must have a token as text, or none");
+  if (!asked.success) throw ApiError.badRequest("the token in the request must be a string, or be left out");
   return tokens.report(asked.data.token);
 }
 

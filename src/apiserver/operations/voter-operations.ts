@@ -115,7 +115,11 @@ export async function transferLeadership(options: VoterOperationsOptions, body: 
   const [next] = membersCalled(store.members, reference).filter(({ role }) => role === "voter");
   if (next === undefined) throw ApiError.notFound(subject, reference);
   if ((await readVoterOnly(store.reader, next)) !== undefined)
-    throw ApiError.conflict(subject, reference, "it only votes, and would hand leadership back: name a board");
+    throw ApiError.conflict(
+      subject,
+      reference,
+      "it only votes (a voter-only machine), and would hand leadership back: name a board",
+    );
   try {
     await store.transferLeadership(next.id);
   } catch (thrown) {

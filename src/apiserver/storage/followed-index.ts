@@ -80,7 +80,7 @@ export class FollowedIndex<Kept extends Index> {
         kept.revision = revision;
       }
     } catch (thrown) {
-      log.warn("watch ended, reading again", { prefix, reason: messageOf(thrown) });
+      log.warn("watch ended, listing the objects again", { prefix, reason: messageOf(thrown) });
     }
     // Never answer from what is no longer kept current.
     this.#following = undefined;

@@ -115,7 +115,7 @@ export function fenceOf({ fence }: WriteOptions): { readonly fence?: number } {
 
 /** A controller of an earlier leader came too late: the leader of `term` decides now. */
 export function fencedError(resource: AnyResource, name: string, term: number): ApiError {
-  return ApiError.conflict(resource, name, `the writer no longer leads: term ${term} has begun`);
+  return ApiError.conflict(resource, name, `the writer is no longer the leader: term ${term} has begun`);
 }
 
 /** All objects of a kind that this voter has, or those of one namespace. */

@@ -62,7 +62,7 @@ export class FleetSender {
   }
 
   end(board: string): void {
-    this.#followers.get(board)?.ended.abort(new Error("the board has gone"));
+    this.#followers.get(board)?.ended.abort(new Error("the board has disconnected"));
     this.#followers.delete(board);
   }
 

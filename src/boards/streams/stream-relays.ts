@@ -61,7 +61,7 @@ export class StreamRelays {
   }
 
   #break(relay: StreamRelay, who: string): void {
-    const message = `${who} sent more than it may`;
+    const message = `${who} sent more data than the stream allows`;
     this.#closeOnBoard(relay);
     relay.endUp({ type: "failed", reason: "Internal", message });
   }

@@ -46,11 +46,11 @@ function whyNot(board: string, request: TokenRequest, pod: Pod | undefined): str
   const { namespace, name, uid, serviceAccount, audience } = request;
   if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) return `pod ${namespace}/${name} is not on ${board}`;
   if ((pod.spec.serviceAccountName ?? "default") !== serviceAccount) {
-    return `pod ${namespace}/${name} does not act as service account ${serviceAccount}`;
+    return `pod ${namespace}/${name} does not use the service account ${serviceAccount}`;
   }
   const sources = (pod.spec.volumes ?? []).flatMap(({ projected }) => projected?.sources ?? []);
   const isAskedFor = sources.some(({ serviceAccountToken: source }) => source && (source.audience ?? "") === audience);
-  return isAskedFor ? undefined : `pod ${namespace}/${name} asks for no token for ${JSON.stringify(audience)}`;
+  return isAskedFor ? undefined : `pod ${namespace}/${name} does not request a token for ${JSON.stringify(audience)}`;
 }
 
 /** The token is bound to the pod and ends with it. */

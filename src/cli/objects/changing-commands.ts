@@ -103,7 +103,11 @@ function manifestsCommand(command: Command, input: InputFormat): Command {
     .option("--force-conflicts", "take over fields that other managers have set", false)
     .option("--field-manager <name>", "name of the manager that sets the fields", "bramble")
     .addOption(selectorOption())
-    .option("--prune", "delete objects that were applied earlier and have left the manifests; needs -l or --all", false)
+    .option(
+      "--prune",
+      "delete objects that were applied earlier and are no longer in the manifests; needs -l or --all",
+      false,
+    )
     .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
 }
 

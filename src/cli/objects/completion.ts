@@ -8,7 +8,7 @@ export type Shell = (typeof shells)[number];
 export function shellValue(text: string): Shell {
   const shell = shells.find((known) => known === text);
   if (shell !== undefined) return shell;
-  throw new UsageError(`${JSON.stringify(text)} is no shell that bramble knows: use one of ${shells.join(", ")}`);
+  throw new UsageError(`${JSON.stringify(text)} is not a supported shell: use one of ${shells.join(", ")}`);
 }
 
 /** The words that may follow: commands, or the values of an argument, by the words before them, and the options of each. */

@@ -49,7 +49,7 @@ export async function findRuns(session: ObjectSession, word: string, flags: Hist
 
 export function requireHistoryFlags(word: string | undefined, { follow, previous, selector }: HistoryFlags): string {
   if (follow || previous || selector !== undefined)
-    throw new UsageError("--history and --until do not go with --follow, --previous or --selector");
+    throw new UsageError("--history and --until cannot be combined with --follow, --previous or --selector");
   if (word === undefined)
     throw new UsageError("name a pod or a workload, as in `bramble logs --history deployment/web`");
   return word;

@@ -57,7 +57,7 @@ export async function findLogs(
 export async function printLogs(logs: readonly ContainerLog[], flags: LogsFlags, io: CliContext): Promise<void> {
   if (flags.follow && logs.length > streamsMax)
     throw new UsageError(
-      `${logs.length} containers are too many to follow at once: select fewer than ${streamsMax + 1}`,
+      `cannot follow the logs of ${logs.length} containers at once: select fewer than ${streamsMax + 1}`,
     );
   const options = logs.length > 1 && flags.selector !== undefined ? { tail: tailOfMany, ...flags } : flags;
   const print = ({ pod, container, read }: ContainerLog) =>
@@ -72,7 +72,7 @@ async function podsMeant(
   flags: LogsFlags,
 ): Promise<readonly PlainObject[]> {
   const kind = session.kinds.find("pods");
-  if (kind === undefined) throw new UsageError("the fleet serves no pods");
+  if (kind === undefined) throw new UsageError("the fleet's API does not offer the resource pods");
   const list = async (labelSelector: string) =>
     plainList(
       await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }), query: { labelSelector } }),

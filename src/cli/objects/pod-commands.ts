@@ -62,7 +62,7 @@ export interface ExecFlags {
 export function addPodCommands(program: Command, actions: CliActions, open: Open, fallBack: FallBack): void {
   const logs = namespacedCommand(program.command("logs").description("show the logs of a pod, also of a deleted one"));
   logsOptions(logs.argument("[pod]", "a pod, or KIND/NAME of a workload"))
-    .option("--history", "also earlier containers and deleted pods, from all boards, in the order of time", false)
+    .option("--history", "also earlier containers and deleted pods, from all boards, sorted by time", false)
     .addOption(
       new Option("--until <duration>", "with the history: only lines older than this")
         .argParser(durationValue("--until"))
@@ -125,7 +125,7 @@ export function logsOptions(command: Command): Command {
     .option("-f, --follow", "keep showing new lines", false)
     .option("-p, --previous", "logs of the previous container", false)
     .option("--timestamps", "show the time of each line", false)
-    .addOption(new Option("--tail <lines>", "show only the last lines, this many").argParser(naturalValue))
+    .addOption(new Option("--tail <lines>", "show only this many of the last lines").argParser(naturalValue))
     .addOption(new Option("--since <duration>", "show only lines newer than this, as in 10m").argParser(sinceValue))
     .addOption(new Option("--limit-bytes <bytes>", "stop after this many bytes").argParser(naturalValue))
     .addOption(selectorOption())

@@ -64,7 +64,7 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
   if (nextMs === undefined)
     return rest(
       undefined,
-      warning("InvalidSchedule", `invalid schedule: ${text} : it never comes; correct spec.schedule`),
+      warning("InvalidSchedule", `invalid schedule: ${text} : it matches no date; correct spec.schedule`),
     );
   const untilNext = (notice?: Notice) => rest(Math.min(recheckMsMax, nextMs - nowMs), notice);
 

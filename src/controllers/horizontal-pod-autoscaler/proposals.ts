@@ -136,7 +136,8 @@ function byTotal(
   statusOf: (current: MetricValue) => MetricStatus,
 ): Proposal {
   const failed = (why: string): Failure => ({ type: "failed", ...failure, why });
-  if (reading.type !== "total") return failed(reading.type === "failed" ? reading.why : "no figure for all pods");
+  if (reading.type !== "total")
+    return failed(reading.type === "failed" ? reading.why : "the metric has no total value for all pods");
   const { milli } = reading;
   const tolerance = toleranceOf(autoscaler.spec.behavior);
   if (target.averageValue !== undefined) {

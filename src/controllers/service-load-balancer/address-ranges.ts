@@ -16,7 +16,7 @@ export function parseRanges(text: string): readonly AddressRange[] | string {
     if (part === "") continue;
     const range = parseRange(part);
     if (range === undefined)
-      return `"${part}" is no range of IPv4 addresses, such as 192.168.1.240-192.168.1.250 or 192.168.1.96/28`;
+      return `"${part}" is not a range of IPv4 addresses, such as 192.168.1.240-192.168.1.250 or 192.168.1.96/28`;
     if (range.last - range.first >= sizeMax) return `"${part}" has more than ${sizeMax} addresses`;
     ranges.push(range);
   }

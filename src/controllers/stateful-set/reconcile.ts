@@ -167,12 +167,12 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       const holder = pods.cache.get(objectKey({ metadata: { name: each, namespace } }));
       return holder !== undefined && !isTerminating(holder);
     });
-    const inTheWay = `create Pod ${podName} in StatefulSet ${name} failed error: pods "${podName}" already exists and is not the set's: delete it`;
+    const inTheWay = `create Pod ${podName} in StatefulSet ${name} failed error: pods "${podName}" already exists and does not belong to the StatefulSet: delete it`;
     lasting.report(set, { type: "Warning", reason: "FailedCreate" }, podName === undefined ? undefined : inTheWay);
 
     const { serviceName } = set.spec;
     const isNamed = !serviceName || services.cache.get(objectKey({ metadata: { name: serviceName, namespace } }));
-    const unnamed = `service "${serviceName}" not found: the pods have no names of their own until it exists, with clusterIP: None`;
+    const unnamed = `service "${serviceName}" not found: the pods have no DNS names until it exists, with clusterIP: None`;
     const isMissing = !isNamed && (status.readyReplicas ?? 0) > 0;
     lasting.report(set, { type: "Warning", reason: "ServiceNotFound" }, isMissing ? unnamed : undefined);
 

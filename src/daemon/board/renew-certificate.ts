@@ -45,7 +45,7 @@ async function ownAuthority({ board, membership }: Pick<CertificateOptions, "boa
   try {
     return await membership.authority();
   } catch (error) {
-    board.environment.log.debug("the CA's key is not at hand", { reason: messageOf(error) });
+    board.environment.log.debug("the CA's key is not available", { reason: messageOf(error) });
     return undefined;
   }
 }

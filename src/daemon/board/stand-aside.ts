@@ -28,7 +28,7 @@ export async function idleAsClone(
 ): Promise<void> {
   const context = { node, clock, log, health: new HealthTable(clock) };
   const fault = refusal(node, (await readFile(cloneMarkPath, "utf8")).trim(), cloneMarkPath);
-  log.error("this board is a copy of another one, and runs no pods", { message: fault.message, remedy: fault.remedy });
+  log.error("this board is a clone of another one, and runs no pods", { message: fault.message, remedy: fault.remedy });
   context.health.set("identity", [fault]);
   const reconcile = async () => {
     // Removes the network first, because the clone's tunnel takes the original's packets.
@@ -36,7 +36,11 @@ export async function idleAsClone(
     await stopPods(await openRuntime(engineSocketPath(process.env)));
     return undefined;
   };
-  const failure: Fault = { ...fault, reason: "CopyStillRuns", message: "the pods of this copy cannot be stopped" };
+  const failure: Fault = {
+    ...fault,
+    reason: "CopyStillRuns",
+    message: "this machine is a clone of another board, and its pods cannot be stopped",
+  };
   const parts = together(startHealthRecord(context), startLoop({ name: "pods", failure, reconcile }, context));
   while (!signal.aborted && existsSync(cloneMarkPath)) await delay(clock, checkMs, signal).catch(() => {});
   await parts.stop();
@@ -47,7 +51,7 @@ function refusal(node: string, first: string, markPath: string): Fault {
   return {
     reason: "IdentityRefused",
     message: `this machine is a copy of the board ${node} at ${first}, as with a cloned card; the fleet keeps that one, and this one runs no pods`,
-    remedy: `run bramble reset here, and join under another name; or, to replace the other board, switch that off for good and remove ${markPath}`,
+    remedy: `run bramble reset here, and join under another name; or, to replace the other board, switch that board off permanently and remove ${markPath}`,
     condition: "Ready",
     isSteady: true,
   };

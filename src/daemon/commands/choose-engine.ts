@@ -51,7 +51,7 @@ export async function chooseEngine(
   const install = () => (engine === "podman" ? installPodmanService(context) : removePodmanService(context));
   const { title, program, debianPackage } = engines[engine];
   if (context.uid !== 0) throw new UsageError("only root may change the engine of this board: run this with sudo");
-  if (env["DOCKER_HOST"]) throw new UsageError("DOCKER_HOST chooses the engine where it is set: unset it");
+  if (env["DOCKER_HOST"]) throw new UsageError("DOCKER_HOST is set, and overrides the choice of the engine: unset it");
   if (!(await has(program))) throw new UsageError(`${title} is not installed: apt-get install ${debianPackage}`);
   if (chosenEngine(root) === engine) return install();
 

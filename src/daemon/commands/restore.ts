@@ -93,12 +93,12 @@ async function certify(
 ): Promise<FleetFiles> {
   const caKey = await reader.get(fleetKeyKey);
   if (caKey === undefined)
-    throw new UsageError("the snapshot is of a fleet that never started: create a new fleet with `bramble init`");
+    throw new UsageError("the snapshot comes from a fleet that never started: create a new fleet with `bramble init`");
   const keys = new Map(keyring.map((key) => [key.id, key]));
   const id = keyIdOf(caKey.value);
   if (id !== undefined && !keys.has(id)) {
     throw new UsageError(
-      `the snapshot's secrets are encrypted with the key ${id}: put ${path}.keys, which was saved with it, beside it`,
+      `the snapshot's secrets are encrypted with the key ${id}: put ${path}.keys, which was saved with the snapshot, into the same directory`,
     );
   }
   const ranges = { podCidr, ...(serviceCidr !== undefined && { serviceCidr }) };

@@ -62,7 +62,7 @@ export async function uninstallBramble(
     progress("removing the package");
     await run(["dpkg", "--purge", "bramble"]);
   }
-  progress("removing what is left of the installation");
+  progress("removing the remaining files of the installation");
   for (const name of ["enabled", "podsEnabled", "unit", "podsUnit", "starter"] as const)
     await rm(path(name), { force: true });
   const ofCapabilities = serviceDirectories.map((directory) => join(root, directory));

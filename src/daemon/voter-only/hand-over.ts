@@ -33,7 +33,7 @@ export async function handOver(
     }
     await delay(clock, retryMs, signal).catch(() => {});
     if (attempt !== attemptsBeforeWork || signal.aborted) continue;
-    log.warn("no board takes over, so this machine leads until one does");
+    log.warn("no board takes over as leader, so this voter-only machine stays the leader until one does");
     onStuck();
   }
 }

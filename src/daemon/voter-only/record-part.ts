@@ -19,7 +19,7 @@ export function recordPart(
     name: "record",
     failure: {
       reason: "VoterNotRecorded",
-      message: "the fleet does not know the version and the faults of this voter",
+      message: "this voter cannot report its version and its faults to the fleet",
       remedy: "let it write its ConfigMap in kube-system, which a quota or an admission policy may forbid",
       condition: "Degraded",
     },

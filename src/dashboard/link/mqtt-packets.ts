@@ -69,7 +69,7 @@ function bodyAt(bytes: Uint8Array, at: number): { start: number; end: number } |
     const start = at + 2 + digit;
     return start + length <= bytes.length ? { start, end: start + length } : undefined;
   }
-  throw new RangeError("an MQTT packet says a length that no packet has");
+  throw new RangeError("an MQTT packet has an invalid length");
 }
 
 function parsed(first: number, body: Uint8Array): Incoming {

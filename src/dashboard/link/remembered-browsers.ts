@@ -30,7 +30,7 @@ export async function rememberDevice(token: string): Promise<string> {
   const api = new KubeApi(token);
   const [, namespace, name] = /^system:serviceaccount:([^:]+):(.+)$/.exec(await api.whoAmI()) ?? [];
   if (namespace === undefined || name === undefined)
-    throw new RefusedError(forbidden, "only a ServiceAccount's token can be kept");
+    throw new RefusedError(forbidden, "only a ServiceAccount's token can be remembered on this device");
   const account = objectPath({ namespace, resource: "serviceaccounts", name });
   const { uid } = objectSchema.parse((await api.ask({ method: "GET", path: account })).body).metadata;
   const annotations = {

@@ -143,7 +143,7 @@ function portNeeds({ ports, isVoter, lanLinks: lan, webPorts }: FirewallBoard): 
     need("tcp", telemetry, "a voter's public topics", "note"),
     ...webPorts.map((port) => need("tcp", port, "Ingresses", "note")),
     need("udp", 8885, "Services' addresses on the LAN", "note"),
-    need("udp", 5353, "the search for voters that moved", "note"),
+    need("udp", 5353, "the search for voters whose address has changed", "note"),
   ];
 }
 

@@ -62,7 +62,7 @@ function checkMemory({ system: { memoryBytes } }: HostFacts): readonly Finding[]
       check: "memory",
       severity: "warning",
       what: `the board has ${Math.round(memoryBytes / mebibyte)} MiB of memory`,
-      why: "the engine takes about 80 MB, bramble as much, as a voter 128 MB: little is left for pods",
+      why: "the engine takes about 80 MB, bramble about the same (128 MB on a voter): little is left for pods",
       fix: "do not make it a voter, lower gpu_mem in /boot/firmware/config.txt, or use a board with 512 MB or more",
     },
   ];

@@ -53,7 +53,7 @@ function checkArping({ requirements: { programs } }: HostFacts): readonly Findin
       check: "arping",
       severity: "note",
       what: "arping is missing",
-      why: "this board answers for no Service that has an address of its own on the LAN",
+      why: "this board cannot answer ARP requests for Services that have their own LAN address",
       fix: "apt-get install iputils-arping",
     },
   ];

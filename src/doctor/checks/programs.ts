@@ -49,8 +49,8 @@ function checkVersion({ name, debianPackage, use, versions }: Program, version: 
 export function untestedVersionNote(name: string, version: string, newestTried: string): Omit<Finding, "check"> {
   return {
     severity: "note",
-    what: `${name} ${version} is newer than any that this bramble was tried with`,
-    why: `it probably works; the newest that was tried is ${newestTried}`,
-    fix: `nothing while all works; otherwise upgrade bramble, or install ${name} ${newestTried}`,
+    what: `${name} ${version} is newer than any version that this bramble was tested with`,
+    why: `it probably works; the newest tested version is ${newestTried}`,
+    fix: `do nothing if everything works; otherwise upgrade bramble, or install ${name} ${newestTried}`,
   };
 }

@@ -36,7 +36,9 @@ export function checkRanges({ podCidr, serviceCidr, routes, ownLinks }: RangeFac
       severity: "error",
       what: `the network ${prefix} on ${link} overlaps with ${text}, the range for ${use}`,
       why: `either that network or the fleet's ${use} cannot be reached from this board`,
-      fix: isOrchestrators(link) ? `remove what made ${link} (another orchestrator's network), or ${fix}` : fix,
+      fix: isOrchestrators(link)
+        ? `remove the program that created ${link} (another orchestrator's network), or ${fix}`
+        : fix,
     }));
   });
 }

@@ -46,7 +46,7 @@ export const causes = {
     remedy: `${runDoctor}, and check its log: \`journalctl -u bramble\``,
   },
   resolver: {
-    cause: "the resolvers in the board's /etc/resolv.conf do not answer, or have no way to the internet",
+    cause: "the resolvers in the board's /etc/resolv.conf do not answer, or cannot reach the internet",
     remedy: "name a working resolver there, or repair it; names of the fleet do not depend on it",
   },
 } as const satisfies Record<string, Explanation>;

@@ -29,7 +29,7 @@ export function failureOf(
   );
   if (reports.length === 0) return { ...subject, ...inferred };
   // A report may be about something else, such as heat. So the inferred cause stays as the second choice.
-  const remedy = `do what the report says. If the failure stays: ${inferred.cause}; ${inferred.remedy}`;
+  const remedy = `follow the advice in the report. If the failure persists: ${inferred.cause}; ${inferred.remedy}`;
   return { ...subject, cause: shortList(reports, "; "), remedy };
 }
 

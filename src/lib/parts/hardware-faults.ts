@@ -55,7 +55,7 @@ export function hardwareFaults(reading: HardwareReading, lasts: (reason: string)
     }),
     ...found(diskLifeUsedPercent >= wornPercent, {
       reason: "DiskWorn",
-      message: "the disk has used most of the life that its maker expects",
+      message: "the disk has used most of its expected lifetime",
       remedy: "move the board to a new disk before this one fails, and take a snapshot first: bramble snapshot save",
       isCritical: diskLifeUsedPercent > 100,
     }),

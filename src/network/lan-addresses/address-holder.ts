@@ -155,7 +155,10 @@ export class AddressHolder {
       this.#answered.announce(contest.plan);
       return true;
     }
-    log.info("another board answers for a Service's address", { address: contest.plan.address, board: node });
+    log.info("another board answers ARP requests for a Service's address", {
+      address: contest.plan.address,
+      board: node,
+    });
     contest.ownTerm = undefined;
     this.#settle();
     return false;

@@ -23,7 +23,7 @@ export class AnsweredAddresses {
     this.#answered = new Set(answered);
     const failure: Fault = {
       reason: "AddressNotAnswered",
-      message: "the board cannot change the LAN addresses for which it answers",
+      message: "the board cannot update the LAN addresses of Services for which it answers ARP requests",
       remedy: "see bramble doctor on the board",
       condition: "Degraded",
     };

@@ -265,7 +265,7 @@ export class PolicyRules {
     const { policyTable, log } = this.#options;
     if (this.#table === "unknown" && !this.#isCurrent) {
       const held = await policyTable.read().catch((error: unknown) => {
-        log.warn("cannot read the rules of NetworkPolicies, writing them anew", { cause: messageOf(error) });
+        log.warn("cannot read the rules of NetworkPolicies, recreating them", { cause: messageOf(error) });
       });
       this.#setEarlierPeers(new Map(Array.from(held ?? []).filter(([id]) => isOfPeer(id))));
     }

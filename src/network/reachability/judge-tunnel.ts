@@ -29,7 +29,7 @@ export function judgeTunnel({
   const whom = isAlone ? "other boards" : voters.join(", ");
   return {
     reason: "TunnelBlocked",
-    message: `pods cannot reach ${whom}: the WireGuard tunnel carries nothing, although the connection to the fleet works`,
+    message: `pods cannot reach ${whom}: no packets pass through the WireGuard tunnel, although the connection to the fleet works`,
     remedy: `open UDP port ${port} in the firewalls and routers between this board and ${voters.join(", ")}; bramble doctor checks each board's own firewall`,
     condition: isAlone && isPathExpected ? "NetworkUnavailable" : "Degraded",
   };

@@ -45,7 +45,7 @@ export function pathMtuPart(options: PathMtuOptions): Part {
     name: "path-mtu",
     failure: {
       reason: "PathMtuNotChecked",
-      message: "paths that lose large packets cannot be found",
+      message: "the board cannot check whether network paths lose large packets (path MTU)",
       remedy: "see journalctl -u bramble on the board",
       condition: "Degraded",
     },

@@ -78,7 +78,7 @@ export function peersPart(options: WatchPeersOptions): Part {
     failure: {
       reason: "PeersNotWatched",
       message:
-        "Services go on sending connections to boards that are lost, because the tunnel's counters cannot be read",
+        "Services keep sending connections to boards that are lost, because the tunnel's counters cannot be read",
       remedy: "see bramble doctor on the board",
       condition: "Degraded",
     },

@@ -81,7 +81,7 @@ export class FeatureUse {
     const refused = await refusedFeatures(checkRules, active);
     for (const [feature, refusal] of refused) {
       const message = `${serviceFeatureEffects[feature]}: ${describeRefusal(refusal)}`;
-      log.warn("a feature of Services is left out on this board", { cause: message });
+      log.warn("a feature of Services is disabled on this board", { cause: message });
       this.#refused.set(feature, message);
     }
     this.renew();
@@ -110,7 +110,8 @@ export class FeatureUse {
       this.#filterRefusal = undefined;
     } catch (error) {
       const message = `Docker's packet filter may drop connections from outside the fleet: ${messageOf(error)}`;
-      if (message !== this.#filterRefusal) this.#options.log.warn("cannot open Docker's filter", { cause: message });
+      if (message !== this.#filterRefusal)
+        this.#options.log.warn("cannot add rules to Docker's packet filter", { cause: message });
       this.#filterRefusal = message;
       for (const { subject, isExposed } of this.#users.values())
         if (isExposed) this.#options.onRefusal(subject, message);

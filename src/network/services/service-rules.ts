@@ -178,7 +178,7 @@ export class ServiceRules {
     const { table, log } = this.#options;
     this.#isCompared = false;
     const held = await table.read().catch((error: unknown) => {
-      log.warn("cannot read the rules of Services, writing them anew", { cause: messageOf(error) });
+      log.warn("cannot read the rules of Services, recreating them", { cause: messageOf(error) });
       return undefined;
     });
     const difference = await this.#write(ranges, held);

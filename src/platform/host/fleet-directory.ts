@@ -205,7 +205,7 @@ export class FleetDirectory {
       return madeFirst;
     } catch (cause) {
       const remedy = diskRemedy(cause) ?? "Run as root, or use another --data-dir";
-      throw new UsageError(`cannot make ${this.path} (${messageOf(cause)}). ${remedy}`, { cause });
+      throw new UsageError(`cannot create ${this.path} (${messageOf(cause)}). ${remedy}`, { cause });
     }
   }
 }

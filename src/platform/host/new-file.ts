@@ -4,7 +4,7 @@ import { messageOf, UsageError } from "../../lib/errors.ts";
 
 /** Throws `UsageError` if the file exists or cannot be created. Leaves nothing behind. */
 export async function requireNewFile(path: string): Promise<void> {
-  if (path === "") throw new UsageError("the file's name is empty: give it a name");
+  if (path === "") throw new UsageError("the file name is empty: give a file name");
   if ((await lstat(path).catch(() => undefined)) !== undefined) {
     throw new UsageError(`${path} already exists: choose another name`);
   }

@@ -60,7 +60,7 @@ export function serviceManager({ env, run, clock, log }: ServiceManagerOptions):
       try {
         return (await run(["systemctl", "show", "--property=SystemState", "--value"])).trim() === "stopping";
       } catch (error) {
-        log.warn("cannot ask the service manager whether the board shuts down", { cause: messageOf(error) });
+        log.warn("cannot ask the service manager whether the board is shutting down", { cause: messageOf(error) });
         return false;
       }
     },

@@ -74,7 +74,7 @@ export async function followRedirects(
     // Node reads headers as Latin-1, and servers write UTF-8.
     const next = URL.parse(Buffer.from(location, "latin1").toString(), url.href);
     if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
-      throw new FetchError("unsupported", `${who} redirects without an end`);
+      throw new FetchError("unsupported", `${who} redirects too many times`);
     url = next;
     response = await ask(url);
   }

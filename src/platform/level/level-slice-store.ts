@@ -48,7 +48,7 @@ export class LevelSliceStore implements SliceStore {
       return new LevelSliceStore(directory, cipher, logger, await openLevel(directory, settings));
     } catch (error) {
       if (!isDamaged(error)) throw error;
-      logger.error("the slice's database is damaged: rebuilding it from the readable parts", {
+      logger.error("the database of the board's desired state is damaged: rebuilding it from the readable parts", {
         reason: messageOf(error),
       });
       await repairLevel(directory);
@@ -122,7 +122,9 @@ export class LevelSliceStore implements SliceStore {
     try {
       await write();
     } catch (error) {
-      this.#logger.error("cannot write the slice: reopening its database", { reason: messageOf(error) });
+      this.#logger.error("cannot write the board's desired state: reopening its database", {
+        reason: messageOf(error),
+      });
       // Closed already where an earlier write failed and it could not be opened.
       await this.#level.close();
       this.#level = await openLevel(this.#directory, settings);
@@ -135,7 +137,7 @@ export class LevelSliceStore implements SliceStore {
     for (const [key, record] of records) {
       const object = decodeRecord(key, record, this.#cipher);
       if (object !== undefined) objects.push(object);
-      else this.#logger.error("ignoring a damaged object of the slice", { key });
+      else this.#logger.error("ignoring a damaged object in the board's desired state", { key });
     }
     return objects;
   }
@@ -175,7 +177,7 @@ export class LevelSliceStore implements SliceStore {
         break;
       } catch (error) {
         this.#unreadable = true;
-        this.#logger.error("part of the slice is unreadable", { reason: messageOf(error) });
+        this.#logger.error("part of the board's desired state is unreadable", { reason: messageOf(error) });
       }
     }
     return records;

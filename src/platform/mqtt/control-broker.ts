@@ -207,7 +207,8 @@ export class ControlBroker {
       authorizeSubscribe: (client, subscription, done) => {
         const peer = this.#sessions.get(client)?.peer;
         const granted = peer !== undefined && maySubscribe(scope, peer, subscription.topic);
-        if (!granted) this.#logger.warn("subscription refused", { client: client.id, filter: subscription.topic });
+        if (!granted)
+          this.#logger.warn("refused an MQTT subscription", { client: client.id, filter: subscription.topic });
         done(null, granted ? subscription : null);
       },
       published: (packet, client: Client | null, done) => {
@@ -281,7 +282,7 @@ export class ControlBroker {
   #onRefused(client: Client, error: Error): void {
     const identity = this.#sessions.get(client)?.identity;
     const fields = { node: identity?.node, reason: messageOf(error) };
-    if (error instanceof Refusal) this.#logger.warn("client refused", fields);
+    if (error instanceof Refusal) this.#logger.warn("refused an MQTT client", fields);
     else this.#logger.debug("client lost", fields);
   }
 

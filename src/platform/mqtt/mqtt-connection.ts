@@ -158,7 +158,7 @@ export class MqttConnection {
         if (accepts === undefined) return checkServerIdentity(host, certificate);
         const identity = identityOf(certificate);
         if (identity !== undefined && accepts(identity)) return undefined;
-        return new Error(`${formatEndpoint(target.endpoint)} belongs to another board than expected`);
+        return new Error(`${formatEndpoint(target.endpoint)} belongs to a different board than expected`);
       },
     });
     socket.setNoDelay(true);

@@ -112,7 +112,7 @@ export class ReconnectingLink {
       ...(keepAliveSeconds === undefined ? {} : { keepAliveSeconds }),
       onMessage,
       onUp: () => {
-        this.#options.logger.info("link up", { voter: addressOf(target) });
+        this.#options.logger.info("connected to a voter", { voter: addressOf(target) });
         this.#upSinceMs = this.#options.clock.monotonicMs();
         this.#options.onConnection(true);
       },
@@ -158,7 +158,7 @@ export class ReconnectingLink {
     this.#connection = undefined;
     if (this.#upSinceMs === undefined) return;
     this.#upSinceMs = undefined;
-    this.#options.logger.info("link dropped", { reason });
+    this.#options.logger.info("lost the connection to a voter", { reason });
     this.#options.onConnection(false);
   }
 }

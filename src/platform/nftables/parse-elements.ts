@@ -26,7 +26,7 @@ const verbs = ["accept", "drop", "continue", "return", "goto", "jump"];
  */
 export function parseElements(text: string, onUnreadable: (set: string) => void = () => {}): Elements {
   const sets = listedObjects(text, "map", "set");
-  if (sets === undefined) throw new Error("nft has printed no listing in JSON");
+  if (sets === undefined) throw new Error("nft did not print valid JSON");
   const elements = new Map<string, string>();
   for (const listed of sets) {
     const name = nameSchema.safeParse(listed).data?.name;

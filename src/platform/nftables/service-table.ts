@@ -17,7 +17,7 @@ const nameSchema = z.object({ name: z.string() });
 const isCompared = (map: string) => map !== clientsMap && isServiceMap(map);
 
 function failOn(map: string): never {
-  throw new Error(`nft lists the map ${map} in a form that bramble does not know`);
+  throw new Error(`nft lists the map ${map} in a format that bramble cannot read`);
 }
 
 export function createServiceTable(run: RunCommand): ServiceTable {

@@ -37,7 +37,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       if (!(error instanceof CommandError)) throw error;
       if (error.status !== timeoutStatus) return undefined;
       if (!endFrozenTunnel(answerSeconds * 1_000)) throw new Error("wg does not answer", { cause: error });
-      log.warn("wireguard-go was frozen, and is restarted");
+      log.warn("wireguard-go stopped responding, restarting it");
       return undefined;
     }
   };

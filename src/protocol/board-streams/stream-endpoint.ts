@@ -164,12 +164,12 @@ export class StreamEndpoint implements BoardStream {
     // That it is over is true whatever was lost before.
     const isOver = frame?.type === "close" || (frame?.type === "end" && frame.end.type === "failed");
     if (!isInOrder && !isOver) {
-      this.fail(unavailable(`a message of ${this.#options.peer} was lost on its way`));
+      this.fail(unavailable(`a message from ${this.#options.peer} was lost`));
       return;
     }
     this.#heard += 1;
     if (frame === undefined || !this.#take(frame)) {
-      this.fail({ type: "failed", reason: "Internal", message: `${this.#options.peer} broke the rules of streams` });
+      this.fail({ type: "failed", reason: "Internal", message: `${this.#options.peer} violated the stream protocol` });
     }
   }
 

@@ -80,7 +80,7 @@ export class ByteReader {
 
   byte(): number {
     const value = this.#bytes[this.#at];
-    if (value === undefined) throw new MalformedError("the bytes end too early");
+    if (value === undefined) throw new MalformedError("the data ends too early");
     this.#at += 1;
     return value;
   }
@@ -109,7 +109,7 @@ export class ByteReader {
   list<T>(read: (reader: this) => T): T[] {
     const count = this.integer();
     // Each element takes at least one byte. This check keeps a forged count from allocating memory.
-    if (count > this.#bytes.byteLength - this.#at) throw new MalformedError("a list is longer than what follows");
+    if (count > this.#bytes.byteLength - this.#at) throw new MalformedError("a list is longer than the remaining data");
     return Array.from({ length: count }, () => read(this));
   }
 
@@ -118,13 +118,14 @@ export class ByteReader {
     const length = this.integer();
     const start = this.#at;
     if (length > this.#bytes.byteLength - start) {
-      throw new MalformedError("a byte string is longer than what follows");
+      throw new MalformedError("a byte string is longer than the remaining data");
     }
     this.#at = start + length;
     return start;
   }
 
   end(): void {
-    if (this.#at !== this.#bytes.byteLength) throw new MalformedError("bytes follow the end");
+    if (this.#at !== this.#bytes.byteLength)
+      throw new MalformedError("there are extra bytes after the end of the data");
   }
 }

@@ -122,7 +122,7 @@ function readCall(reader: ByteReader, type: Call["type"] | undefined): Call {
     case "stateReport":
       return { type, index: reader.integer(), digest: reader.text(), isAnswer: reader.byte() === 1 };
     case undefined:
-      throw new MalformedError("a call of an unknown type");
+      throw new MalformedError("a call has an unknown type");
     default:
       return unreachable(type);
   }

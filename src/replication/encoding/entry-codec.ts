@@ -38,7 +38,7 @@ export function readEntry(reader: ByteReader): Entry {
     case configuration:
       return { index, term, type: "configuration", peers: readPeers(reader) };
     default:
-      throw new MalformedError("an entry of an unknown type");
+      throw new MalformedError("an entry has an unknown type");
   }
 }
 

@@ -126,7 +126,7 @@ function readBody(reader: ByteReader, type: (typeof types)[number] | undefined):
       const commitIndex = reader.integer();
       const entries = reader.list(readEntry);
       if (entries.some((entry, offset) => entry.index !== previousIndex + 1 + offset)) {
-        throw new MalformedError("entries with a gap");
+        throw new MalformedError("the log entries have a gap");
       }
       return { type, previousIndex, previousTerm, commitIndex, entries };
     }
@@ -144,7 +144,7 @@ function readBody(reader: ByteReader, type: (typeof types)[number] | undefined):
       const snapshot = { index, term, peers: readPeers(reader), byteCount: reader.integer() };
       const part = { offset: reader.integer(), checksum: reader.integer(), data: reader.bytes() };
       if (snapshot.byteCount > snapshotBytesMax || part.offset + part.data.byteLength > snapshot.byteCount) {
-        throw new MalformedError("a part of a snapshot that is longer than the whole");
+        throw new MalformedError("a part of a snapshot is longer than the whole snapshot");
       }
       return { type, snapshot, ...part };
     }
@@ -153,7 +153,7 @@ function readBody(reader: ByteReader, type: (typeof types)[number] | undefined):
     case "timeoutNow":
       return { type };
     case undefined:
-      throw new MalformedError("a message of an unknown type");
+      throw new MalformedError("a message has an unknown type");
     default:
       return unreachable(type);
   }

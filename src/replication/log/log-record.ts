@@ -70,7 +70,7 @@ function readChange(reader: ByteReader, type: LogChange["type"] | undefined): Lo
     case "snapshotInstalled":
       return { type, position: readPosition(reader) };
     case undefined:
-      throw new MalformedError("a record of an unknown type");
+      throw new MalformedError("a record has an unknown type");
     default:
       return unreachable(type);
   }

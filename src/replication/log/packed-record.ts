@@ -49,5 +49,5 @@ function decompress(compressed: Uint8Array, byteLength: number): Uint8Array {
   } catch (error) {
     throw new MalformedError("a compressed record cannot be read", { cause: error });
   }
-  throw new MalformedError("a compressed record has another length");
+  throw new MalformedError("a compressed record has the wrong length");
 }

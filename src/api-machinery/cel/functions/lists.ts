@@ -90,5 +90,5 @@ function sum(list: List): unknown {
   charge(list.length);
   if (list.every((item) => typeof item === "bigint")) return list.reduce((total, item) => total + item, 0n);
   if (list.every((item) => isNumber(item))) return list.reduce((total: number, item) => total + Number(item), 0);
-  throw new Error("no such overload: sum of elements that are no numbers");
+  throw new Error("no such overload: sum of elements that are not numbers");
 }

@@ -93,7 +93,7 @@ export function readAnswer(
   const parsed = reviewSchema.safeParse(parseAnswer(text));
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    throw new Error(`the answer is no AdmissionReview: ${issue?.path.join(".")}: ${issue?.message}`);
+    throw new Error(`the answer is not an AdmissionReview: ${issue?.path.join(".")}: ${issue?.message}`);
   }
   const { apiVersion, kind, response } = parsed.data;
   if (response === undefined || response === null) throw new Error("webhook response was absent");

@@ -62,7 +62,7 @@ function kindAt(subresource: Subresource, ownKind = "") {
 }
 
 function scaleForm({ scale }: AnyResource): ReviewedForm {
-  if (scale === undefined) throw new Error("the kind has no scale");
+  if (scale === undefined) throw new Error("the kind has no scale subresource");
   return {
     kind: kindAt("scale"),
     show: (object) => scaleOf(scale, object),

@@ -151,7 +151,8 @@ async function identityOf(claims: JWTPayload, provider: Provider, nowMs: number)
   if (claims.jti !== undefined) more["authentication.kubernetes.io/credential-id"] = [`JTI=${claims.jti}`];
   for (const { key, valueExpression } of extra) {
     const values = namesIn(await evaluated(valueExpression, "claims", claims));
-    if (values === undefined) throw new RuleError(`the expression for ${key} gives neither a text nor a list of texts`);
+    if (values === undefined)
+      throw new RuleError(`the expression for ${key} returns neither a string nor a list of strings`);
     if (values.length > 0) more[key] = values;
   }
   const identity: Identity = {
@@ -172,7 +173,7 @@ async function requireClaim(claims: JWTPayload, rule: Provider["claimValidationR
   const { claim = "", requiredValue, expression, message } = rule;
   if (expression !== undefined) {
     if ((await evaluated(expression, "claims", claims)) === true) return;
-    throw new RuleError(`its claims are not admitted: ${message ?? expression}`);
+    throw new RuleError(`its claims fail a validation rule: ${message ?? expression}`);
   }
   if (claims[claim] === requiredValue) return;
   const detail = message === undefined ? "" : ` (${message})`;

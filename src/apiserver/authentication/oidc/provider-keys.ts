@@ -103,7 +103,9 @@ async function fetchKeys(caller: Caller, { issuer }: Provider, nowMs: number): P
     );
   }
   if (discovery.data.issuer !== url) {
-    throw new DocumentError(`${address} names the issuer ${discovery.data.issuer}: write issuer.url exactly so`);
+    throw new DocumentError(
+      `${address} names the issuer ${discovery.data.issuer}: set issuer.url to exactly this value`,
+    );
   }
   const found = keySetSchema.safeParse(await fetchJson(caller, discovery.data.jwks_uri, ca, nowMs));
   if (!found.success) throw new DocumentError(`${discovery.data.jwks_uri} has no keys`);

@@ -98,7 +98,7 @@ function readHead(bytes: Uint8Array): Head {
   const first = view.getUint32(0);
   const second = view.getUint32(4);
   const isControl = first > idMask;
-  if (isControl && (view.getUint16(0) & 0x7fff) !== spdyVersion) throw new SpdyError("a frame is not of SPDY/3");
+  if (isControl && (view.getUint16(0) & 0x7fff) !== spdyVersion) throw new SpdyError("a frame is not a SPDY/3 frame");
   const length = second & lengthMask;
   return { isControl, type: view.getUint16(2), streamId: first & idMask, flags: second >>> 24, length };
 }

@@ -121,7 +121,8 @@ export class SpdySession {
   }
 
   async #open({ streamId, headers, isFinal }: Extract<SpdyFrame, { type: "synStream" }>): Promise<void> {
-    if (streamId % 2 === 0 || streamId <= this.#lastStreamId) throw new SpdyError(`stream ${streamId} is out of turn`);
+    if (streamId % 2 === 0 || streamId <= this.#lastStreamId)
+      throw new SpdyError(`stream ${streamId} has an invalid ID: IDs must be odd and increasing`);
     this.#lastStreamId = streamId;
     if (this.#streams.size >= streamsMax) return this.#reset(streamId, resetStatus.refusedStream);
     const stream = new SpdyStream(streamId, headers, isFinal, this.#owner);

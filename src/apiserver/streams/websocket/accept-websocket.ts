@@ -25,7 +25,11 @@ export function negotiateWebSocket<P extends string>(request: IncomingMessage, s
 export function refuseForeignOrigin({ headers }: IncomingMessage): void {
   const { origin, host = "" } = headers;
   if (origin === undefined || hostOf(origin) === host.toLowerCase()) return;
-  throw ApiError.forbidden({ group: "", plural: "websocket" }, "", `pages of ${origin} may not open streams here`);
+  throw ApiError.forbidden(
+    { group: "", plural: "websocket" },
+    "",
+    `web pages from ${origin} may not open streams on this server`,
+  );
 }
 
 /** Every browser sends one of these with a WebSocket, and no page can take them away. */

@@ -28,7 +28,7 @@ export function readPasswords(
   data: Readonly<Record<string, string>> | undefined,
   { secretName, isMap }: PasswordSettings,
 ): Passwords | string {
-  const make = `kubectl create secret generic ${secretName} --from-file=auth, with a file auth by htpasswd -Bc auth USER`;
+  const make = `kubectl create secret generic ${secretName} --from-file=auth, with a file auth made by htpasswd -Bc auth USER`;
   if (data === undefined) return `there is no Secret ${secretName} with the passwords: ${make}`;
   try {
     const text = (base64: string) => textOfBytes(bytesOfBase64(base64));
@@ -56,7 +56,7 @@ function parsePasswordLines(lines: readonly string[]): Passwords | string {
     if (!/^[^\p{Cc},]{1,255}$/u.test(user) || !(scriptedHash.test(hash) || isSystemHash(hash)))
       return `line ${index + 1} is not USER:HASH in a known format: write it with htpasswd -B or openssl passwd -apr1`;
     if (/^\$2.\$/.test(hash) && Number(hash.slice(4, 6)) > bcryptCostMax)
-      return `line ${index + 1} has a cost above ${bcryptCostMax}, which boards take too long for: write it with htpasswd -B`;
+      return `line ${index + 1} has a cost above ${bcryptCostMax}, which is too slow to check on a board: write it with htpasswd -B`;
     if (!passwords.has(user)) passwords.set(user, hash);
     if (passwords.size > usersMax) return `there are more than ${usersMax} users: use a sign-in service (auth-url)`;
   }

@@ -31,7 +31,7 @@ export function findSignInService(
   const route = port === 80 || port === 443 ? findBestRoute(routes, host ?? from.host, path) : undefined;
   if (route === undefined)
     return host === undefined
-      ? `no Ingress routes ${path} of this host: create one that leads to the sign-in service`
+      ? `no Ingress routes ${path} of this host: create one that routes to the sign-in service`
       : { protocol, external: { host, port } };
   const { settings, isClosed, ingress, service } = route;
   const { signIn, password } = settings.access;

@@ -88,7 +88,7 @@ export function proxyProblemsForIngress(ingress: Ingress, state: ProxyState): re
     if (fault !== undefined)
       problems.push({
         reason: "CertificateRefused",
-        message: `browsers get a certificate that they do not trust, because haproxy refuses that of Secret ${secret} (${fault}): replace it`,
+        message: `browsers get a certificate that they do not trust, because haproxy refuses the certificate in Secret ${secret} (${fault}): replace it`,
       });
   }
   return problems;

@@ -45,7 +45,7 @@ const installAgain = { delayMsMin: 4_000, delayMsMax: 600_000 };
 
 const proxyFailed: Fault = {
   reason: "ProxyFailed",
-  message: "the board does not serve Ingresses as they are declared",
+  message: "the board's proxy does not serve the Ingresses as they are configured",
   remedy: "see kubectl describe ingress",
   condition: "Degraded",
 };
@@ -309,7 +309,7 @@ export class IngressProxy {
     try {
       await changeServers(content.settings.socket, commands, content.slots);
     } catch (error) {
-      log.warn("haproxy did not take a change of pods, and is reloaded", { cause: messageOf(error) });
+      log.warn("haproxy did not accept a change of endpoints, reloading it", { cause: messageOf(error) });
       return false;
     }
     await this.#saveRecord({ ...running, slots });

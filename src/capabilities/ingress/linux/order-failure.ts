@@ -9,7 +9,7 @@ interface Problem {
 }
 
 const accountRequiredMessage =
-  "it issues certificates to its customers alone: set eab-key-id and eab-hmac-key of the issuer";
+  "it issues certificates only to registered customers: set eab-key-id and eab-hmac-key of the issuer";
 const detailLengthMax = 300;
 
 /** `output` is all that lego printed, `directory` is the authority's URL, and `hosts` are the ordered hosts. */
@@ -44,7 +44,7 @@ function explainAcmeProblem({ host, type, detail }: Problem): string {
       return `it finds no address of ${host} ${answer}: create the name at your DNS provider`;
     case "unauthorized":
     case "incorrectResponse":
-      return `another machine than this fleet's boards answers http://${host}/ ${answer}: let the name lead to the boards alone`;
+      return `a machine outside this fleet answers http://${host}/ ${answer}: make the name resolve only to the boards`;
     case "rejectedIdentifier":
       return `it issues none for ${host} ${answer}: use a name that it accepts, or another authority`;
     case "caa":
@@ -69,7 +69,7 @@ function explainConnectionFailure(output: string, directory: string): string {
   const message = (lines.at(-1) ?? "no message").replace(/^[\d/]+ [\d:]+ /, "").slice(0, detailLengthMax);
   if (/External Account Binding/i.test(message)) return accountRequiredMessage;
   if (/x509: /.test(message))
-    return `the certificate of ${directory} cannot be verified (${message}): put that of its authority into ca-bundle of the issuer`;
+    return `the certificate of ${directory} cannot be verified (${message}): put the certificate of its authority into ca-bundle of the issuer`;
   if (/dial tcp|no such host|timeout|connection refused|EOF/i.test(message))
     return `${directory} does not answer (${message}): check the address, and the leader's connection to it`;
   return `the order failed: ${message}`;

@@ -37,7 +37,7 @@ interface AddFlags extends AdministratorFiles, CredentialFlags {
 }
 
 export function addAlertCommands(program: Command, actions: CliActions, io: CliContext): void {
-  const alerts = program.command("alerts").description("choose who is told of problems");
+  const alerts = program.command("alerts").description("choose where alerts about problems are sent");
   const command = (name: string, description: string) =>
     administratorOptions(alerts.command(name).description(description));
   const connectClient = async (files: AdministratorFiles) => new ApiClient((await actions.connect(files)).api);
@@ -75,7 +75,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
       const client = await connectClient(flags);
       await testReceivers(client, await selectReceivers(client, name), io);
     });
-  command("silence", "begin no alerts for a while; `bramble cordon` silences one board")
+  command("silence", "send no new alerts for a while; `bramble cordon` silences one board")
     .argument("<duration>", "as in 3h; 0 ends the silence", (text) =>
       text === "0" ? 0 : durationValue("the duration")(text),
     )

@@ -85,7 +85,7 @@ export async function writeDestination<T extends ApiObject>(
 export async function waitForLeaderResult<T>(io: CliContext, read: () => Promise<T | undefined>): Promise<T> {
   const timeoutError = () =>
     new UsageError(
-      `the leader has not tried it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
+      `the leader has not tested it within ${answerMsMax / 1000} s: see \`bramble voters list\`, and check that it has this version`,
     );
   return poll(io, { everyMs: askEveryMs, timeoutMs: answerMsMax, timeoutError }, read);
 }

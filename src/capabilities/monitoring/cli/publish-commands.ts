@@ -37,7 +37,9 @@ export function addPublishCommands(telemetry: Command, actions: CliActions, io: 
     .option("--no-home-assistant", "publish no discovery messages for Home Assistant")
     .action(async (url: string, flags: PublishFlags) => publish(await actions.connect(flags), url, flags, io));
   administratorOptions(
-    telemetry.command("unpublish").description("stop that; the broker then shows the fleet as offline"),
+    telemetry
+      .command("unpublish")
+      .description("stop publishing on your broker; the broker then shows the fleet as offline"),
   )
     .addOption(nameOption())
     .action(async ({ name, ...files }: PublishFlags) => {

@@ -165,7 +165,11 @@ function validateReceiver({ spec }: AlertReceiver): Cause[] {
   if (type === "mqtt" && topic === undefined) causes.push(required("spec.topic"));
   if (topic !== undefined && !/^[^$+#\p{Cc}][^+#\p{Cc}]{0,255}$/u.test(topic))
     causes.push(
-      invalid("spec.topic", topic.slice(0, 256), "must have at most 256 characters, no + or #, and no $ first"),
+      invalid(
+        "spec.topic",
+        topic.slice(0, 256),
+        "must have at most 256 characters, contain no + or #, and not begin with $",
+      ),
     );
   if (type === "heartbeat" && match !== undefined) causes.push(forbidden("spec.match", "a heartbeat gets no alerts"));
   if (type !== "heartbeat" && seconds !== undefined)

@@ -102,7 +102,7 @@ class Session implements BrokerSession {
   }
 
   send(topic: string, payload: Uint8Array, retain: boolean): void {
-    if (this.#socket.writableLength > unsentBytesMax) this.#fail(new Error("it takes messages too slowly"));
+    if (this.#socket.writableLength > unsentBytesMax) this.#fail(new Error("it accepts messages too slowly"));
     if (this.#socket.destroyed) return;
     // Without a callback, which would wait for the socket's next "drain" with a listener of its own.
     this.#client.publish(topic, Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength), {

@@ -36,7 +36,7 @@ const unsavedBytesMax = 20e6;
 
 const notSaved: Fault = {
   reason: "UplinkNotSaved",
-  message: "the board's use of its uplink cannot be stored",
+  message: "the board cannot save the traffic counters of its uplink",
   remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
   condition: "Degraded",
 };

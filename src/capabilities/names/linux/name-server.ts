@@ -102,7 +102,7 @@ export class NameServer {
   async #probe(): Promise<string | undefined> {
     const { clock } = this.#options;
     const [current] = this.#servers;
-    if (current === undefined || !isRunning(current)) return "the name server had ended";
+    if (current === undefined || !isRunning(current)) return "the name server had exited";
     this.#probes += 1;
     if (this.#probes % probesPerQuery !== 0 && !this.#silence.isSuspect) return undefined;
     const askedMs = clock.monotonicMs();
@@ -155,7 +155,7 @@ export class NameServer {
       throw new Error(await explain(messageOf(error)), { cause: error });
     }
     await this.#record([next, ...others], wanted.primaryPort);
-    log.info("the name server of this board answers", { address, port });
+    log.info("the name server of this board is ready", { address, port });
     // Measured before pods send queries.
     this.#filesMin = Number.POSITIVE_INFINITY;
     this.isWaiting();

@@ -70,7 +70,8 @@ async function isAnswering(forwarder: string): Promise<boolean> {
 const lost: Fault = {
   reason: "ResolverLost",
   message: "pods cannot resolve names outside the fleet: the board's /etc/resolv.conf names no resolver any more",
-  remedy: "check the board's DHCP lease, or name a server there; if it is to have none, restart bramble",
+  remedy:
+    "check the board's DHCP lease, or name a server there; if the board should have no name server, restart bramble",
   condition: "Degraded",
 };
 

@@ -71,7 +71,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
     if (await raiseSerials(adopted, book.zones)) routeTo(adopted);
     else {
       // unbound ignores zones with a serial number below its own. Pods use this server until its replacement answers.
-      options.log.info("the name server does not say which names it has, so it is replaced");
+      options.log.info("the name server does not report which names it serves, replacing it");
       servers = servers.map(asOutdated);
       onServer(adopted);
     }

@@ -268,7 +268,8 @@ export class LocalRollback {
 
 const failure: Fault = {
   reason: "GoodPodNotKept",
-  message: "the board cannot store the last good pod of a DaemonSet, so it may not go back to it after a power cut",
+  message:
+    "the board cannot store the last good pod of a DaemonSet, so it may be unable to roll back to that pod after a power cut",
   remedy: "free space on its disk, or replace the card; see bramble doctor on the board",
   condition: "Degraded",
 };

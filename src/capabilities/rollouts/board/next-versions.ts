@@ -155,7 +155,7 @@ export class NextVersions {
 
   #switchReadiness(uid: string, { images: { state }, waits }: Announced): Readiness | undefined {
     if (this.#overdue.has(uid))
-      return { reason: "OutsideSwitchHours", message: `the deleted pod runs on: ${waits.switch?.message}` };
+      return { reason: "OutsideSwitchHours", message: `the deleted pod keeps running: ${waits.switch?.message}` };
     if (state === "unknown") return undefined;
     if (state === "there") return waits.switch ?? { reason: "Ready", message: "its images are on the board" };
     return waits.fetch ?? (state === "waiting" ? undefined : state);

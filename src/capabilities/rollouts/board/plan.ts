@@ -123,7 +123,12 @@ function updateVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verd
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)
     return !link.isUp || pods.some((pod) => pod.metadata.uid === uid && isPodActive(pod)) ? verdict : undefined;
-  if (link.isUp) return { ...verdict, reason: wentBackReason, cause: `${cause}, and got it back without the pod` };
+  if (link.isUp)
+    return { ...verdict, reason: wentBackReason, cause: `${cause}, and the link returned after the pod was stopped` };
   if (backMs < linkBackMs) return verdict;
-  return { ...verdict, reason: wentBackInVainReason, cause: `${cause}, but did not get it back without the pod` };
+  return {
+    ...verdict,
+    reason: wentBackInVainReason,
+    cause: `${cause}, and the link did not return after the pod was stopped`,
+  };
 }

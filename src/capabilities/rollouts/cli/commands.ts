@@ -54,7 +54,7 @@ function addRolloutCommands(program: Command, open: Open): void {
     .action(async (words: string[], flags: Flags & { readonly toRevision: number }) =>
       undoRollout(await open(flags), words, flags.toRevision),
     );
-  namespacedCommand(rollout.command("approve").description("let the stage begin that waits for a person"))
+  namespacedCommand(rollout.command("approve").description("start the stage that is waiting for approval"))
     .argument("<object...>", "as in daemonset/web")
     .action(async (words: string[], flags: Flags) => approveStage(await open(flags), words));
   for (const [word, description] of [

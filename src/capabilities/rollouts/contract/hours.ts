@@ -39,7 +39,8 @@ export function parseWindow(text: string): Window | string {
   const toMinute = parseMinuteOfDay(to ?? "24:00");
   if (fromMinute === undefined || toMinute === undefined || fromMinute === dayMinutes)
     return "must have times from 00:00 to 24:00";
-  if (fromMinute === toMinute) return "never comes, because it ends when it begins; a whole day is 00:00-24:00";
+  if (fromMinute === toMinute)
+    return "never comes, because its start and end are the same time; a whole day is 00:00-24:00";
   return { days, fromMinute, minutes: toMinute - fromMinute + (toMinute < fromMinute ? dayMinutes : 0) };
 }
 

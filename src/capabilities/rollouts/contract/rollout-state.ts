@@ -44,13 +44,13 @@ const stageSchema = define(
   `${prefix}.RolloutStageStatus`,
   "A stage that has begun.",
   { name: requiredText, members: textList, nodeSelector: labelSelectorSchema.optional(), passed: flag },
-  { members: "Those that may get the version." },
+  { members: "The members that may get the version." },
 );
 export type StageStatus = z.infer<typeof stageSchema>;
 
 const statusSchema = define(
   `${prefix}.RolloutStatus`,
-  "How far the current version is.",
+  "The progress of the current version.",
   {
     version: requiredText,
     attempt: count,
@@ -71,7 +71,7 @@ const statusSchema = define(
     good: "The last version that has proved itself.",
     earlier: "The good version before that.",
     abandoned: "Versions that were given up before they proved themselves, while pods have them.",
-    stages: "Those that have begun; the last one is current.",
+    stages: "The stages that have begun; the last one is current.",
     message: "What the rollout waits for, or why it has failed.",
     needsAttention: "The rollout cannot go on until a person changes something.",
     approval: "While a stage waits for a person: the value for the workload's `bramble.io/rollout-approved`.",
@@ -83,7 +83,7 @@ const rolloutStateSchema = define(
   `${prefix}.RolloutState`,
   "The state of a workload that has a RolloutPolicy, goes back by itself, or is paused. The fleet makes and writes these.",
   { ...typeMeta("bramble.io/v1", "RolloutState"), metadata: objectMetaSchema, status: statusSchema },
-  { status: "How far the current version is." },
+  { status: "The progress of the current version." },
 );
 export type RolloutState = z.infer<typeof rolloutStateSchema>;
 

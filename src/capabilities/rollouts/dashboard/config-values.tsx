@@ -136,7 +136,7 @@ function Value({
               done={`${key} is unset for ${boards}.`}
               confirm={{
                 title: `Unset ${key} for ${boards}?`,
-                text: `${rest} the next wider value, if there is one. Pods may restart.`,
+                text: `${rest} the next more general value, if there is one. Pods may restart.`,
               }}
             />
           )}

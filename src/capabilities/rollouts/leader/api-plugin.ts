@@ -22,7 +22,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
     {
       name: "safe rollouts",
       since: "0.5.0",
-      onOlderBoards: "they neither fetch images first nor go back by themselves",
+      onOlderBoards: "they neither download images in advance nor roll back by themselves",
       kinds: [rolloutPolicyResource],
       isUsedBy: needsRolloutState,
     },

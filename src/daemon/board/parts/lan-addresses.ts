@@ -23,7 +23,7 @@ const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
 const notAnswered: Fault = {
   reason: "AddressNotAnswered",
-  message: "the board cannot answer for the LAN addresses of Services",
+  message: "the board cannot answer ARP requests for the LAN addresses of Services",
   remedy: "see bramble doctor on the board",
   condition: "Degraded",
 };
@@ -107,7 +107,7 @@ class LanAddresses {
   /** With MetalLB's reason, which people and their tools know. */
   #held({ address, service }: LanAddress): void {
     const { node, reporter, log } = this.#context;
-    log.info("this board answers for a Service's address now", { address, service: service.name });
+    log.info("this board now answers ARP requests for a Service's address", { address, service: service.name });
     reporter.events.recordOf(
       { kind: "Service", ...service },
       "Normal",

@@ -78,7 +78,7 @@ async function answers(peer: NodeTraffic | undefined): Promise<boolean> {
 
 const tunnelNotChecked: Fault = {
   reason: "TunnelNotChecked",
-  message: "the tunnel cannot be checked",
+  message: "the WireGuard tunnel cannot be checked",
   remedy: "see journalctl -u bramble on the board",
   condition: "Degraded",
 };

@@ -15,7 +15,7 @@ export const programsPart = definePart({ name: "programs", start: startPrograms 
 function startPrograms(context: BoardPartContext): RunningPart {
   const failure: Fault = {
     reason: "ProgramsNotChecked",
-    message: "the board's programs cannot be read",
+    message: "the board cannot check whether the programs that it needs are installed",
     remedy: "see dmesg on the board, and check its disk",
     condition: "Degraded",
   };

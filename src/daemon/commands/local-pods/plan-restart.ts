@@ -61,7 +61,7 @@ function planContainer(
   }
   if (policy === "Never")
     throw new UsageError(
-      `pod ${name} has restartPolicy Never, so a stop would end it for good: replace the pod when the fleet is reachable`,
+      `pod ${name} has restartPolicy Never, so it would not start again after a stop: replace the pod when the fleet is reachable`,
     );
   if (policy === "OnFailure" && !force)
     throw new UsageError(

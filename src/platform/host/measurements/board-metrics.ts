@@ -19,7 +19,7 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: A
   const show = (name: string, help: string, read: (reading: BoardReading) => number | undefined) =>
     registry.gauge(name, help, () => (reading === undefined ? undefined : read(reading)) ?? Number.NaN);
   registry.gauge("bramble_agent_pods", "Pods that the board is to run and that have not ended.", pods);
-  registry.gauge("bramble_agent_home_connected", "1 while the board's connection to a voter stands.", () =>
+  registry.gauge("bramble_agent_home_connected", "1 while the board is connected to a voter.", () =>
     isConnected() ? 1 : 0,
   );
   registry.gauge("bramble_board_faults", "Rows of the board's health table.", () => health.rows.length);
@@ -28,27 +28,33 @@ export function boardMetrics(gauge: BoardGauge, { pods, isConnected, health }: A
     "Time that the board's processors have worked, together.",
     () => (reading?.cpu.busyMs ?? Number.NaN) / 1_000,
   );
-  show("bramble_board_load1", "Processes that wanted to run, on average over a minute.", ({ load1 }) => load1);
+  show("bramble_board_load1", "Load average over one minute.", ({ load1 }) => load1);
   show(
     "bramble_board_memory_used_bytes",
-    "Memory that cannot be given back at once.",
+    "Memory in use that the kernel cannot reclaim at once.",
     ({ memory }) => memory.usedBytes,
   );
   show("bramble_board_memory_bytes", "Memory of the board.", ({ memory }) => memory.totalBytes);
-  show("bramble_board_disk_used_bytes", "Taken of the file system of Bramble's data.", ({ disk }) => disk.usedBytes);
+  show(
+    "bramble_board_disk_used_bytes",
+    "Used space of the file system with Bramble's data.",
+    ({ disk }) => disk.usedBytes,
+  );
   show("bramble_board_disk_bytes", "Size of the file system of Bramble's data.", ({ disk }) => disk.totalBytes);
   show(
     "bramble_board_disk_life_used_percent",
-    "Of the disk with Bramble's data; NaN if it does not tell.",
+    "Used lifetime of the disk with Bramble's data; NaN if the disk does not report it.",
     ({ diskLifeUsedPercent }) => diskLifeUsedPercent,
   );
   show(
     "bramble_board_temperature_celsius",
-    "Of the processor; NaN on a board that does not tell.",
+    "Temperature of the CPU; NaN if the board does not report it.",
     ({ temperatureCelsius }) => temperatureCelsius,
   );
-  show("bramble_board_under_voltage", "1 while the supply is too weak; NaN on a board that does not tell.", (board) =>
-    board.underVoltage === undefined ? undefined : Number(board.underVoltage),
+  show(
+    "bramble_board_under_voltage",
+    "1 while the supply voltage is too low; NaN if the board does not report it.",
+    (board) => (board.underVoltage === undefined ? undefined : Number(board.underVoltage)),
   );
   registry.counted(
     "bramble_board_link_received_bytes_total",

@@ -21,6 +21,6 @@ export async function readLocalDiskSpace(directory: string): Promise<DiskSpace> 
     (mount) => isServed(mount) && (mount.path === directory || isBelow(directory, mount.path)),
   );
   if (isRemote || !(await stat(directory)).isDirectory())
-    throw new Error(`${directory} is no directory on a disk of this board`);
+    throw new Error(`${directory} is not a directory on a disk of this board`);
   return readDiskSpace(directory);
 }

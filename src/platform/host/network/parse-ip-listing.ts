@@ -10,7 +10,7 @@ export function parseIpListing<Item>(text: string, item: z.ZodType<Item>): reado
   try {
     return knownItems(item).parse(JSON.parse(text.trim() || "[]"));
   } catch (cause) {
-    throw new Error("ip -json has printed no list; install the distribution's own ip with: apt-get install iproute2", {
+    throw new Error("ip -json did not print a list; install the distribution's own ip with: apt-get install iproute2", {
       cause,
     });
   }

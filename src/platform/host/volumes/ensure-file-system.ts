@@ -6,7 +6,8 @@ import { CommandError, runCommand, runLongCommand } from "../run-command.ts";
 /** Leaves a device with a file system, or with partitions or other data, as it is. */
 export async function ensureFileSystem(device: string, type: string): Promise<void> {
   if (!(await isEmptyDevice(device))) return;
-  if (!/^[a-z0-9]+$/.test(type)) throw new OperationalError(`${JSON.stringify(type)} is no file system: use ext4`);
+  if (!/^[a-z0-9]+$/.test(type))
+    throw new OperationalError(`${JSON.stringify(type)} is not a valid file system type: use ext4`);
   // Without `-F`, mke2fs asks whether it may use a whole disk.
   const options = /^ext[234]$/.test(type) ? ["-F", "-m0"] : [];
   // On a large disk it writes a gigabyte.
@@ -31,7 +32,7 @@ async function isEmptyDevice(device: string): Promise<boolean> {
   } finally {
     await opened.close();
   }
-  throw new OperationalError(`${device} has data, but no file system: to use it nevertheless, run mkfs.ext4 ${device}`);
+  throw new OperationalError(`${device} has data, but no file system: to use it anyway, run mkfs.ext4 ${device}`);
 }
 
 /** File systems, partition tables and RAIDs are known by what they have at the beginning or the end of a device. */
@@ -41,7 +42,8 @@ async function readDevice(device: FileHandle, at: number, length: number): Promi
   const bytes = Buffer.alloc(length);
   for (let done = 0; done < length; ) {
     const { bytesRead } = await device.read(bytes, done, length - done, at + done);
-    if (bytesRead === 0) throw new OperationalError("the disk is smaller than it says: use another one");
+    if (bytesRead === 0)
+      throw new OperationalError("the disk is smaller than the size that it reports: use another one");
     done += bytesRead;
   }
   return bytes;

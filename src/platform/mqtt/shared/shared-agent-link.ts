@@ -162,7 +162,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     this.#home = home;
     this.#link.publishRetained(this.#hereTopic, encodeAnnouncement({ home: home.id }));
     this.#cancelWait = clock.after(homeAnswerMsMax, () => this.#distrust(home));
-    this.#options.logger.info("home found", { voter: home.id });
+    this.#options.logger.info("found a voter to connect to", { voter: home.id });
     this.#tell(true);
   }
 

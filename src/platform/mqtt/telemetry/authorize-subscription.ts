@@ -28,7 +28,7 @@ export function subscriptionAuthorizer(gate: Pick<TelemetryGate, "mayHear">, log
       logger.warn("cannot check a subscription", { filter, reason: messageOf(thrown) });
       return "unspecifiedError";
     }
-    logger.info("subscription refused", { user: identity.user, filter });
+    logger.info("refused an MQTT subscription", { user: identity.user, filter });
     return "notAuthorized";
   };
 }

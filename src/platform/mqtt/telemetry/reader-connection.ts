@@ -127,7 +127,7 @@ export class ReaderConnection implements ReaderLine {
       const identity = await identify();
       if (identity !== undefined) return new TelemetryReader({ line: this, identity, identify, retained });
     } catch (thrown) {
-      logger.warn("cannot check a reader's credentials", { reason: messageOf(thrown) });
+      logger.warn("cannot check a telemetry client's credentials", { reason: messageOf(thrown) });
       return { reason: "serverUnavailable", text: "credentials cannot be checked at the moment: try again" };
     }
     return token === undefined
@@ -136,7 +136,7 @@ export class ReaderConnection implements ReaderLine {
   }
 
   #turnAway({ reason, text }: Explanation): void {
-    this.#options.logger.warn("reader refused", { reason: text });
+    this.#options.logger.warn("refused a client of the telemetry broker", { reason: text });
     const codes = { returnCode: returnCodeOf(reason), reasonCode: reasonCodes[reason] };
     this.#line.send({ cmd: "connack", sessionPresent: false, ...codes, properties: { reasonString: text } });
     this.#line.end();
@@ -193,7 +193,10 @@ export class ReaderConnection implements ReaderLine {
 
   /** For protocol errors, which no correct client makes. */
   #refuse(why: Explanation): void {
-    this.#options.logger.warn("reader refused", { user: this.#reader?.identity.user, reason: why.text });
+    this.#options.logger.warn("refused a client of the telemetry broker", {
+      user: this.#reader?.identity.user,
+      reason: why.text,
+    });
     if (this.#reader === undefined) this.#options.stream.destroy();
     else this.end(why);
   }

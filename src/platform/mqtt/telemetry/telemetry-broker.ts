@@ -199,14 +199,14 @@ export class TelemetryBroker implements TelemetryOutlet {
           if (this.#readers.size > 0 && this.#cancelRecheck === undefined) this.#recheckLater();
         },
         (thrown: unknown) =>
-          this.#logger.error("cannot check the readers' permissions again", { reason: messageOf(thrown) }),
+          this.#logger.error("cannot recheck the permissions of telemetry clients", { reason: messageOf(thrown) }),
       );
     });
   }
 
   async #recheck(reader: TelemetryReader): Promise<void> {
     if (await this.#mayStillRead(reader)) return;
-    this.#logger.info("reader disconnected: its credential or a permission is no longer valid", {
+    this.#logger.info("telemetry client disconnected: its credential or a permission is no longer valid", {
       user: reader.identity.user,
     });
     reader.end({
@@ -223,7 +223,9 @@ export class TelemetryBroker implements TelemetryOutlet {
       return true;
     } catch (thrown) {
       // If the check fails, it is repeated later.
-      this.#logger.debug("cannot check a reader's permissions again, retrying later", { reason: messageOf(thrown) });
+      this.#logger.debug("cannot recheck a telemetry client's permissions, retrying later", {
+        reason: messageOf(thrown),
+      });
       return true;
     }
   }

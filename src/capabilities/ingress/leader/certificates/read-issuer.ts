@@ -23,7 +23,7 @@ export function readIssuer(
   if (directory === undefined || !/^https:\/\/[^\s/@]+(\/\S*)?$/.test(directory) || !URL.canParse(directory))
     return unusable(`${place} has no directory: set it to the https:// address of the authority's ACME directory`);
   if (email === undefined || !/^[\w.+-]+@[\w.-]+$/.test(email))
-    return unusable(`${place} has no email: set it to the address at which the authority reaches you`);
+    return unusable(`${place} has no email: set it to your email address, so that the authority can contact you`);
   if (agreed !== "true")
     return unusable(
       `${place} does not agree to the authority's terms of service: read them, and set terms-agreed to "true"`,

@@ -174,7 +174,11 @@ function findCertificateProblem(ingress: Ingress, key: string, world: IngressInp
       : { ingress, reason: "SecretNotFound", message: `${instead} there is no Secret ${key}` };
   const fault = world.certificateFault(secret, isOrdered ? [] : hostsOfSecret(ingress, secret.metadata.name));
   if (fault === undefined) return undefined;
-  return { ingress, reason: "CertificateUnusable", message: `${instead} that of Secret ${key} is unusable: ${fault}` };
+  return {
+    ingress,
+    reason: "CertificateUnusable",
+    message: `${instead} the certificate in Secret ${key} is unusable: ${fault}`,
+  };
 }
 
 function hostsOfSecret({ spec: { tls = [], rules = [] } }: Ingress, name: string): readonly string[] {

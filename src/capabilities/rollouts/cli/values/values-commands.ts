@@ -33,7 +33,9 @@ export function addValuesCommands(program: Command, open: Open): void {
       await changeValues(await open(flags), object, changes, flags);
     });
   addChangeOptions(
-    values.command("unset").description("remove values of one board or group, so that wider ones apply again"),
+    values
+      .command("unset")
+      .description("remove values of one board or group, so that the more general values apply again"),
   )
     .argument("<keys...>")
     .action(async (object: string, keys: string[], flags: Flags & ChangeFlags) =>

@@ -48,7 +48,7 @@ export function planValueChange(
   if (variantBaseName(base) !== undefined)
     throw new UsageError(`${name} is a variant: name ${variantBaseName(base)} instead`);
   if (name.length > labelLengthMax)
-    throw new UsageError(`${name} can have no variants: give it a name of at most ${labelLengthMax} characters`);
+    throw new UsageError(`${name} cannot have variants: give it a name of at most ${labelLengthMax} characters`);
   const same = variants.filter(
     (variant) => normalizeSelector(variantSelection(variant)) === normalizeSelector(selection),
   );

@@ -85,7 +85,7 @@ export class StateWriter {
     if (stage !== undefined && stage !== oneStage[0]?.name && stage !== same?.stages?.at(-1)?.name)
       this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);
     if (phase === "Complete" && same?.phase === "Progressing")
-      this.record(workload, "Normal", "VersionProved", "the current version has proved itself");
+      this.record(workload, "Normal", "VersionProved", "the current version has passed its rollout");
     if (phase !== "Progressing" || message === same?.message) return;
     if (status.needsAttention) this.record(workload, "Warning", "RolloutBlocked", message);
     else if (status.approval !== undefined) this.record(workload, "Normal", "ApprovalNeeded", message);

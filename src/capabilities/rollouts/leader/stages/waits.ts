@@ -11,7 +11,7 @@ export type Wait = Pick<RolloutStatus, "message" | "needsAttention" | "approval"
 
 export const waits = {
   paused: { message: "paused, until `bramble rollout resume`" },
-  pods: { message: "the workload has no pods with which its version could prove itself" },
+  pods: { message: "the workload has no pods, so its new version cannot be tested" },
   approval: (stage: string, approval: string) => ({
     message: `the stage ${stage} waits for \`bramble rollout approve\``,
     approval,
@@ -37,7 +37,7 @@ export function describeStageWait(
   if (awaited.length > 0) {
     const limit = shortDuration(terms.deadlineSeconds * 1000);
     return {
-      message: `${subject} waits up to ${limit} for boards that went away with this version: ${namesOf(boardOrMemberNames(awaited))}`,
+      message: `${subject} waits up to ${limit} for boards that went offline with this version: ${namesOf(boardOrMemberNames(awaited))}`,
     };
   }
   if (recheckMs === undefined) return undefined;

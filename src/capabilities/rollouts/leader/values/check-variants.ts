@@ -44,7 +44,7 @@ export const validateVariantMetadata: MutatingStep = (_, { resource, name, subre
   const base = variantBaseName(object);
   if (base === undefined) {
     if (annotations?.[nodesAnnotation] !== undefined || annotations?.[variantOfLabel] !== undefined)
-      warn(`${name} is no variant, because it lacks the label ${variantOfLabel}`);
+      warn(`${name} is not a variant, because it lacks the label ${variantOfLabel}`);
     return object;
   }
   const isSame = oldObject !== undefined && sameJson(baseNameAndSelector(oldObject), baseNameAndSelector(object));

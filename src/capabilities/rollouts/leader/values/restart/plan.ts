@@ -115,7 +115,7 @@ function planRestarts(
   const reasonToKeep = (pod: Pod) =>
     held.get(pod.metadata.uid ?? "") ??
     rules.reasonToKeep(pod) ??
-    (isOnAbsentBoard(snapshot, pod) ? "boards that are away get the values when they return" : undefined);
+    (isOnAbsentBoard(snapshot, pod) ? "offline boards get the values when they return" : undefined);
   const due = outdated.filter((pod) => reasonToKeep(pod) === undefined);
   const [first] = outdated;
   if (due.length === 0) return { restart: [], waitsFor: first && reasonToKeep(first) };
@@ -144,12 +144,12 @@ function reasonToDelayRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): 
   const restarting = pods.filter((pod) => isRestarting(pod) && !isReplaced(pod));
   const lost = restarting.filter((pod) => isOnAbsentBoard(snapshot, pod)).flatMap(({ spec }) => spec.nodeName ?? []);
   if (lost.length > 0)
-    return `${formatNameList(lost)} went away during the restart, perhaps because of the new values: bring the board back, or delete its Node`;
+    return `${formatNameList(lost)} went offline during the restart, perhaps because of the new values: bring the board back, or delete its Node`;
   if (restarting.length > 0)
-    return `the restarted pod ${formatPodNames(restarting)} is not available: if that lasts, read its log and correct the values`;
+    return `the restarted pod ${formatPodNames(restarting)} is not available: if that continues, read its log and correct the values`;
   const isComing =
     rules.missing > 0 || released.some(isLive) || live.some((pod) => recordedValuesDigest(pod) === undefined);
-  return isComing ? "the workload lacks pods: if that lasts, read its events" : undefined;
+  return isComing ? "the workload has too few pods: if that continues, read its events" : undefined;
 }
 
 function planRemovals(snapshot: ValuesSnapshot): readonly Pod[] {
