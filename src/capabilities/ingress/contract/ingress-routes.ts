@@ -100,7 +100,7 @@ function routesOfIngress(
       else
         addProblem(
           "PathNotSupported",
-          `the path ${JSON.stringify(each.path)} is not served, because it is no regular expression that the proxy supports (backreferences, named groups and lookbehind are not allowed): correct it`,
+          `the path ${JSON.stringify(each.path)} is not served, because it is not a regular expression that the proxy supports (backreferences, named groups and lookbehind are not allowed): correct it`,
         );
     }
     if (defaultBackend !== undefined && host !== anyHost) add(host, undefined, defaultBackend);
