@@ -294,6 +294,34 @@ it("a promotion to another board does not count as done because an earlier one i
   expect(await promote("--to b2")).toMatchObject({ code: 1, err: expect.stringContaining("b2 has no complete copy") });
 });
 
+/** Runs `volume promote notes` while the overview has these copies of the claim. */
+function promoteWithCopies(copies: readonly object[]) {
+  const api = fleet.api.asTransport(administrator);
+  const claims = [{ namespace: "default", name: "notes", node: "b1", copies }];
+  const withOverview: ApiTransport = {
+    watch: (...request) => api.watch(...request),
+    request: async (request, signal) =>
+      request.path === overviewPath
+        ? { status: 200, body: { applications: [], attention: [], claims } }
+        : api.request(request, signal),
+  };
+  return brambleCommand("volume promote notes --yes", { actions: { connect: async () => connectionTo(withOverview) } });
+}
+
+it("a promotion of an intact claim without copies advises a copy, not a restore or an empty start", async () => {
+  const { code, err } = await promoteWithCopies([]);
+  expect([code, err]).toEqual([
+    1,
+    expect.stringContaining("kubectl annotate pvc notes -n default bramble.io/copies=1"),
+  ]);
+  expect(err).not.toMatch(/restore|start-empty/);
+});
+
+it("a promotion of an intact claim with a copy advises a move in the claim's namespace", async () => {
+  const { err } = await promoteWithCopies([{ node: "b2", state: "Complete", ageMs: 1000, isOnline: true }]);
+  expect(err).toContain("bramble volume move notes -n default --to b2");
+});
+
 it("no archive carries a damaged volume to another board, from which it would overwrite the intact copy", async () => {
   await addGroup();
   const reports = [["pv-logs", { copy: { epoch: 2, sourceDamage: '"photo" differs' } }]];

@@ -63,12 +63,18 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
     return io.out(
       `The volume of ${name} is on ${board} already, together with ${joinClaimNames(siblings)}. There is nothing to promote.\n`,
     );
+  const { namespace } = claim.metadata;
+  if (!isLost && own.known !== undefined && own.known.copies.length === 0 && copyPlanOf(volume) === undefined) {
+    throw new UsageError(
+      `${name} has no copy to promote, and its board ${board} is online. To keep a copy from now on: kubectl annotate pvc ${name} -n ${namespace} bramble.io/copies=1`,
+    );
+  }
   const copy = chooseCopy(own, siblings, flags.to);
   if (copy === undefined) throw new UsageError(await explainMissingCopy(session, claim, volume, board, flags.to));
   const to = copy.node;
   if (!isLost && !flags.force) {
     throw new UsageError(
-      `${board} is online and has the data of ${name}: \`bramble volume move ${name} --to ${to}\` loses nothing. To go back to the copy nevertheless, use --force`,
+      `${board} is online and has the data of ${name}: \`bramble volume move ${name} -n ${namespace} --to ${to}\` loses nothing. To go back to the copy nevertheless, use --force`,
     );
   }
   const along = siblings.filter((sibling) => findCopyOnBoard(sibling, to) !== undefined);
