@@ -58,9 +58,7 @@ export async function findPruned(
         candidates.push({ kind, live, shown: shownName(kind, live.metadata.name ?? "") });
   });
   if (hidden.size > 0)
-    session.io.err(
-      `Warning: ${hidden.size} kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`,
-    );
+    session.io.err(`Warning: kinds that you may not list are not pruned, such as ${[...hidden].sort()[0]}\n`);
   candidates.sort((one, other) => (one.shown < other.shown ? -1 : 1));
   const { remove, spare } = planPrune(candidates, new Set(applied.map(({ metadata }) => metadata.uid)));
   for (const { shown } of spare)

@@ -72,7 +72,9 @@ export function addPodCommands(program: Command, actions: CliActions, open: Open
       (flags.history ? showHistory : showLogs)(pod, { ...flags, ...logsFlagsOf(flags) }, open, fallBack),
     );
   execOptions(namespacedCommand(program.command("exec").description("run a command in a pod"))).action(
-    async (pod: string, command: string[], flags: Flags & ExecFlags) => {
+    async (word: string, command: string[], flags: Flags & ExecFlags) => {
+      const pod = podNameOf(word);
+      if (pod === undefined) throw new UsageError(`${word} is not a pod: name one that \`bramble get pods\` lists`);
       const request = { ...flags, pod, command };
       const onBoard = async (error: unknown) => (await fallBack(error, flags)).exec(pod, request);
       requireSuccess(await actions.exec(flags, request).catch(onBoard));
