@@ -145,3 +145,10 @@ it("brings a namespace back without what controllers make, but with their Secret
   expect(namesOf(manifests)).toEqual(["Namespace shop", "Secret certificate", "Service web", "Pod alone"]);
   expect(JSON.stringify(manifests)).not.toMatch(/uid|ownerReferences|clusterIP|nodeName|status/);
 });
+
+it("restores the Endpoints that a person wrote, but not those of the controller", () => {
+  const labels = { "endpoints.kubernetes.io/managed-by": "endpoint-controller" };
+  const stored = [objectOf("Endpoints", "web", {}, { labels }), objectOf("Endpoints", "nas")];
+  const manifests = namespaceManifests(stored, "shop", { schedule: "nightly", backup: "0000000a" });
+  expect(namesOf(manifests)).toEqual(["Endpoints nas"]);
+});

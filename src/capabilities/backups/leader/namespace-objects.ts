@@ -4,6 +4,7 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { rankOf } from "../../../api/rules/manifests/plan-prune.ts";
+import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
@@ -27,6 +28,8 @@ export function namespaceManifests(
 /** Controllers create their objects again, but not the content of a Secret or a claim. */
 function shouldRestore(object: ApiObject): boolean {
   if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
+  // The controller's Endpoints have no owner reference. Their addresses may belong to other pods by now.
+  if (object.kind === "Endpoints" && object.metadata.labels?.[managedByLabel] === managedByThis) return false;
   if (isSecret(object)) return object.type !== "kubernetes.io/service-account-token";
   return isClaim(object) ? !isTemporaryClaim(object) : controllerOf(object) === undefined;
 }
