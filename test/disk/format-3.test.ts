@@ -19,8 +19,8 @@ import { loadedImage } from "../../src/capabilities/images/board/choose-build.ts
 import { BlobStore } from "../../src/capabilities/images/board/store/blob-store.ts";
 import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.ts";
 import { volumeRecordSchema } from "../../src/capabilities/volumes/board/copies/ports.ts";
-import { ownDirectory } from "../../src/capabilities/volumes/board/own-directory.ts";
-import { boundVolume } from "../../src/capabilities/volumes/board/persistent-volume.ts";
+import { findProvisionedDirectory } from "../../src/capabilities/volumes/board/own-directory.ts";
+import { requireBoundVolume } from "../../src/capabilities/volumes/board/persistent-volume.ts";
 import { copyPlanOf } from "../../src/capabilities/volumes/contract/copy-plan.ts";
 import { Place } from "../../src/capabilities/volumes/linux/copier/target/place.ts";
 import { brambleCommand, connectionTo } from "../../src/cli/testing/bramble-command.ts";
@@ -69,8 +69,8 @@ it.each([
   expect(pods.map(({ metadata }) => metadata.name.split("-")[0]).sort()).toEqual(workloads);
   const directories = pods
     .filter(({ metadata }) => metadata.name.startsWith(writer))
-    .flatMap((pod) => claimsOfPod(pod).map((claim) => boundVolume(pod, claim, slice)))
-    .map((volume) => ownDirectory(volume, join(dataDir, "volumes")) ?? "");
+    .flatMap((pod) => claimsOfPod(pod).map((claim) => requireBoundVolume(pod, claim, slice)))
+    .map((volume) => findProvisionedDirectory(volume, join(dataDir, "volumes")) ?? "");
   expect(directories.map((directory) => readFileSync(join(directory, file), "utf8"))).toEqual([text]);
 });
 

@@ -4,7 +4,7 @@ import type { Backup, BackupList } from "../contract/backup-catalogue.ts";
 
 /** A backup repository, and its credential files. Other credentials come from restic's environment variables. */
 export interface RepositoryOptions {
-  /** In restic's notation. */
+  /** The repository's address, in restic's notation. */
   readonly repository: string;
   readonly passwordFile?: string;
   readonly sshKey?: string;
@@ -13,7 +13,7 @@ export interface RepositoryOptions {
 }
 
 export interface BackupRestoreOptions extends RepositoryOptions, Omit<RestoreOptions, "path"> {
-  /** By default the newest. */
+  /** The ID of the backup to restore; by default the newest. */
   readonly backup?: string;
   /** Boards that still have their data. */
   readonly keptBoards: readonly string[];

@@ -48,7 +48,7 @@ interface Replacement extends ClaimRequest {
   readonly to?: string;
   /** The claim's volume, if its board is lost. */
   readonly lostVolume?: PersistentVolume;
-  /** The claim has no data with which its pods could continue. */
+  /** True if the claim has no usable data, so its pods must wait for the restore. */
   readonly mustWait: boolean;
 }
 
@@ -102,7 +102,7 @@ export async function replaceData(
     for (const { claim, request, to, lostVolume } of all) {
       if (lostVolume !== undefined && to !== undefined)
         await insist(session, () => session.claims.assign(lostVolume, to));
-      // An attempt on a lost board may have failed meanwhile.
+      // Clears the last result too: an attempt on a lost board may have failed in the meantime.
       if (!isAlone || to === undefined || lostVolume !== undefined)
         await insist(session, () => annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }));
     }

@@ -10,7 +10,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { isWithin } from "../../../lib/is-within.ts";
 import { requireMovable, type VolumeFlags } from "../../volumes/contract/claim-operations.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
-import { type BoardPath, podsMounting } from "../contract/host-paths.ts";
+import { type BoardPath, findPodsMountingPath } from "../contract/host-paths.ts";
 import {
   type PathRestoreRequest,
   pathRestoreOrder,
@@ -22,7 +22,7 @@ import type { RestoreRequest } from "../contract/restoring.ts";
 /** Resolves when the paths are restored. Throws `UsageError`, having changed nothing. */
 export type ReplacePaths = (signal: AbortSignal) => Promise<void>;
 
-/** `places` are on one board; `to` is another board that gets them. Changes nothing yet. Throws `UsageError`. */
+/** Checks that paths of one board can be restored, and returns the function that does it. Throws `UsageError`. */
 export async function preparePathRestore(
   session: ObjectSession,
   [first, ...others]: readonly [BoardPath, ...BoardPath[]],
@@ -41,7 +41,7 @@ export async function preparePathRestore(
     );
   const pods = await list(session, podResource, { fieldSelector: `spec.nodeName=${to}` });
   const volumes = await list(session, persistentVolumeResource);
-  for (const pod of podsMounting(to, (path) => paths.some((each) => isWithin(path, each)), pods, volumes)) {
+  for (const pod of findPodsMountingPath(to, (path) => paths.some((each) => isWithin(path, each)), pods, volumes)) {
     if (isMirrorPod(pod))
       throw new UsageError(`the static pod ${pod.metadata.name} uses the path: move its manifest away first`);
     requireMovable(pod, { why: "" }, flags);

@@ -17,7 +17,7 @@ import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
 import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
-import { claimGroupOf, claimGroups } from "../../volumes/contract/claim-groups.ts";
+import { claimGroupOf, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { backupObjectsPath, backupsUpTo, chooseBackup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
 import { manualVolumePathsOf, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
@@ -148,7 +148,7 @@ function findVolume({ api }: ObjectSession, claim: PersistentVolumeClaim): Promi
   return found.then((volume) => volumeOfClaim(claim, () => volume));
 }
 
-/** Objects that exist stay as they are, but claims get their data back. */
+/** Creates a namespace's missing objects, and restores the data of its claims. Other objects stay unchanged. */
 export async function restoreNamespace(session: RestoreSession, flags: ClaimFlags): Promise<void> {
   const { namespace, io } = session;
   const { backups, request } = await chooseScheduleBackup(session, flags, (claim) => claim.startsWith(`${namespace}/`));
@@ -158,7 +158,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
       `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
     );
   await createIfMissing(session, itself);
-  // Claims first, and none may fail: a StatefulSet would create an empty one in its place.
+  // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];
   for (const manifest of objects.filter(isClaim)) {
@@ -172,7 +172,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
     else existing.push({ claim: present, request: own });
   }
   const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${namespace}` });
-  for (const group of claimGroups(
+  for (const group of splitIntoClaimGroups(
     existing,
     ({ claim }) => ({ namespace: namespace ?? "", name: claim.metadata.name }),
     pods,
@@ -191,7 +191,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
   io.out(`The namespace ${namespace} is restored from the backup ${request.backup}.\n`);
 }
 
-/** Throws `UsageError` for a claim that is being deleted. */
+/** Reads the claim, if it exists. Throws `UsageError` if it is being deleted. */
 async function findClaim(
   session: ObjectSession,
   name: string,
@@ -202,7 +202,7 @@ async function findClaim(
   throw new UsageError(`the claim ${name} is being deleted: delete the pods that use it, then run this again`);
 }
 
-/** By default the schedule's newest backup that has a wanted claim, or else its newest. */
+/** Chooses the backup in `--backup`, else the schedule's newest with a wanted claim, else its newest. */
 async function chooseScheduleBackup(session: ObjectSession, flags: ClaimFlags, isWanted: (claim: string) => boolean) {
   const schedule = await findSchedule(session, flags.schedule);
   const { name } = schedule.metadata;

@@ -24,7 +24,7 @@ import { statusEntriesByKey } from "../contract/source-entries.ts";
 /** Maximum number of released IDs. Older backups have long been removed from the repository. */
 const releasedMax = 100;
 
-/** Without a name, returns the only schedule. */
+/** Returns the named BackupSchedule or, without a name, the only one that exists. */
 export async function findSchedule(session: ObjectSession, name: string | undefined): Promise<BackupSchedule> {
   if (name !== undefined) return read(session, backupScheduleResource, name);
   const { items } = await new ApiClient(session.api).list(backupScheduleResource);
@@ -54,7 +54,7 @@ export function warnOfUnreadableSnapshots(io: Pick<CliContext, "err">, list: Bac
   return list.backups;
 }
 
-/** Throws `UsageError` unless everything is saved. The backup goes on if the command is interrupted. */
+/** Starts a backup and waits. Throws `UsageError` unless all is saved. Ctrl-C does not stop the backup. */
 export async function backUpNow(session: ObjectSession, scheduleName: string | undefined): Promise<void> {
   const { io } = session;
   const { name } = (await findSchedule(session, scheduleName)).metadata;

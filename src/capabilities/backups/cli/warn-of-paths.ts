@@ -3,7 +3,7 @@ import type { Drain } from "../../../cli/objects/drain-command.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { writableHostPaths } from "../contract/host-paths.ts";
 
-/** A step of `bramble drain`: a pod's replacement on another board finds other files at its hostPaths, or none. */
+/** Warns during `bramble drain` that files in writable hostPaths do not move with their pods. */
 export async function warnOfHostPaths({ session, pods }: Drain): Promise<void> {
   for (const pod of pods.flatMap((object) => podSchema.safeParse(object).data ?? [])) {
     const { namespace, name } = pod.metadata;

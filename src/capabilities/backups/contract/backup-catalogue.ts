@@ -21,7 +21,7 @@ export const snapshotListSchema = z.object({
 });
 export type SnapshotList = z.infer<typeof snapshotListSchema>;
 
-/** The cause and the remedy; undefined if no snapshot is known to be missing from the list. */
+/** Returns a message with cause and remedy if some snapshots are unreadable, otherwise undefined. */
 export function describeUnreadableSnapshots({ unreadable = [] }: Pick<SnapshotList, "unreadable">): string | undefined {
   const [first] = unreadable;
   if (first === undefined) return undefined;
@@ -35,7 +35,7 @@ const savedClaimSchema = z.object({
   snapshot: z.string(),
   files: z.number(),
   bytes: z.number(),
-  /** Differs between backups that do not continue the same data. */
+  /** Identifies the data's history. It changes when the data no longer continues that of the last backup. */
   origin: z.string().optional(),
 });
 export type SavedClaim = z.infer<typeof savedClaimSchema>;
@@ -72,7 +72,7 @@ export function claimTags(owner: BackupOwner, claim: string): string[] {
   return [ownerTag(owner), `claim=${escapeTagValue(claim)}`];
 }
 
-/** 0.6.0 ignores all tags but `holds`. Paths get that tag too, so that 0.6.0 does not remove their snapshots. */
+/** Builds the tags of a state snapshot. Paths get `holds` too, or 0.6.0 would remove their snapshots. */
 export function stateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
@@ -91,7 +91,7 @@ export function stateTags(
   ];
 }
 
-/** restic splits a tag at commas. */
+/** Percent-encodes separators in a tag's value, because restic splits a tag at commas. */
 function escapeTagValue(key: string): string {
   return key.replaceAll(/[%,+\s]/g, encodeURIComponent);
 }
@@ -104,7 +104,7 @@ function unescapeTagValue(text: string): string {
   }
 }
 
-/** Newest first. Leaves out claims whose snapshots were removed. */
+/** Builds the list of backups from snapshots, newest first. Omits claims whose snapshots were removed. */
 export function parseBackups(snapshots: readonly ResticSnapshot[]): Backup[] {
   const present = new Set(snapshots.map(({ id }) => shortId(id)));
   const backups = snapshots.flatMap(({ id, time, tags }): Backup[] => {
@@ -156,7 +156,7 @@ export function isOwnedBy(owner: BackupOwner): (backup: Backup) => boolean {
   return (backup) => ownerTag(backup) === ownerTag(owner);
 }
 
-/** By default the newest, if all are of one fleet. Throws `UsageError`. */
+/** Returns the backup `id`; without an ID the newest, if all have the same owner. Throws `UsageError`. */
 export function chooseBackup(backups: readonly Backup[], id: string | undefined): Backup {
   const chosen = id === undefined ? backups[0] : backups.find((backup) => backup.id === shortId(id).toLowerCase());
   if (chosen === undefined)

@@ -24,9 +24,9 @@ export const credentialKeys = [
 ] as const;
 
 const repositorySchema = z.object({
-  /** In restic's notation. */
+  /** The repository's address, in restic's notation. */
   address: z.string(),
-  /** For messages. */
+  /** The repository's location, as shown in messages. */
   place: z.string(),
   allowSystemDisk: z.boolean(),
   credentials: z.partialRecord(z.enum(credentialKeys), z.string()),
@@ -61,8 +61,8 @@ export const backupJobSchema = z.discriminatedUnion("type", [
   /** Removes stale locks and lists the snapshots. */
   z.object({ type: z.literal("open"), repository, mayCreate: z.boolean() }),
   /**
-   * Writes nothing. Unreadable snapshots fail the job unless `mayBePartial` is set, because a leader of 0.6.0 assumes
-   * that every list is complete.
+   * Lists the snapshots without writing. Unreadable snapshots fail the job unless `mayBePartial` is set, because a
+   * leader of 0.6.0 assumes that every list is complete.
    */
   z.object({ type: z.literal("list"), repository, timeoutMs: z.number(), mayBePartial: z.boolean().optional() }),
   /** Lets other boards read the repository on this board's disk, and add to it, until the stream ends. */
@@ -76,7 +76,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     needsAll: z.boolean(),
     pauseMsMax: z.number(),
   }),
-  /** The present data of each path is put aside, under a name with that number. Since 0.7.0. */
+  /** Restores paths. Their current data is kept under a name with the number `aside`. Since 0.7.0. */
   z.object({
     type: z.literal("restorePaths"),
     repository,
@@ -84,7 +84,7 @@ export const backupJobSchema = z.discriminatedUnion("type", [
     paths: z.array(z.object({ ...chosenPath, snapshot, bytes: z.number(), isUsed: z.boolean() })),
     aside: z.int(),
   }),
-  /** The volume's present data is put aside, under a name with that number (`asideName`). */
+  /** Restores a volume. Its current data is kept under a name with the number `aside` (see `asideName`). */
   z.object({ type: z.literal("restoreClaim"), repository, snapshot, ...volume, bytes: z.number(), aside: z.int() }),
   z.object({ type: z.literal("saveState"), repository, labels, keys: z.string().optional() }),
   z.object({ type: z.literal("readState"), repository, snapshot }),
@@ -125,7 +125,7 @@ export const jobOutcomeSchema = z.discriminatedUnion("type", [
 ]);
 export type JobOutcome = z.infer<typeof jobOutcomeSchema>;
 
-/** `reason` is one word, for conditions. `message` has the cause and the remedy, and no credentials. */
+/** A backup failure. `reason` is one word, for conditions; `message` has cause and remedy, no credentials. */
 export class BackupError extends Error {
   override readonly name = "BackupError";
   readonly reason: string;

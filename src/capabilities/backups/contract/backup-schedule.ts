@@ -154,7 +154,7 @@ const backupScheduleSchema = define(
 );
 export type BackupSchedule = z.infer<typeof backupScheduleSchema>;
 
-/** `shed:/mnt/usb/backups`, or the address of the server. */
+/** Formats a repository's location as `shed:/mnt/usb/backups`, or as the address of its server. */
 export function formatRepositoryLocation({
   repository,
   board,

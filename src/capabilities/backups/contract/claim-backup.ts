@@ -24,7 +24,7 @@ export function isSelectedForBackup({ claims }: BackupScheduleSpec, claim: Persi
   );
 }
 
-/** The time of the claim's newest backup that would outlive the board of its volume. */
+/** The time of the claim's newest backup, not counting backups on the system disk of the claim's own board. */
 export function lastClaimBackupTime(
   { metadata: { namespace, name } }: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
@@ -41,7 +41,7 @@ export function lastClaimBackupTime(
   );
 }
 
-/** The time of the path's newest backup that would outlive its board. */
+/** The time of the path's newest backup, not counting backups on the system disk of the path's own board. */
 export function lastPathBackupTime(
   { board, path }: BoardPath,
   schedules: readonly BackupSchedule[],

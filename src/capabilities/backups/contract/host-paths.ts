@@ -10,7 +10,7 @@ import { isWithin } from "../../../lib/is-within.ts";
 
 export interface BoardPath {
   readonly board: string;
-  /** Absolute, and without a slash at its end. */
+  /** An absolute path without a trailing slash. */
   readonly path: string;
 }
 
@@ -54,7 +54,7 @@ const systemTrees = [
 const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib", "/var/log", "/tmp"];
 const specialTypes = ["Socket", "CharDevice", "BlockDevice"];
 
-/** `shed:/srv/data`. No claim's key has a colon. */
+/** Returns a key such as `shed:/srv/data`. The colon distinguishes it from the key of a claim. */
 export function pathKey({ board, path }: BoardPath): string {
   return `${board}:${path}`;
 }
@@ -65,7 +65,7 @@ export function parsePathKey(key: string): BoardPath | undefined {
   return board === undefined || path === undefined ? undefined : { board, path };
 }
 
-/** Undefined for a path that is relative, or has `..`. */
+/** Removes `.` and extra slashes from a path. Returns undefined if the path is relative or contains `..`. */
 export function normalizeAbsolutePath(path: string): string | undefined {
   const names = path.split("/").filter((name) => name !== "" && name !== ".");
   return path.startsWith("/") && !names.includes("..") ? `/${names.join("/")}` : undefined;
@@ -80,7 +80,7 @@ export function writableHostPath(pod: Pod, { name, hostPath }: Volume): string |
   return isWritten ? asApplicationDataPath(hostPath.path, hostPath.type) : undefined;
 }
 
-/** Empty for a pod that is not scheduled. */
+/** Lists the hostPaths that the pod may write to; none if the pod is not scheduled. */
 export function writableHostPaths(pod: Pod): BoardPath[] {
   const { nodeName: board, volumes = [] } = pod.spec;
   if (board === undefined) return [];
@@ -111,7 +111,7 @@ export function manualVolumePathsOf({ metadata, spec }: PersistentVolume, pods: 
 }
 
 /** The board's pods that have not finished, and mount a path that `matches`: as a `hostPath`, or through a claim. */
-export function podsMounting(
+export function findPodsMountingPath(
   board: string,
   matches: (path: string) => boolean,
   pods: readonly Pod[],

@@ -10,10 +10,10 @@ import { defineJsonAnnotation } from "../../../api/meta/json-annotation.ts";
 export const restorePathsAnnotation = "bramble.io/restore-paths";
 
 const requestSchema = z.object({
-  /** The outcome repeats this ID. */
+  /** Identifies the request; the result has the same ID. */
   id: z.string(),
   backup: z.string(),
-  /** The board whose paths the backup has. */
+  /** The board from which the paths were backed up. */
   board: z.string(),
   /** The board to which the paths are restored. */
   to: z.string(),

@@ -17,7 +17,7 @@ const login = String.raw`(\w[\w.-]*)@(\w[\w.-]*|\[[\da-f:.]+\])`;
 const sftpUrl = new RegExp(String.raw`^sftp://${login}(?::(\d{1,5}))?/(.+)$`, "i");
 const sftpShort = new RegExp(`^sftp:${login}():(.+)$`, "i");
 
-/** Returns the reason if `text` is no such address. The reason never repeats the text, which may hold a password. */
+/** Parses a repository address, or returns an error message. The message omits `text`, which may hold a password. */
 export function parseRepository(text: string): RepositoryAddress | string {
   if (text.length > lengthMax || /\p{Cc}/u.test(text)) return `must be one line of at most ${lengthMax} characters`;
   if (text.startsWith("/"))

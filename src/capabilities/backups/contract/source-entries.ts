@@ -24,7 +24,7 @@ export function toStatusLists(entries: Entries): Lists {
   return { claims, hostPaths: hostPaths.length === 0 ? undefined : hostPaths };
 }
 
-/** `the claim shop/db`, `the path shed:/srv/data` */
+/** Formats a key for a message: `the claim shop/db` or `the path shed:/srv/data`. */
 export function describeClaimOrPath(key: string): string {
   return `the ${parsePathKey(key) === undefined ? "claim" : "path"} ${key}`;
 }

@@ -11,7 +11,7 @@ import {
   restoreOrder,
 } from "./restoring.ts";
 
-/** The claim has no volume, so it gets one on the board of its first pod. That pod waits until the data is restored. */
+/** Returns the claim unbound. It gets a volume on the board of its first pod, which waits for the restore. */
 export function claimAwaitingRestore(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
   const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(

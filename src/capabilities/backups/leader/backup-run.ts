@@ -37,7 +37,7 @@ import { findBackupRoot, parsePathKey } from "../contract/host-paths.ts";
 import { pathRestoreOrder } from "../contract/path-restore.ts";
 import { readRestoreRequest, restoreFailureAnnotation } from "../contract/restoring.ts";
 import { describeClaimOrPath, type Entries, statusEntriesByKey, toStatusLists } from "../contract/source-entries.ts";
-import { describeSuspectTimes, orderingFields } from "./backup-times.ts";
+import { computeOrderFields, describeSuspectTimes } from "./backup-times.ts";
 import { findBackupsOfFormerData } from "./former-data.ts";
 import { isCheckDue, isRetriableFailure, notPrunedReason, type Scope } from "./plan.ts";
 import type { BackupPorts } from "./ports.ts";
@@ -45,7 +45,7 @@ import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
 import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
 import { type SaveOutcome, saveGroup } from "./save-claim.ts";
-import { claimSources, groupsToSave, type Source } from "./sources.ts";
+import { claimSources, planSaveGroups, type Source } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -57,7 +57,7 @@ export interface RunContext {
   readonly volumes: ObjectCache<PersistentVolume>;
   readonly pods: ObjectCache<Pod>;
   readonly nodes: ObjectCache<Node>;
-  /** The schedule as it is now. */
+  /** Returns the current version of the schedule. */
   readonly current: () => BackupSchedule | undefined;
   readonly timeZone: TimeZone;
   /** Shows the status on the schedule while the run goes on. */
@@ -109,7 +109,7 @@ export class BackupRun {
     return { ...this.#status, running: undefined };
   }
 
-  /** Returns the schedule's backups. */
+  /** Opens the repository, or creates it at a new location. Returns the schedule's backups. */
   async #openRepository(session: RepositorySession): Promise<Backup[]> {
     const place = formatRepositoryLocation(this.#schedule.spec);
     await this.#reportStep("opening the repository");
@@ -131,7 +131,7 @@ export class BackupRun {
     const entries = new Map<string, BackedUpSource>();
     const saved: SavedClaim[] = [];
     const groups: string[][] = [];
-    for (const group of this.#currentGroups()) {
+    for (const group of this.#readGroupsToSave()) {
       const keys = group.map(({ key }) => key);
       const isDue = this.#scope === "all" || keys.some((key) => isRetriableFailure(known.get(key)?.reason));
       const outcomes = isDue ? await this.#saveGroup(session, group, earlier, known) : undefined;
@@ -150,7 +150,7 @@ export class BackupRun {
       await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#context.ports.takeState();
       const labels = this.#snapshotLabels(
-        stateTags(this.#owner, saved, { groups, ...orderingFields(earlier, this.#startMs) }),
+        stateTags(this.#owner, saved, { groups, ...computeOrderFields(earlier, this.#startMs) }),
       );
       const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
@@ -163,11 +163,11 @@ export class BackupRun {
   }
 
   /** Reads each group's claims when its turn comes, because the run may have begun hours ago. */
-  *#currentGroups(): Iterable<Source[]> {
+  *#readGroupsToSave(): Iterable<Source[]> {
     const { claims, volumes, pods } = this.#context;
     const volumeNamed = (name: string) => volumes.get(name);
     const objects = { claims: Array.from(claims.values()), volumeNamed, pods: Array.from(pods.values()) };
-    for (const planned of groupsToSave(this.#schedule.spec, objects)) {
+    for (const planned of planSaveGroups(this.#schedule.spec, objects)) {
       const present = planned.flatMap((source): Source[] => {
         if (source.type === "path") return [source];
         const claim = claims.get(source.key);
@@ -243,7 +243,7 @@ export class BackupRun {
     const snapshots = snapshotsToForget(present, {
       owner: this.#owner,
       keep: this.#schedule.spec.keep,
-      claims: this.#selectedKeys(own),
+      claims: this.#listSelectedKeys(own),
       pinned: this.#pinFormerData(own),
       awaited: waiting,
       nowMs,
@@ -274,8 +274,8 @@ export class BackupRun {
     return findCondition(this.#status.conditions, readableCondition)?.reason === "CheckFailed";
   }
 
-  /** Includes claims without a volume, and paths that no pod uses at the moment: their board may be offline. */
-  #selectedKeys(own: readonly Backup[]): string[] {
+  /** Lists the keys of selected claims and paths, also unbound or unused ones: their board may be offline. */
+  #listSelectedKeys(own: readonly Backup[]): string[] {
     const { spec } = this.#schedule;
     const claims = Array.from(this.#context.claims.values()).filter((claim) => isSelectedForBackup(spec, claim));
     const paths = savedClaimKeys(own).filter((key) => {

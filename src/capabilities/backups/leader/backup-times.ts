@@ -3,13 +3,16 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { type Backup, sortTimeMs } from "../contract/backup-catalogue.ts";
 
 const dayMs = 86_400_000;
-/** More than a monthly schedule leaves between two backups. */
+/** A longer gap between backups suggests a clock jump: even a monthly schedule has shorter gaps. */
 const clockJumpMs = 35 * dayMs;
 /** The time that an administrator gets to notice a wrong clock. */
 const gracePeriodMs = 7 * dayMs;
 
-/** The ordering fields for a new backup of this time. `own`: the schedule's backups, newest first. */
-export function orderingFields([previous]: readonly Backup[], timeMs: number): Pick<Backup, "orderMs" | "isAfterLeap"> {
+/** Computes the fields that sort a new backup after the earlier ones, which are given newest first. */
+export function computeOrderFields(
+  [previous]: readonly Backup[],
+  timeMs: number,
+): Pick<Backup, "orderMs" | "isAfterLeap"> {
   if (previous === undefined) return {};
   // restic keeps whole seconds.
   const nextMs = sortTimeMs(previous) + 1_000;
@@ -28,7 +31,7 @@ export function backupsWithSuspectTime(own: readonly Backup[], nowMs: number): B
   return own.filter(({ timeMs }) => timeMs > nowMs || (leap !== undefined && timeMs >= leap.timeMs));
 }
 
-/** The text for the schedule's condition; undefined if all times are plausible. */
+/** Returns a warning for the schedule's condition if a backup's time may be wrong. */
 export function describeSuspectTimes(own: readonly Backup[], nowMs: number): string | undefined {
   const remedy = "check the time with `date` on the voters";
   const leap = findRecentClockJump(own, nowMs);

@@ -4,7 +4,7 @@ import { parseTime } from "../../../api/meta/time.ts";
 import type { Trouble } from "../../../telemetry/attention/trouble.ts";
 import { type BackupSchedule, mostImportantCondition, readableCondition } from "../contract/backup-schedule.ts";
 
-/** `recheckMs`: the time until a backup that is still fresh is too old. */
+/** Finds a schedule's problem, if any. `recheckMs` is the time until its last backup becomes too old. */
 export function findBackupProblem(schedule: BackupSchedule, nowMs: number): { trouble?: Trouble; recheckMs?: number } {
   const {
     kind,

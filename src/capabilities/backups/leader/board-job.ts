@@ -19,7 +19,7 @@ export interface FinishedJob<Job extends BackupJob> extends Disposable {
   readonly ended: Promise<unknown>;
 }
 
-/** Resolves with the board's answer, whose disposal ends the stream. Throws `BackupError`, or the abort reason. */
+/** Runs a job on a board. Disposing of the result ends the stream. Throws `BackupError` or the abort reason. */
 export async function runJob<Job extends BackupJob>(
   boards: BoardStreams,
   node: string,

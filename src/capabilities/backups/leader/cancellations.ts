@@ -2,7 +2,7 @@
 export class Cancellations {
   readonly #running = new Map<string, AbortController>();
 
-  /** Resolves with undefined if the work was cancelled. One key has one piece of work at a time. */
+  /** Runs `work`, and resolves with undefined if it is cancelled. Run only one task per key at a time. */
   async run<T>(key: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> {
     const own = new AbortController();
     this.#running.set(key, own);

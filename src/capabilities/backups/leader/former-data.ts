@@ -8,7 +8,7 @@ import { parseTime } from "../../../api/meta/time.ts";
 import { startedEmptyAnnotation } from "../../volumes/contract/volume-names.ts";
 import { type Backup, findSavedClaim } from "../contract/backup-catalogue.ts";
 
-/** A claim that is recreated each day would otherwise keep every backup. */
+/** Limits the backups kept for former data. Otherwise, recreating a claim daily would keep every backup. */
 const formerBackupsMax = 7;
 
 /** A text that changes whenever the claim is recreated or starts empty. */

@@ -20,7 +20,7 @@ import type { BackupSchedule } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
 import { restoreFailureAnnotation, restoreOrder } from "../contract/restoring.ts";
 
-/** The remaining volumes and their claims, as far as they need a change. */
+/** Returns adjusted versions of the volumes and claims that need a change. */
 export function adjustKeptVolumesAndClaims(
   volumes: readonly PersistentVolume[],
   claims: readonly PersistentVolumeClaim[],
@@ -53,14 +53,14 @@ function adjustKeptVolume(volume: PersistentVolume): PersistentVolume | undefine
   const plan = copyPlanOf(volume);
   const annotations = {
     ...omitKeys(metadata.annotations, [moveToAnnotation, promoteToAnnotation, beginWithAnnotation]),
-    // The volume may have got data since, which may have moved away. So a missing directory must not count as new.
+    // Marks the volume as created: it may have got data since the backup, so a missing directory is not new.
     [createdAnnotation]: "true",
     ...(plan !== undefined && copyPlanOrder.entry(withoutRemovals(plan))),
   };
   return { ...volume, metadata: { ...metadata, annotations } };
 }
 
-/** The command or the restore that held the claim is over. Undefined if the claim needs no change. */
+/** Removes the annotations of a finished command or restore. Returns undefined if the claim is not held. */
 function releaseClaimHold(claim: PersistentVolumeClaim): PersistentVolumeClaim | undefined {
   const { metadata } = claim;
   if (metadata.annotations?.[copyingAnnotation] === undefined) return undefined;
@@ -68,7 +68,7 @@ function releaseClaimHold(claim: PersistentVolumeClaim): PersistentVolumeClaim |
   return { ...claim, metadata: { ...metadata, annotations } };
 }
 
-/** The volume may have returned to a board that was to remove its directory or its copy. */
+/** Cancels planned removals and moves: the volume may have returned to a board that was to remove its data. */
 function withoutRemovals(plan: CopyPlan): CopyPlan {
   const former = plan.former.map((entry) => ({ ...entry, fate: "aside" as const }));
   return { ...plan, former, dropped: [], stage: undefined, moveTo: undefined };

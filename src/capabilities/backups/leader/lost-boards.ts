@@ -70,7 +70,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
   const isLost = (board: string | undefined) => board !== undefined && !keptBoards.includes(board);
   const nodes = objects.nodes.filter(({ metadata }) => isLost(metadata.name));
   const pods = objects.pods.filter((pod) => isLost(pod.spec.nodeName) && !isPodFinished(pod));
-  // No controller would create these again.
+  // Whether no controller would recreate the pod after its deletion.
   const isUnmanagedPod = (pod: Pod) => controllerOf(pod) === undefined && !isMirrorPod(pod) && !isTerminating(pod);
   const claimsBoundTo = (volumes: readonly PersistentVolume[]) =>
     objects.claims.filter(
@@ -96,7 +96,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
         claimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
       ),
       ...adjustKeptVolumesAndClaims(kept, objects.claims),
-      ...objects.schedules.map((schedule) => restoredSchedule(withoutPathRestore(schedule), fleet)),
+      ...objects.schedules.map((schedule) => adjustRestoredSchedule(withoutPathRestore(schedule), fleet)),
     ],
     remove: [
       ...nodes,
@@ -122,8 +122,8 @@ function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup)
   return copy.isEmpty !== true && !claims.some(({ claim }) => claim === `${namespace}/${name}`);
 }
 
-/** The state was saved in the middle of its schedule's run, so it lacks the result of that run. */
-function restoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
+/** Updates a schedule for the restored fleet, and adds the result of the run during which the state was saved. */
+function adjustRestoredSchedule(schedule: BackupSchedule, fleet: NewFleet): BackupSchedule {
   const { backup, node, repository, isSecondFleet } = fleet;
   const spec = { ...schedule.spec, ...(isSecondFleet && { suspend: true }) };
   if (schedule.metadata.name !== backup.schedule) return { ...schedule, spec };

@@ -12,7 +12,7 @@ import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
 /** Not restored: Jobs would run a second time, and the other kinds only record the fleet's activity. */
 const skippedKinds = ["Job", "Lease", "ImagePin", "RolloutState"];
 
-/** In the order of their creation, the Namespace first; none if the backup has no such namespace. */
+/** Returns a namespace's manifests in the order to create them, Namespace first; none if the backup lacks it. */
 export function namespaceManifests(
   objects: readonly ApiObject[],
   namespace: string,
@@ -25,7 +25,7 @@ export function namespaceManifests(
     .map((object) => toManifest(object, request));
 }
 
-/** Controllers create their objects again, but not the content of a Secret or a claim. */
+/** Whether to restore the object. Controllers recreate their objects, but not the data of a Secret or claim. */
 function shouldRestore(object: ApiObject): boolean {
   if (skippedKinds.includes(object.kind) || (isPod(object) && isPodFinished(object))) return false;
   // The controller's Endpoints have no owner reference. Their addresses may belong to other pods by now.

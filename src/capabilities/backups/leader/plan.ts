@@ -20,7 +20,7 @@ export const notPrunedReason = "NotPruned";
 export const restoringReason = "Restoring";
 export const byHandReason = "CreatedByHand";
 
-/** `rest`: only the work that the last run has left undone. */
+/** The extent of a run: everything, or only the `rest` that the last run left undone. */
 export type Scope = "all" | "rest";
 
 export interface Failures {
@@ -32,7 +32,7 @@ const minuteMs = 60_000;
 const hourMs = 3_600_000;
 const dayMs = 86_400_000;
 
-/** Undefined if nothing is due. `failures`: the failed runs in a row, since the last change that might fix them. */
+/** Decides which run is due, if any. `failures` counts failed runs since the last change that might fix them. */
 export function planRun(
   schedule: BackupSchedule,
   failures: Failures | undefined,

@@ -12,11 +12,11 @@ import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { namespaceManifests } from "./namespace-objects.ts";
 import { RepositorySession } from "./repository-session.ts";
 
-/** The command waits 30 s for an answer. */
+/** The timeouts stay below the 30 s that the CLI waits for an answer. */
 const listMsMax = 20_000;
 const answerMsMax = 28_000;
 
-/** Throws `ApiError`, as does `readBackupObjects`. */
+/** Lists the backups in a schedule's repository. Throws `ApiError`, as does `readBackupObjects`. */
 export function listBackups(sources: OperationSources, body: unknown) {
   const { schedule } = parseRequest(backupListRequestSchema, body);
   return withRepositorySession(sources, schedule, async (session) => {

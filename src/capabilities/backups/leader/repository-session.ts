@@ -22,7 +22,7 @@ export class RepositorySession implements Disposable {
   readonly #ports: JobPorts;
   readonly #signal: AbortSignal;
   readonly #opened = new DisposableStack();
-  /** Without the repository board, restic on another board would retry for a quarter of an hour. */
+  /** Aborts jobs when the repository board disconnects. Otherwise restic would retry for 15 minutes. */
   readonly #repositoryBoardLost = new AbortController();
   #served: Repository | undefined;
 
@@ -33,7 +33,7 @@ export class RepositorySession implements Disposable {
     this.#signal = AbortSignal.any([signal, this.#repositoryBoardLost.signal]);
   }
 
-  /** Throws `BackupError`, like all methods. */
+  /** Reads the credentials and chooses the repository board. Throws `BackupError`, like all methods. */
   static async open(client: ApiClient, ports: JobPorts, schedule: BackupSchedule, signal: AbortSignal) {
     const { repository: address, secretName: name, allowSystemDisk = false } = schedule.spec;
     const secret = await client.find(secretResource, { namespace: destinationNamespace, name }, signal);

@@ -4,7 +4,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
-import { keepAside } from "../../volumes/contract/keep-aside.ts";
+import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
@@ -23,7 +23,7 @@ export type RestoreOutcome = { readonly message: string; readonly failure?: stri
 
 const listMsMax = 600_000;
 
-/** `failure` is the reason if the restore has failed. Rejects if it is aborted. */
+/** Restores a claim's data. A failure is returned with its reason in `failure`; an abort rejects. */
 export async function restoreClaim(
   client: ApiClient,
   ports: JobPorts,
@@ -31,14 +31,19 @@ export async function restoreClaim(
   signal: AbortSignal,
 ): Promise<RestoreOutcome> {
   try {
-    return { message: await restore(client, ports, order, signal) };
+    return { message: await runClaimRestore(client, ports, order, signal) };
   } catch (thrown) {
     if (thrown instanceof BackupError) return { message: thrown.message, failure: thrown.reason };
     throw thrown;
   }
 }
 
-async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, signal: AbortSignal): Promise<string> {
+async function runClaimRestore(
+  client: ApiClient,
+  ports: JobPorts,
+  order: ClaimRestore,
+  signal: AbortSignal,
+): Promise<string> {
   const {
     claim,
     volume: { metadata, spec },
@@ -74,7 +79,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: ClaimRestore, 
   });
   const text = `its volume on ${board} has the data of ${formatTime(found.backup.timeMs)}, from the backup ${found.backup.id}`;
   if (!hadData) return text;
-  return `${text}; its former data is in ${await keepAside(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
+  return `${text}; its former data is in ${await createClaimForAsideData(client, order.volume, { board, epoch: aside, fate: "aside" }, signal)}`;
 }
 
 /** The time as a number that people can read: 20260102030405. */

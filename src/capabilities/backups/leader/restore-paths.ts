@@ -11,7 +11,7 @@ import { isWithin } from "../../../lib/is-within.ts";
 import { describeUnreadableSnapshots, findSavedClaim, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError, isTooOldForGroupBackups } from "../contract/backup-jobs.ts";
 import type { BackupSchedule } from "../contract/backup-schedule.ts";
-import { findBackupRoot, pathKey, podsMounting } from "../contract/host-paths.ts";
+import { findBackupRoot, findPodsMountingPath, pathKey } from "../contract/host-paths.ts";
 import type { PathRestoreRequest } from "../contract/path-restore.ts";
 import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
@@ -24,7 +24,7 @@ export interface PathRestore extends PathRestoreRequest {
 
 const listMsMax = 600_000;
 
-/** Rejects if it is aborted. */
+/** Restores the paths and restarts their pods. A failure is returned in the result; an abort rejects. */
 export async function restorePaths(
   client: ApiClient,
   ports: JobPorts,
@@ -32,7 +32,7 @@ export async function restorePaths(
   signal: AbortSignal,
 ): Promise<RestoreOutcome> {
   try {
-    const message = await restore(client, ports, order, signal);
+    const message = await runPathRestore(client, ports, order, signal);
     await restartPods(client, order, signal);
     return { message };
   } catch (thrown) {
@@ -41,7 +41,12 @@ export async function restorePaths(
   }
 }
 
-async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, signal: AbortSignal): Promise<string> {
+async function runPathRestore(
+  client: ApiClient,
+  ports: JobPorts,
+  order: PathRestore,
+  signal: AbortSignal,
+): Promise<string> {
   const { schedule, board, to } = order;
   const { spec } = schedule;
   const node = await client.find(nodeResource, { name: to }, signal);
@@ -81,7 +86,7 @@ async function restore(client: ApiClient, ports: JobPorts, order: PathRestore, s
   return asides.length === 0 ? text : `${text}; the former data is in ${asides.join(", ")}`;
 }
 
-/** The running containers still mount the former directories, which were renamed. */
+/** Deletes the pods that use the paths, because their containers still mount the old, renamed directories. */
 async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal: AbortSignal): Promise<void> {
   const findPodsMounting = await loadPodFinder(client, to, signal);
   for (const { metadata } of findPodsMounting((mounted) => paths.some((path) => isWithin(mounted, path)))) {
@@ -95,5 +100,5 @@ async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal
 async function loadPodFinder(client: ApiClient, board: string, signal: AbortSignal) {
   const { items: pods } = await client.list(podResource, { fieldSelector: `spec.nodeName=${board}` }, signal);
   const { items: volumes } = await client.list(persistentVolumeResource, {}, signal);
-  return (matches: (mounted: string) => boolean) => podsMounting(board, matches, pods, volumes);
+  return (matches: (mounted: string) => boolean) => findPodsMountingPath(board, matches, pods, volumes);
 }

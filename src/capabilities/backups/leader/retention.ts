@@ -64,7 +64,7 @@ export function snapshotsToForget({ snapshots, unreadable }: SnapshotList, reten
     .map(({ id }) => shortId(id));
 }
 
-/** `history` has the newest first. */
+/** Applies the retention rules to `history`, which is sorted newest first. */
 function backupsToKeep(history: readonly Backup[], { keep, timeZone }: Retention): Backup[] {
   // A backup with a wrong time competes only within the period that it names.
   const byTime = history.toSorted((one, other) => other.timeMs - one.timeMs);
@@ -77,7 +77,7 @@ function backupsToKeep(history: readonly Backup[], { keep, timeZone }: Retention
   return [
     ...history.slice(0, keep.last),
     ...lastOfEach(keep.daily, (day) => day),
-    // 1970 began on a Thursday.
+    // Adding 3 makes weeks start on Monday, because 1970 began on a Thursday.
     ...lastOfEach(keep.weekly, (day) => Math.floor((day + 3) / 7)),
     ...lastOfEach(keep.monthly, (day) => new Date(day * dayMs).toISOString().slice(0, 7)),
   ];

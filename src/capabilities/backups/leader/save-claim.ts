@@ -34,7 +34,7 @@ export interface GroupSave {
 
 export type SaveOutcome = { readonly saved: SavedClaim; readonly pausedMs: number } | BackupError;
 
-/** By the members' keys. With `needsAll`, those that only wait for another member have no outcome. Rejects if it is aborted. */
+/** Saves a group, and returns the outcomes by key. With `needsAll`, skipped members have none. Rejects if aborted. */
 export async function saveGroup(session: RepositorySession, order: GroupSave): Promise<Map<string, SaveOutcome>> {
   const outcomes = new Map<string, SaveOutcome>();
   const ready: { readonly source: Source; readonly member: GroupMember }[] = [];
@@ -64,7 +64,7 @@ export async function saveGroup(session: RepositorySession, order: GroupSave): P
   return outcomes;
 }
 
-/** A single claim uses the job type that every release supports. */
+/** Runs the save job on a board. A single claim uses `saveClaim`, which every release supports. */
 async function runSaveJob(
   session: RepositorySession,
   board: string,

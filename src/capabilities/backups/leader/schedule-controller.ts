@@ -106,7 +106,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
     await schedules.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  /** A failed run is repeated at once after a change that may fix it. */
+  /** Clears the failure count of matching schedules and returns their names, so that they are retried at once. */
   function schedulesToRetry(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
     const names = Array.from(schedules.cache.values())
       .filter(isConcerned)

@@ -7,7 +7,7 @@ import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { objectKey } from "../../../client/object-cache.ts";
-import { type ClaimName, claimGroups } from "../../volumes/contract/claim-groups.ts";
+import { type ClaimName, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import type { BackupScheduleSpec } from "../contract/backup-schedule.ts";
 import { isSelectedForBackup } from "../contract/claim-backup.ts";
 import {
@@ -44,11 +44,11 @@ export interface FleetObjects {
   readonly pods: readonly Pod[];
 }
 
-/** Each group is on one board. A board's groups follow each other, so that they share restic's cache. */
-export function groupsToSave(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
+/** Groups the claims and paths to save. Groups are sorted by board, so that they share restic's cache. */
+export function planSaveGroups(spec: BackupScheduleSpec, objects: FleetObjects): Source[][] {
   const { pods } = objects;
   const [claims, paths] = selectClaimsAndPaths(spec, objects);
-  let groups: Source[][] = [...claimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
+  let groups: Source[][] = [...splitIntoClaimGroups(claims, namespacedClaimName, pods), ...paths.map((path) => [path])];
   // A path joins the groups of the pods that use it.
   for (const pod of paths.length === 0 ? [] : pods) {
     const uses = keysUsedBy(pod);

@@ -20,7 +20,7 @@ type MemberOutcome = JobResult<"saveGroup">["members"][number];
 /** An aborted restore may still be cleaning up when the next one begins. */
 const pathRestores = new Semaphore(1);
 
-/** A member that cannot be saved does not affect the others, unless the job has `needsAll`. Throws `BackupError`. */
+/** Saves a group in one pause. One member's failure stops the others only with `needsAll`. Throws `BackupError`. */
 export async function saveGroup(
   restic: Restic,
   job: JobOf<"saveGroup">,
@@ -47,7 +47,7 @@ export async function saveGroup(
   return { members, pausedMs };
 }
 
-/** No path changes until the data of all is on the disk. Their former data is put aside. Throws `BackupError`. */
+/** Fetches all paths, then replaces them, keeping their old data aside. Throws `BackupError`. */
 export function restorePaths(
   restic: Restic,
   job: JobOf<"restorePaths">,
@@ -81,7 +81,7 @@ export function restorePaths(
     signal.throwIfAborted();
     const asides: string[] = [];
     for (const { chosen, fetched } of arrived) {
-      // Again, because a pod may have created the path meanwhile.
+      // Inspects the path again, because a pod may have created it in the meantime.
       const aside = await replacePath(await inspectPath(chosen), fetched, job.aside);
       if (aside !== undefined) asides.push(aside);
     }

@@ -19,7 +19,7 @@ const checkMs = 500;
 /** An aborted restore may still be cleaning up when the next one begins. */
 const restores = new KeyedMutex();
 
-/** Throws `BackupError`. */
+/** Saves one claim's volume as a restic snapshot. Throws `BackupError`. */
 export async function saveClaim(
   restic: Restic,
   job: JobOf<"saveClaim">,
@@ -29,7 +29,7 @@ export async function saveClaim(
   return saveVolume(restic, directory, { ...job, holdStill: (lastPass) => volumes.holdStill([job.claim], lastPass) });
 }
 
-/** Throws `BackupError`. */
+/** Returns the volume's directory. Throws `BackupError` if it does not exist. */
 export async function requireVolumeDirectory(
   job: Pick<JobOf<"saveClaim">, "claim" | "volume" | "path">,
   volumes: VolumeAccess,
@@ -43,7 +43,7 @@ export async function requireVolumeDirectory(
   return directory;
 }
 
-/** The volume is unchanged until all of the data is on the disk. Its former data is put aside. Throws `BackupError`. */
+/** Fetches the snapshot, then replaces the volume's directory, keeping its old data aside. Throws `BackupError`. */
 export async function restoreClaim(
   restic: Restic,
   job: JobOf<"restoreClaim">,

@@ -15,7 +15,7 @@ const variables: Partial<Record<CredentialKey, string>> = {
   region: "AWS_DEFAULT_REGION",
 };
 
-/** Throws `UsageError` and `BackupError`, as does `listRepository`. */
+/** Opens a repository with credentials from files and the environment. Throws `UsageError` and `BackupError`. */
 export async function openRepository(options: RepositoryOptions, signal: AbortSignal): Promise<Restic> {
   const { repository: address, passwordFile, sshKey, knownHosts, caFile } = options;
   const files: Partial<Record<CredentialKey, { flag: string; bytes: Uint8Array | undefined }>> = {

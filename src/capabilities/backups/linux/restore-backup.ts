@@ -31,7 +31,7 @@ import { isOnSystemDisk } from "./restic/repository-disk.ts";
 import { listSnapshots } from "./restic/repository-work.ts";
 import { deleteMutation, putMutation, readObjects } from "./restored-objects.ts";
 
-/** Throws `UsageError` and `BackupError`; no fleet is created then. */
+/** Creates a fleet from a backup. On `UsageError` or `BackupError`, no fleet is created. */
 export async function restoreFleetFromBackup(
   restoreFleet: RestoreFleet,
   options: BackupRestoreOptions,
@@ -77,7 +77,7 @@ export async function restoreFleetFromBackup(
         ...[...changes.put, ...own].map(putMutation),
         ...(await renewSecret(reader, secretName, restic.repository, keys)),
       ];
-      // This board may have the name of a lost one.
+      // Keeps only the last mutation of each key, because this board may have the name of a lost one.
       return Array.from(new Map(mutations.map((mutation) => [mutation.key, mutation])).values());
     },
   });
@@ -87,7 +87,7 @@ export async function restoreFleetFromBackup(
   return { ...restored, backup, lostBoards, claims, copied, byHand };
 }
 
-/** The credentials that have just opened the repository may be newer than those in the backup. */
+/** Updates the Secret with the credentials that just opened the repository, as the backup's may be outdated. */
 async function renewSecret(
   reader: StoreReader,
   name: string,

@@ -62,7 +62,7 @@ export async function openBackupJobs(
   return (stream, signal) => serveBackupJob(self, stream, signal);
 }
 
-/** Resolves when the job is over. */
+/** Reads a job from the stream, runs it and sends its outcome. Resolves when the job is over. */
 async function serveBackupJob(board: BackupBoard, stream: JobStream, signal: AbortSignal): Promise<void> {
   const job = backupJobSchema.parse(await readJobLine(stream.read(0)));
   using served = new DisposableStack();

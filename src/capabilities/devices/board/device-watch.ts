@@ -114,14 +114,14 @@ export class DeviceWatch implements Part {
     for (const [name, spec] of this.#specs) {
       const { usb, path = "" } = spec;
       const match = usb === undefined ? matchPath(path, await files.read(path)) : matchUsb(name, usb, found);
-      const left = this.#updatedDeparture(this.#devices.get(name), match);
+      const left = this.#computeLastRemoval(this.#devices.get(name), match);
       devices.set(name, { spec, match, ...(left && { left }) });
     }
     this.#devices = devices;
     this.#published = "";
   }
 
-  #updatedDeparture(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
+  #computeLastRemoval(before: WatchedDevice | undefined, match: Match): WatchedDevice["left"] {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const leaves = { atMs: clock.nowMs(), sinceMs: nowMs, wasSeen: before !== undefined };
@@ -132,7 +132,7 @@ export class DeviceWatch implements Part {
     return fileInstancesKey(before.match) === fileInstancesKey(match) ? before.left : { ...leaves, backMs: nowMs };
   }
 
-  /** Must also run as time passes: timeouts change which devices are offered, and which containers are stopped. */
+  /** Publishes the offered devices. Must also run periodically, because timeouts withdraw offers and stop containers. */
   #publishOffers(): void {
     const states = Array.from(this.#devices, ([name, device]) => {
       const isThere = device.match.files.size > 0;

@@ -16,8 +16,8 @@ import { messageOf } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { PartLoop } from "../../../lib/parts/part-loop.ts";
-import { whyDeviceRefused } from "../contract/device-access.ts";
-import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
+import { explainDeviceRefusal } from "../contract/device-access.ts";
+import { checkDevicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfContainer, devicesOfPod } from "../contract/pod-devices.ts";
 import { DeviceWatch } from "./device-watch.ts";
 import { filesForContainer, type GivenFile } from "./match.ts";
@@ -129,13 +129,13 @@ export class DeviceWork {
     return verdicts;
   }
 
-  /** Throws `StepError` if the container cannot have its devices now. */
+  /** Prepares the container's device files, groups and label. Throws `StepError` if a device is unavailable. */
   async grant(pod: Pod, container: Container): Promise<ContainerAdditions> {
     await this.#watch.refresh();
     const problem = this.#findStartProblem(pod, container);
     if (problem !== undefined) throw new StepError(problem.reason, problem.message);
     const uid = pod.metadata.uid ?? "";
-    const given = devicesOfContainer(container).map((name) => [name, this.#currentFiles(pod, name)] as const);
+    const given = devicesOfContainer(container).map((name) => [name, this.#listDeviceFiles(pod, name)] as const);
     const directory = join(this.#options.podsDirectory, uid, "devices");
     const devices = [] as RuntimeDevice[];
     const groups = new Set<string>();
@@ -231,7 +231,7 @@ export class DeviceWork {
       if (device?.match.files.size === 0)
         return deviceMissingProblem(name, device.spec, device.match, this.#options.node);
     }
-    const targets = names.flatMap((name) => this.#currentFiles(pod, name).map(({ target }) => target));
+    const targets = names.flatMap((name) => this.#listDeviceFiles(pod, name).map(({ target }) => target));
     const twice = targets.find((target, index) => targets.indexOf(target) !== index);
     return twice === undefined ? undefined : pathConflictProblem(twice);
   }
@@ -241,9 +241,9 @@ export class DeviceWork {
     if (spec === undefined)
       return `the board ${this.#options.node} has no Device ${name}: see "bramble devices" for the Devices and their boards, and "bramble devices name" to add one`;
     const path = ownValue(annotations, devicePathAnnotation(name));
-    const wrong = path === undefined ? undefined : devicePath(path);
+    const wrong = path === undefined ? undefined : checkDevicePath(path);
     return (
-      whyDeviceRefused(name, spec, namespace) ?? (wrong && `the annotation ${devicePathAnnotation(name)} ${wrong}`)
+      explainDeviceRefusal(name, spec, namespace) ?? (wrong && `the annotation ${devicePathAnnotation(name)} ${wrong}`)
     );
   }
 
@@ -261,7 +261,7 @@ export class DeviceWork {
     return undefined;
   }
 
-  #currentFiles({ metadata }: Pod, name: string): readonly GivenFile[] {
+  #listDeviceFiles({ metadata }: Pod, name: string): readonly GivenFile[] {
     const device = this.#watch.get(name);
     return device === undefined
       ? []
@@ -272,7 +272,7 @@ export class DeviceWork {
     const device = this.#watch.get(name);
     return {
       given,
-      current: this.#currentFiles(pod, name),
+      current: this.#listDeviceFiles(pod, name),
       departure: device && this.#watch.lastDeparture(device),
       startedAtMs: container.startedAtMs ?? container.createdAtMs,
       resets: readDevicesLabel(container).resets,

@@ -22,7 +22,7 @@ export function matchPath(path: string, content: PathContent): Match {
   return content.type === "missing" ? nothing : { ...nothing, unusable: content.why };
 }
 
-/** Never guesses between two devices: the wrong USB stick would join or erase the wrong network. */
+/** Finds the USB device that matches. Refuses to guess between two: the wrong stick could erase a radio network. */
 export function matchUsb(name: string, usb: NonNullable<DeviceSpec["usb"]>, found: readonly FoundDevice[]): Match {
   const matching = found.filter((device) => matchesUsb(usb, device));
   const ports = [...new Set(matching.map((device) => device.usb?.port))].sort();
@@ -33,7 +33,7 @@ export function matchUsb(name: string, usb: NonNullable<DeviceSpec["usb"]>, foun
   const [device] = matching.toSorted((a, b) => (a.usb?.interface ?? "").localeCompare(b.usb?.interface ?? ""));
   const [first] = device?.files ?? [];
   if (device === undefined || first === undefined) return nothing;
-  // ALSA and libusb compute these paths from what they read in /proc and /sys.
+  // Raw USB and sound files keep their paths, which libusb and ALSA compute from /proc and /sys.
   if (usb.type === "usb") return { files: new Map([["", first]]), place: first.path };
   if (usb.type !== "sound") return { files: new Map([["", first]]), place: `/dev/${name}` };
   return { files: new Map(device.files.map((file) => [file.path.replace(/.*\//, ""), file])), place: "/dev/snd" };

@@ -4,7 +4,7 @@ import type { PluggedDevice } from "../contract/board-devices.ts";
 export interface DeviceFile {
   /** The path with symbolic links resolved. */
   readonly path: string;
-  /** `c 188 0`: the number by which the kernel grants access. After unplugging, another device may get the number. */
+  /** The type, major and minor number, such as `c 188 0`. After unplugging, another device may get the number. */
   readonly number: string;
   /** Differs each time that the file is created, and so each time that a device is plugged in. */
   readonly instance: string;

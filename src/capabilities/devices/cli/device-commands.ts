@@ -22,7 +22,7 @@ import {
   matchingDeviceNames,
 } from "../contract/board-devices.ts";
 import { type Device, describeDeviceMatch, deviceResource, pluggedCondition } from "../contract/device.ts";
-import { devicePath, deviceResourceName } from "../contract/device-names.ts";
+import { checkDevicePath, deviceResourceName } from "../contract/device-names.ts";
 import { type NamingFlags, planNaming, type Sighting } from "./plan.ts";
 
 interface ListFlags extends AdministratorFiles {
@@ -66,7 +66,7 @@ function addDeviceCommands(program: Command, actions: CliActions, io: CliContext
     );
 }
 
-/** Warns of each board that does not answer. Throws if that board is `needed`. */
+/** Asks boards for their plugged devices. Warns if a board does not answer, and throws if it is `needed`. */
 async function fetchPluggedDevices(
   { api }: FleetConnection,
   boards: readonly string[],
@@ -150,7 +150,7 @@ async function createOrUpdateDevice(
   io: CliContext,
 ): Promise<void> {
   const path = typed.replace(/(?<=.)\/$/, "");
-  const wrong = devicePath(path);
+  const wrong = checkDevicePath(path);
   if (wrong !== undefined) throw new UsageError(`the path ${JSON.stringify(typed)} ${wrong}`);
   const client = new ApiClient(connection.api);
   const all = await fetchPluggedDevices(connection, await boardNames(client, flags.board), flags.board, io);

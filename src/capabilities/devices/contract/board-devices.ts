@@ -53,7 +53,7 @@ export function matchingDeviceNames(
   });
 }
 
-/** False for a raw USB device that also has a serial, video or similar file: programs rarely need libusb then. */
+/** Whether to list a device. Hides a raw USB device that also has a serial, video or similar file. */
 export function isWorthListing({ type, usb }: PluggedDevice, onBoard: readonly PluggedDevice[]): boolean {
   const isBetter = (other: PluggedDevice) => other.usb?.port === usb?.port && !["usb", "hid"].includes(other.type);
   return type !== "usb" || !onBoard.some(isBetter);

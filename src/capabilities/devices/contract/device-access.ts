@@ -3,7 +3,11 @@ import type { DeviceSpec } from "./device.ts";
 import { everyNamespace } from "./device-names.ts";
 
 /** Explains why the namespace cannot use the Device, and what to do. `spec` is undefined for a missing Device. */
-export function whyDeviceRefused(name: string, spec: DeviceSpec | undefined, namespace: string): string | undefined {
+export function explainDeviceRefusal(
+  name: string,
+  spec: DeviceSpec | undefined,
+  namespace: string,
+): string | undefined {
   if (spec === undefined)
     return `there is no Device ${name}: find the device with "bramble devices", and name it with "bramble devices name ${name} PATH"`;
   if (spec.namespaces.includes(namespace) || spec.namespaces.includes(everyNamespace)) return undefined;

@@ -18,13 +18,13 @@ export function devicePathAnnotation(device: string): string {
 
 const pathLengthMax = 512;
 
-/** Any user may create links in some of these directories, and the engine creates the others for each container. */
+/** Forbidden names below `/dev`: any user may create links in some, and each container gets its own of the others. */
 const reservedNames = new Set(
   "console core fd full hugepages mqueue null ptmx pts shm stderr stdin stdout termination-log tty zero".split(" "),
 );
 
-/** A file or folder below `/dev`, on a board or in a container. */
-export const devicePath: TextRule = (text) => {
+/** Validates the path of a file or folder below `/dev`, on a board or in a container. */
+export const checkDevicePath: TextRule = (text) => {
   if (text.length > pathLengthMax) return `must be no more than ${pathLengthMax} characters`;
   if (!text.startsWith("/dev/")) return "must be a path below /dev, such as /dev/ttyUSB0";
   const parts = text.split("/").slice(2);

@@ -10,7 +10,7 @@ import { type Cause, forbidden, invalid, required } from "../../../api/validatio
 import { validateEach, validateText } from "../../../api/validation/checks.ts";
 import { dnsLabel, dnsSubdomain, type TextRule } from "../../../api/validation/names.ts";
 import { brambleGroup } from "../../monitoring/contract/destination.ts";
-import { devicePath, everyNamespace } from "./device-names.ts";
+import { checkDevicePath, everyNamespace } from "./device-names.ts";
 
 const prefix = definitionPrefix.bramble;
 
@@ -144,7 +144,7 @@ const usbPort: TextRule = (value) =>
 function validateDevice({ metadata: { name }, spec: { usb, path, nodeName, namespaces } }: Device): Cause[] {
   const causes = [
     ...validateText(name, dnsLabel, "metadata.name"),
-    ...validateText(path, devicePath, "spec.path"),
+    ...validateText(path, checkDevicePath, "spec.path"),
     ...validateText(nodeName, dnsSubdomain, "spec.nodeName"),
     ...validateEach(namespaces, "spec.namespaces", (namespace, at) =>
       namespace === everyNamespace ? [] : validateText(namespace, dnsLabel, at),
@@ -152,7 +152,7 @@ function validateDevice({ metadata: { name }, spec: { usb, path, nodeName, names
   ];
   if (usb === undefined) return path === undefined ? [...causes, required("spec", "give `usb` or `path`")] : causes;
   if (path !== undefined) causes.push(forbidden("spec.path", "may not be given together with `usb`"));
-  if (devicePath(`/dev/${name}`) !== undefined && causes.length === 0)
+  if (checkDevicePath(`/dev/${name}`) !== undefined && causes.length === 0)
     causes.push(invalid("metadata.name", name, `containers would see the device as /dev/${name}; choose another name`));
   if (usb.port === undefined && (usb.vendor === undefined || usb.product === undefined))
     causes.push(required("spec.usb", "give `vendor` and `product`, or `port`"));

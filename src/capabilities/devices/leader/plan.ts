@@ -70,7 +70,7 @@ export interface Move {
   readonly to: string;
 }
 
-/** The pods whose board has lost the device, and whose successor can run on a board that has it. */
+/** Finds pods whose board has lost the device, and whose replacement can run on a board that has it. */
 export function planPodMoves(device: Device, { nodes, pods, podsOn, isReplacedFreely }: MoveView): readonly Move[] {
   const requestsDevice = ({ spec }: Pod) => devicesOfPod(spec).includes(device.metadata.name);
   const live = pods.filter((pod) => requestsDevice(pod) && !isTerminating(pod) && !isPodFinished(pod));

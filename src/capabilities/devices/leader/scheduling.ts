@@ -4,7 +4,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import { otherAllocatable, podDemand } from "../../../api/rules/scheduling/resource-demand.ts";
 import type { Candidate } from "../../../scheduler/candidate.ts";
 import { type Device, describeDeviceMatch } from "../contract/device.ts";
-import { whyDeviceRefused } from "../contract/device-access.ts";
+import { explainDeviceRefusal } from "../contract/device-access.ts";
 import { deviceResourceName } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
@@ -12,12 +12,12 @@ interface Devices {
   get(name: string): Device | undefined;
 }
 
-/** A pod without permission is not scheduled: it would keep the device from permitted pods, or even preempt them. */
+/** Returns why the pod may not use a Device. Such a pod is not scheduled, or it could block permitted pods. */
 export function findDeviceRefusal(pod: Pod, devices: Devices): string | undefined {
   if (podDemand(pod).others.size === 0) return undefined;
   const { namespace = "" } = pod.metadata;
   return devicesOfPod(pod.spec)
-    .map((name) => whyDeviceRefused(name, devices.get(name)?.spec, namespace))
+    .map((name) => explainDeviceRefusal(name, devices.get(name)?.spec, namespace))
     .find(Boolean);
 }
 

@@ -6,8 +6,8 @@ import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
 import { readCollection } from "../../../apiserver/storage/object-store.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import { type Device, deviceResource } from "../contract/device.ts";
-import { whyDeviceRefused } from "../contract/device-access.ts";
-import { devicePath, devicePathAnnotation } from "../contract/device-names.ts";
+import { explainDeviceRefusal } from "../contract/device-access.ts";
+import { checkDevicePath, devicePathAnnotation } from "../contract/device-names.ts";
 import { devicesOfPod } from "../contract/pod-devices.ts";
 
 /** The built-in kinds have their pod spec at one of these paths. */
@@ -30,10 +30,10 @@ export const warnOfDevices: MutatingStep = ({ fleet }, { resource, subresource, 
   return readCollection(fleet, deviceResource, undefined).then((stored) => {
     for (const name of names) {
       const device = stored.find((found) => found.object.metadata.name === name)?.object as Device | undefined;
-      const refusal = whyDeviceRefused(name, device?.spec, namespace);
+      const refusal = explainDeviceRefusal(name, device?.spec, namespace);
       if (refusal !== undefined) warn(`pods wait, because ${refusal}`);
       const path = ownValue(metadata?.annotations, devicePathAnnotation(name));
-      const wrong = path === undefined ? undefined : devicePath(path);
+      const wrong = path === undefined ? undefined : checkDevicePath(path);
       if (wrong !== undefined) warn(`pods wait, because the annotation ${devicePathAnnotation(name)} ${wrong}`);
       if (device?.spec.shared !== true && startsNewPodFirst(workload))
         warn(

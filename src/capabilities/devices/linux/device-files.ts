@@ -4,7 +4,7 @@ import { mkdir, readdir, realpath, stat } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { runCommand } from "../../../platform/host/run-command.ts";
 import type { DeviceFile, DeviceFiles, PathContent } from "../board/ports.ts";
-import { devicePath } from "../contract/device-names.ts";
+import { checkDevicePath } from "../contract/device-names.ts";
 import { scanDevices } from "./scan-devices.ts";
 
 const folderFilesMax = 256;
@@ -19,7 +19,7 @@ export function boardDeviceFiles(root = "/"): DeviceFiles {
     isSettled,
     changeMark(paths) {
       const events = tryOrUndefined(() => readFileSync(join(root, "sys/kernel/uevent_seqnum"), "latin1"));
-      // The times of a device's file change with its use.
+      // Uses no modification time for a device file, because that changes whenever the device is used.
       const marks = paths.map((path) => {
         const found = tryOrUndefined(() => statSync(join(root, path), { throwIfNoEntry: false }));
         return found?.isDirectory() ? found.mtimeMs : `${found?.ino} ${found?.birthtimeMs} ${found?.rdev}`;
@@ -49,7 +49,7 @@ function tryOrUndefined<T>(read: () => T): T | undefined {
 /** Describes the device file at `path`; undefined unless it is in a part of `/dev` that only root can change. */
 async function statDeviceFile(root: string, path: string): Promise<DeviceFile | undefined> {
   const real = await realPath(root, path);
-  if (real === undefined || devicePath(real) !== undefined) return undefined;
+  if (real === undefined || checkDevicePath(real) !== undefined) return undefined;
   const found = await stat(join(root, real), { bigint: true }).catch(() => undefined);
   if (found === undefined || !(found.isCharacterDevice() || found.isBlockDevice())) return undefined;
   const { rdev, ino, birthtimeNs, gid } = found;
@@ -69,7 +69,7 @@ function realPath(root: string, path: string): Promise<string | undefined> {
 async function readPath(root: string, path: string): Promise<PathContent> {
   const real = await realPath(root, path);
   if (real === undefined) return { type: "missing" };
-  if (devicePath(real) !== undefined)
+  if (checkDevicePath(real) !== undefined)
     return { type: "unusable", why: `${path} is a link to ${real}, which is not an allowed path for a device` };
   const found = await stat(join(root, real)).catch(() => undefined);
   if (found?.isDirectory() === true) return readFolder(root, real);
@@ -80,7 +80,7 @@ async function readPath(root: string, path: string): Promise<PathContent> {
     : { type: "unusable", why: `${path} is not a device's file` };
 }
 
-/** Leaves out disks and memory: an administrator must name each of those by its own path. */
+/** Lists a folder's device files, except disks and memory, which an administrator must name one by one. */
 async function readFolder(root: string, folder: string): Promise<PathContent> {
   const files = new Map<string, DeviceFile>();
   let hasDisks = false;

@@ -85,7 +85,7 @@ async function readDeviceIdentity(directory: string): Promise<{ readonly descrip
   if (bus < 0 || device < bus) {
     const driver = await readlink(join(directory, "device/driver")).catch(() => "");
     const name = (await readSysfsAttribute(directory, "name")) ?? (await readSysfsAttribute(dirname(directory), "id"));
-    // Newer kernels put a driver of this name between each serial port and its own.
+    // Newer kernels show a generic driver named `port` for each serial port, which describes nothing.
     return { description: name ?? basename(driver).replace(/^port$/, "") };
   }
   const own = parts.slice(0, device + 1).join("/");
@@ -93,7 +93,7 @@ async function readDeviceIdentity(directory: string): Promise<{ readonly descrip
     ["idVendor", "idProduct", "serial", "manufacturer", "product"].map((name) => readSysfsAttribute(own, name)),
   );
   const number = parts[device + 1]?.match(usbInterfaceName)?.[0].replace(/.*\./, "");
-  // Not the bus's number, which depends on the order in which drivers load.
+  // Uses the controller's name, because the bus number depends on the order in which drivers load.
   const port = `${parts[bus - 1]}/${parts[device]?.replace(/^\d+-/, "")}`;
   return {
     description: maker !== undefined && model?.startsWith(maker) ? model : [maker, model].filter(Boolean).join(" "),

@@ -20,8 +20,8 @@ import { wasCreated } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
 import type { CloneOrigins } from "./clone-volume.ts";
 import type { DiskCalls } from "./disk-calls.ts";
-import { ownDirectory } from "./own-directory.ts";
-import { boundVolume, claimVolume } from "./persistent-volume.ts";
+import { findProvisionedDirectory } from "./own-directory.ts";
+import { requireBoundVolume, toClaimVolume } from "./persistent-volume.ts";
 import { VolumeReclaimer } from "./reclaim.ts";
 import { VolumeDirectories } from "./volume-directories.ts";
 
@@ -82,8 +82,12 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
   }
 
   volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume {
-    const context = { mounts: this.#ports.mounts, directories: this.directories, origins: this.#cloneOrigins(pod) };
-    return claimVolume(boundVolume(pod, claim, slice), context);
+    const context = {
+      mounts: this.#ports.mounts,
+      directories: this.directories,
+      origins: this.#createCloneSourceLookup(pod),
+    };
+    return toClaimVolume(requireBoundVolume(pod, claim, slice), context);
   }
 
   /** Whether the promotion of a copy may have moved one of the pod's volumes. */
@@ -127,7 +131,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     this.#volumesOfPod.delete(uid);
   }
 
-  /** Until the agent has seen the engine's containers, every volume counts as used. */
+  /** Whether a pod uses the volume. Always true until the agent has seen the engine's containers. */
   isUsed(volume: string, exceptPod?: string): boolean {
     if (!this.#hasSeenPods) return true;
     const { pods } = this.#pods.slice();
@@ -151,13 +155,13 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
     return this.#reclaimer.settled();
   }
 
-  #cloneOrigins({ metadata }: Pod): CloneOrigins {
+  #createCloneSourceLookup({ metadata }: Pod): CloneOrigins {
     const volumeNamed = (name: string) => this.#pods.slice().persistentVolume(name);
     return {
       archiver: this.#ports.archiver,
       directoryOf: (name) => {
         const volume = volumeNamed(name);
-        const directory = volume && ownDirectory(volume, this.directories.volumesDirectory);
+        const directory = volume && findProvisionedDirectory(volume, this.directories.volumesDirectory);
         if (directory === undefined) throw failedMount("the volume is not on this board any more");
         if (this.isUsed(name, metadata.uid ?? "")) throw failedMount("other pods use it: stop them");
         return directory;

@@ -14,7 +14,7 @@ import { wasCreated } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
 import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
-import { ownDirectory } from "./own-directory.ts";
+import { findProvisionedDirectory } from "./own-directory.ts";
 import { collectorPart } from "./trash/collector.ts";
 import type { TrashEntry } from "./trash/plan.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
@@ -63,7 +63,7 @@ export class BoardVolumes {
   readonly #options: BoardVolumesOptions;
   readonly #loop: PartLoop;
   readonly #collector: PartLoop;
-  /** By ID. */
+  /** The directories that belong to no volume, by ID. */
   #strays = new Map<string, SeenStray>();
   #isCounting = false;
   #isOrderWaiting = false;
@@ -131,7 +131,7 @@ export class BoardVolumes {
     const failures: unknown[] = [];
     const found: Stray[] = [];
     for (const volume of volumes) {
-      const directory = ownDirectory(volume, directories.volumesDirectory);
+      const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
       if (directory !== undefined) await directories.disks.remember(dirname(directory)).catch(() => {});
     }
     for (const disk of this.#options.wanted().disks.filter(isAbsolute))
@@ -159,7 +159,7 @@ export class BoardVolumes {
   async #checkVolume(volume: PersistentVolume, isInStep: boolean, findings: Findings): Promise<void> {
     const { node, directories } = this.#options;
     const { name, labels, annotations, deletionTimestamp } = volume.metadata;
-    const directory = ownDirectory(volume, directories.volumesDirectory);
+    const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
     if (directory === undefined || labels?.[boardLabel] !== node || deletionTimestamp !== undefined) return;
     // Until the copy has become the volume, the volume's path may hold an older directory.
     if (copyPlanOf(volume)?.takeover !== undefined) return;
@@ -167,7 +167,7 @@ export class BoardVolumes {
     try {
       let state = await directories.stateOf(volume, directory);
       if (state === "ordered" && id !== undefined && isInStep) {
-        await this.#carryOutBeginOrder(volume, directory, id);
+        await this.#initializeVolumeAsOrdered(volume, directory, id);
         state = await directories.stateOf(volume, directory);
       }
       if (state === "ordered") return;
@@ -181,8 +181,8 @@ export class BoardVolumes {
     }
   }
 
-  /** Throws an error whose message is shown to the user. */
-  async #carryOutBeginOrder(volume: PersistentVolume, directory: string, id: string): Promise<void> {
+  /** Fills the volume as ordered: empty, or from the trashed or stray directory `id`. Errors are shown to the user. */
+  async #initializeVolumeAsOrdered(volume: PersistentVolume, directory: string, id: string): Promise<void> {
     const { node, directories, isUsed } = this.#options;
     if (id.startsWith(emptyStartPrefix)) return directories.begin(volume, directory, id, undefined);
     // The volume has come to the board on which its directory was stray.

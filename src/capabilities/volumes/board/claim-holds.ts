@@ -16,11 +16,11 @@ import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
-import { copyHooksOf } from "../contract/copy-hooks.ts";
+import { parseCopyHooks } from "../contract/copy-hooks.ts";
 import type { HeldData } from "../contract/volume-access.ts";
 import { afterCopyAnnotation, beforeCopyAnnotation } from "../contract/volume-names.ts";
 
-/** The longest pause of a pod: a copy does not justify a longer outage. */
+/** The longest time that a pod may be paused for a copy. */
 const pauseMsMax = 60_000;
 const resumeAgainMs = 1_000;
 
@@ -122,12 +122,12 @@ export class ClaimHolds {
     return (await Promise.all(this.#podsUsing(claims).map(ofPod))).flat();
   }
 
-  /** Skips the hook if its container is not running. */
+  /** Runs the pod's `before` or `after` copy hook, unless the hook's container is not running. */
   async #runHook(pod: Pod, when: "before" | "after"): Promise<void> {
     const key = when === "before" ? beforeCopyAnnotation : afterCopyAnnotation;
     if (pod.metadata.annotations?.[key] === undefined) return;
     try {
-      const { [when]: command, container, timeoutMs } = copyHooksOf(pod);
+      const { [when]: command, container, timeoutMs } = parseCopyHooks(pod);
       if (!containersOf(pod).some(({ name }) => name === container))
         throw new Error(`the pod has no container "${container}"`);
       const target = (await this.#listContainers(pod)).find(
@@ -142,7 +142,7 @@ export class ClaimHolds {
     }
   }
 
-  /** A failure of this hook does not invalidate the copy. */
+  /** Runs the `after` hook. A failure only causes an event, because the copy is still valid. */
   async #runAfterHook(pod: Pod): Promise<void> {
     await this.#runHook(pod, "after").catch((thrown: unknown) =>
       this.#context.events.record(pod, "Warning", "FailedAfterCopyHook", messageOf(thrown)),

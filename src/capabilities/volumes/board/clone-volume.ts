@@ -57,7 +57,7 @@ async function cloneVolume(
       if (shortage !== undefined) throw new Error(shortage);
       await archiver.unpack(archiver.pack(source, signal, undefined), aside, signal);
     } else if (origins.wasCreated(origin)) throw new Error("its directory is missing: see the conditions of its claim");
-    // A pod may have begun to use the origin meanwhile.
+    // Checks again that no pod uses the original volume; this call throws if one has started meanwhile.
     origins.directoryOf(origin);
     await directories.replace(directory, aside);
   } catch (thrown) {

@@ -42,7 +42,7 @@ export async function findStrays(disk: string, node: string, volumes: readonly P
   return strays;
 }
 
-/** The ID includes the inode, so a command never affects a later directory of the same name. */
+/** Hashes board, path and inode into an ID. So a command never affects a later directory of the same name. */
 export async function computeStrayId(node: string, path: string): Promise<string> {
   return contentVersion([node, path, await readInode(path)]).slice(0, 8);
 }

@@ -8,7 +8,7 @@ import { jsonOf } from "../../../lib/json-of.ts";
 import { Semaphore } from "../../../lib/semaphore.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 
-/** A disk stays on record after its last volume is gone, because it may have trash and stray directories. */
+/** A stored list of the board's volume disks. A disk stays listed without volumes: it may still have trash. */
 export class KnownDisks {
   readonly #own: string;
   readonly #record: string;
@@ -23,13 +23,13 @@ export class KnownDisks {
   }
 
   async all(): Promise<readonly string[]> {
-    return [this.#own, ...(await this.#turns.run(() => this.#read()))];
+    return [this.#own, ...(await this.#turns.run(() => this.#readOtherDisks()))];
   }
 
   async remember(disk: string): Promise<void> {
     if (disk === this.#own) return;
     await this.#turns.run(async () => {
-      const others = await this.#read();
+      const others = await this.#readOtherDisks();
       if (others.includes(disk)) return;
       await this.require(this.#own);
       await this.#calls.writeDurably(this.#record, JSON.stringify([...others, disk]));
@@ -48,8 +48,8 @@ export class KnownDisks {
       throw new Error(`${disk} does not exist on this board: mount the disk, or create the directory on it`);
   }
 
-  /** If the record is unreadable, nothing on other disks is listed or removed until a volume names them again. */
-  async #read(): Promise<readonly string[]> {
+  /** Reads the list of other disks. If it is unreadable, a disk is ignored until a volume names it again. */
+  async #readOtherDisks(): Promise<readonly string[]> {
     if (this.#others !== undefined) return this.#others;
     const text = await readFile(this.#record, "utf8").catch(() => "");
     this.#others = z.array(z.string()).safeParse(jsonOf(text)).data ?? [];

@@ -22,7 +22,10 @@ export function resolveProvisionedPath({ volume, path }: VolumePlace, volumesDir
 }
 
 /** The directory of a volume that Bramble created; undefined for others. */
-export function ownDirectory({ metadata, spec }: PersistentVolume, volumesDirectory: string): string | undefined {
+export function findProvisionedDirectory(
+  { metadata, spec }: PersistentVolume,
+  volumesDirectory: string,
+): string | undefined {
   if (spec.local === undefined) return undefined;
   const own = resolveProvisionedPath({ volume: metadata.name, path: spec.local.path }, volumesDirectory);
   const isOnDisk = own === spec.local.path && dirname(own) !== volumesDirectory;

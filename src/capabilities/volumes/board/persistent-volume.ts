@@ -20,11 +20,11 @@ import { messageOf } from "../../../lib/errors.ts";
 import { explainUnusableVolume } from "../contract/copy-plan.ts";
 import { cloneOfAnnotation } from "../contract/volume-names.ts";
 import { type CloneOrigins, cloneVolumeOnce } from "./clone-volume.ts";
-import { ownDirectory } from "./own-directory.ts";
+import { findProvisionedDirectory } from "./own-directory.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
-/** The claim's volume. Throws `StepError` (`FailedMount`) while there is none. */
-export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): PersistentVolume {
+/** Returns the PersistentVolume bound to a pod's claim. Throws `StepError` (`FailedMount`) if it is not usable. */
+export function requireBoundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): PersistentVolume {
   const { name: claimName } = podClaim;
   const namespace = pod.metadata.namespace ?? "";
   const claim = slice.claim(namespace, claimName);
@@ -51,18 +51,18 @@ export function boundVolume(pod: Pod, podClaim: PodClaim, slice: SliceView): Per
 export interface PersistentVolumeContext {
   readonly mounts: Mounts;
   readonly directories: VolumeDirectories;
-  /** Without this, clones are refused. */
+  /** Finds the source volumes of clones. If absent, cloning fails. */
   readonly origins?: CloneOrigins;
   /** Ends a clone that is in progress. */
   readonly signal?: AbortSignal | undefined;
 }
 
-export function claimVolume(volume: PersistentVolume, context: PersistentVolumeContext): ClaimVolume {
+export function toClaimVolume(volume: PersistentVolume, context: PersistentVolumeContext): ClaimVolume {
   const { volumesDirectory } = context.directories;
   return {
     spec: volume.spec,
     isDevice: isDevice(volume, volumesDirectory),
-    ownDirectory: ownDirectory(volume, volumesDirectory),
+    ownDirectory: findProvisionedDirectory(volume, volumesDirectory),
     prepare: (place, signal) => preparePersistentVolume(volume, place, { ...context, signal }),
     findDevice: () => findDevice(volume),
   };
@@ -83,7 +83,7 @@ export async function preparePersistentVolume(
   if (isDevice(volume, volumesDirectory)) return findDevice(volume);
   if (nfs !== undefined) return mountNfsVolume(nfs, mountOptions, place, mounts);
   if (local !== undefined) {
-    const own = ownDirectory(volume, volumesDirectory);
+    const own = findProvisionedDirectory(volume, volumesDirectory);
     const path = own ?? local.path;
     if (own === undefined) {
       await requireAnswer(path, mounts);
@@ -115,7 +115,7 @@ export async function preparePersistentVolume(
  * directories, which pods mount.
  */
 function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
-  return volume.spec.volumeMode === "Block" && ownDirectory(volume, volumesDirectory) === undefined;
+  return volume.spec.volumeMode === "Block" && findProvisionedDirectory(volume, volumesDirectory) === undefined;
 }
 
 /** The path of the device that a volume with `volumeMode: Block` names. Throws `StepError` (`FailedMount`). */

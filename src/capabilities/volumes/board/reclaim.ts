@@ -7,7 +7,7 @@ import { boardsToReclaim } from "../../../api/rules/volumes/reclaiming.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { withDiskRemedy } from "../../../lib/disk-faults.ts";
 import { messageOf } from "../../../lib/errors.ts";
-import { ownDirectory } from "./own-directory.ts";
+import { findProvisionedDirectory } from "./own-directory.ts";
 import { reclaimData } from "./reclaim-data.ts";
 import type { VolumeDirectories } from "./volume-directories.ts";
 
@@ -37,11 +37,13 @@ export class VolumeReclaimer {
       const id = isReclaimed ? reclaimKey(volume) : uid;
       if (this.#reported.has(id)) continue;
       this.#reported.add(id);
-      this.#pending = this.#pending.then(() => (isReclaimed ? this.#reclaim(volume, id) : this.#remove(volume)));
+      this.#pending = this.#pending.then(() =>
+        isReclaimed ? this.#reclaimVolume(volume, id) : this.#trashDeletedVolume(volume),
+      );
     }
   }
 
-  async #reclaim(volume: PersistentVolume, id: string): Promise<void> {
+  async #reclaimVolume(volume: PersistentVolume, id: string): Promise<void> {
     const { events, report, node, slice } = this.#context;
     const { name, uid = "" } = volume.metadata;
     // Reclaiming the other volumes may have taken long, and a user may have given this one to another claim since.
@@ -61,10 +63,10 @@ export class VolumeReclaimer {
     }
   }
 
-  async #remove(volume: PersistentVolume): Promise<void> {
+  async #trashDeletedVolume(volume: PersistentVolume): Promise<void> {
     const { directories, events, report, node } = this.#context;
     const { name, uid = "", labels } = volume.metadata;
-    const directory = ownDirectory(volume, directories.volumesDirectory);
+    const directory = findProvisionedDirectory(volume, directories.volumesDirectory);
     if (directory === undefined) return;
     try {
       // As in Kubernetes, retained data outlives its PersistentVolume, which a user may create again.
@@ -86,7 +88,7 @@ export class VolumeReclaimer {
   }
 }
 
-/** Includes the claim's uid, because a volume can be recycled again after its next claim. */
+/** Identifies one reclaim by the uids of volume and claim, because a volume can be recycled several times. */
 function reclaimKey({ metadata, spec }: PersistentVolume): string {
   return `${metadata.uid} ${spec.claimRef?.uid}`;
 }

@@ -24,13 +24,13 @@ import { buildVolumeOrigin } from "../contract/volume-origin.ts";
 import type { TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
-import { ownDirectory, resolveProvisionedPath } from "./own-directory.ts";
+import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
 import { lacksReserve, type TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
 
 export interface VolumeDirectoriesOptions {
-  /** `<data directory>/volumes` */
+  /** The default parent of volume directories: `<data directory>/volumes`. */
   readonly volumesDirectory: string;
   readonly calls: DiskCalls;
   readonly clock: Clock;
@@ -117,20 +117,20 @@ export class VolumeDirectories implements DirectoryAccess {
       if (source === undefined) await this.#createIfMissing(directory);
       const marker = buildMarker(volume, { id, inode: await readInode(source ?? directory) });
       await this.#writeMarker(directory, marker);
-      if (source !== undefined) await this.#replace(directory, source);
+      if (source !== undefined) await this.#replaceDirectory(directory, source);
       this.changes.send({ type: "changed" });
     });
   }
 
   /** Makes `source`, which must be synced to disk, the volume's directory. The former directory goes to the trash. */
   replace(directory: string, source: string): Promise<void> {
-    return this.#turns.run(directory, () => this.#replace(directory, source));
+    return this.#turns.run(directory, () => this.#replaceDirectory(directory, source));
   }
 
   replaceAside(directory: string, source: string, aside: string | undefined): Promise<void> {
     return this.#turns.run(directory, async () => {
-      if (aside !== undefined) await this.#rename(directory, aside);
-      await this.#rename(source, directory);
+      if (aside !== undefined) await this.#renameDurably(directory, aside);
+      await this.#renameDurably(source, directory);
       this.changes.send({ type: "changed" });
     });
   }
@@ -211,10 +211,10 @@ export class VolumeDirectories implements DirectoryAccess {
     if (await makeDirectory(directory, 0o777)) await this.calls.syncDirectory(dirname(directory));
   }
 
-  async #replace(directory: string, source: string): Promise<void> {
+  async #replaceDirectory(directory: string, source: string): Promise<void> {
     await this.#finishOrUndoReplacement(directory);
-    if (await isThere(directory)) await this.#rename(directory, besides(directory, replacedPrefix));
-    await this.#rename(source, directory);
+    if (await isThere(directory)) await this.#renameDurably(directory, besides(directory, replacedPrefix));
+    await this.#renameDurably(source, directory);
     await this.#finishOrUndoReplacement(directory);
     this.changes.send({ type: "changed" });
   }
@@ -223,12 +223,12 @@ export class VolumeDirectories implements DirectoryAccess {
     const former = besides(directory, replacedPrefix);
     if (!(await isThere(former))) return;
     if (await isThere(directory)) await this.#putInTrash(former, directory, "replaced");
-    else await this.#rename(former, directory);
+    else await this.#renameDurably(former, directory);
   }
 
-  /** `directory` is the directory of the volume to which `path` belongs. */
+  /** Moves `path` to the trash. `directory` is the directory of the volume to which `path` belongs. */
   async #putInTrash(path: string, directory: string, reason: TrashReason): Promise<void> {
-    const volume = this.#volumes().find((each) => ownDirectory(each, this.volumesDirectory) === directory);
+    const volume = this.#volumes().find((each) => findProvisionedDirectory(each, this.volumesDirectory) === directory);
     await this.disks.remember(dirname(path));
     await this.trash.put(path, {
       name: basename(directory),
@@ -239,13 +239,13 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  async #rename(from: string, to: string): Promise<void> {
+  async #renameDurably(from: string, to: string): Promise<void> {
     await rename(from, to);
     for (const parent of new Set([dirname(to), dirname(from)])) await this.calls.syncDirectory(parent);
   }
 }
 
-/** An empty start is carried out only once. Any other order is done when its rename has happened. */
+/** Whether the marker records the order as done. Except for an empty start, the inode must match too. */
 async function isOrderDone(directory: string, order: string, marker: VolumeMarker | undefined): Promise<boolean> {
   if (marker?.begun?.id !== order) return false;
   if (order.startsWith(emptyStartPrefix)) return true;

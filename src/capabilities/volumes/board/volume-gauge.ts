@@ -5,14 +5,14 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { quantityValue } from "../../../api/meta/quantity.ts";
 import { type Clock, endsWithin } from "../../../lib/clock.ts";
 import type { VolumeUse } from "../../../protocol/telemetry/carriers.ts";
-import { ownDirectory } from "./own-directory.ts";
+import { findProvisionedDirectory } from "./own-directory.ts";
 
 export interface VolumeGaugeOptions {
   readonly clock: Clock;
   readonly volumes: () => readonly PersistentVolume[];
-  /** `<data directory>/volumes` */
+  /** The default parent of volume directories: `<data directory>/volumes`. */
   readonly volumesDirectory: string;
-  /** Rejects unless the path is a directory on a local disk. */
+  /** Measures the file system's space. Rejects unless the path is a directory on a local disk. */
   readonly diskSpace: (directory: string) => Promise<DiskSpace>;
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
 }
@@ -59,8 +59,9 @@ export class VolumeGauge {
     const uses: VolumeUse[] = [];
     for (const volume of this.#options.volumes()) {
       const { metadata, spec } = volume;
-      const path = ownDirectory(volume, this.#options.volumesDirectory) ?? spec.local?.path ?? spec.hostPath?.path;
-      // A directory is made when its first pod starts.
+      const path =
+        findProvisionedDirectory(volume, this.#options.volumesDirectory) ?? spec.local?.path ?? spec.hostPath?.path;
+      // The directory may not exist yet: it is created when the volume's first pod starts.
       const space = path === undefined ? undefined : await this.#options.diskSpace(path).catch(() => undefined);
       if (path === undefined || space === undefined) continue;
       const known = this.#counts.get(metadata.name);

@@ -24,7 +24,7 @@ import { listPodsUsingClaims } from "./without-pods.ts";
 const beginMsMax = 180_000;
 
 export interface StartEmptyFlags {
-  /** For a volume whose board was removed. */
+  /** The board that gets the volume, if the volume's own board was removed. */
   readonly to?: string;
   /** Starts empty even if a board has a copy. */
   readonly force: boolean;
@@ -73,7 +73,7 @@ function requireNoCopy(name: string, volume: PersistentVolume, nodes: readonly N
 
 export interface Beginning {
   readonly board: string;
-  /** See `beginWithAnnotation`. */
+  /** Identifies the data that the volume starts with: the value of `beginWithAnnotation`. */
   readonly id: string;
 }
 

@@ -29,9 +29,9 @@ import { annotateVolume } from "./volume-requests.ts";
 import { withPodsStopped } from "./without-pods.ts";
 
 export interface ClaimFlags extends VolumeFlags {
-  /** By default the claim's former namespace. */
+  /** The namespace of the new claim; by default its former one. */
   readonly namespace?: string;
-  /** By default the claim's former name. */
+  /** The name of the new claim; by default its former one. */
   readonly as?: string;
   /** An existing claim of that name gets the data. Its present data goes to the trash. */
   readonly replace: boolean;
@@ -94,7 +94,7 @@ async function replaceData(
   if (from !== board && !isRemoved) await removeOldDirectory(session, name, from, transfer);
 }
 
-/** The claim names its volume from the start, so that a waiting pod does not get a new, empty volume. */
+/** Creates a claim with `volumeName` already set, so that a waiting pod does not get a new, empty volume. */
 async function createClaim(
   session: ObjectSession,
   namespace: string,
@@ -106,7 +106,7 @@ async function createClaim(
     await session.ask({ method: "POST", path: collectionPath(namespaceResource, undefined), body });
     session.io.err(`namespace/${namespace} created\n`);
   }
-  // A claim with another name does not belong to Helm or to a manifest.
+  // Labels and annotations are restored only under the old name: a renamed claim is not Helm's or a manifest's.
   const { labels, annotations, dataSource, dataSourceRef } =
     origin?.namespace === namespace && origin.claim === name ? origin : unknownOrigin;
   const body = {

@@ -10,7 +10,7 @@ import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { ApiClient } from "../../../client/api-client.ts";
-import { siblingNames } from "../contract/claim-groups.ts";
+import { findSiblingClaimNames } from "../contract/claim-groups.ts";
 
 export interface BoundClaim {
   readonly claim: PersistentVolumeClaim;
@@ -37,12 +37,12 @@ export async function findSiblingClaims(
     const board = volume?.metadata.labels?.[boardLabel];
     return claim && volume && board !== undefined ? { claim, volume, board } : undefined;
   };
-  return siblingNames({ namespace, name }, pods, (other) => findPlacedClaim(other)?.volume).flatMap(
+  return findSiblingClaimNames({ namespace, name }, pods, (other) => findPlacedClaim(other)?.volume).flatMap(
     (one) => findPlacedClaim(one) ?? [],
   );
 }
 
-/** The warning for a claim that gets its data on `board`. Undefined if its pods need no claim of another board. */
+/** Returns a warning if the claim gets its data on `board`, while its pods need a claim on another board. */
 export async function splitGroupWarning(
   session: ObjectSession,
   claim: PersistentVolumeClaim,

@@ -3,7 +3,7 @@ import type { ApiTransport } from "../../../api/exchange.ts";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
 import { overviewPath } from "../../../protocol/telemetry/overview.ts";
-import { type CopyPlan, copyPlanAnnotation, firstPlan } from "../contract/copy-plan.ts";
+import { type CopyPlan, copyPlanAnnotation, createInitialPlan } from "../contract/copy-plan.ts";
 import { copyReportsAnnotation } from "../contract/volume-names.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
 
@@ -250,7 +250,7 @@ async function addGroup(changeOfLogs: Partial<CopyPlan> = {}): Promise<void> {
     ["pv-logs", "notes", changeOfLogs],
   ] as const) {
     const group = { claims: [sibling], keepers: ["b2"] };
-    const plan = JSON.stringify({ ...firstPlan("b1"), epoch: 2, keepers: ["b2"], group, ...change });
+    const plan = JSON.stringify({ ...createInitialPlan("b1"), epoch: 2, keepers: ["b2"], group, ...change });
     await fleet.send(
       "PATCH",
       `${volumes}/${volume}`,
@@ -341,7 +341,7 @@ it.each([
     actions: { connect: async () => connectionTo(fleet.api.asTransport(administrator)) },
     interruption: interruption.signal,
     async meanwhile() {
-      const annotations = { [copyPlanAnnotation]: JSON.stringify(firstPlan(source)) };
+      const annotations = { [copyPlanAnnotation]: JSON.stringify(createInitialPlan(source)) };
       await fleet.send("PATCH", `${volumes}/pv`, { metadata: { annotations } }, merge);
       interruption.abort(new Error("interrupted"));
     },

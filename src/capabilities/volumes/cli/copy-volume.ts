@@ -15,7 +15,7 @@ import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
-import { copyPlanAnnotation, copyPlanOrder, firstPlan, requireReadablePlan } from "../contract/copy-plan.ts";
+import { copyPlanAnnotation, copyPlanOrder, createInitialPlan, requireReadablePlan } from "../contract/copy-plan.ts";
 import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
@@ -28,8 +28,8 @@ export type TransferArchive = (request: ArchiveRequest, signal: AbortSignal) => 
 const bindingMsMax = 60_000;
 
 /**
- * For boards that cannot copy to each other: archives pass through a voter, while the pods are stopped. No volume
- * changes its board before all archives have arrived.
+ * Moves volumes as archives through a voter, with the pods stopped, for boards that cannot copy to each other. No
+ * volume changes its board before all archives have arrived.
  */
 export async function moveAsArchives(
   session: ObjectSession,
@@ -157,8 +157,8 @@ async function requireClaimStillHeld(session: ObjectSession, claim: PersistentVo
 }
 
 /**
- * One write decides where the volume is. If the present board is offline, the volume gets a plan, which makes that
- * board put its directory aside when it returns.
+ * Assigns the volume to a board in one write. If its current board is offline, the volume also gets a plan, which makes
+ * that board put its directory aside when it returns.
  */
 export async function assignVolume(
   session: ObjectSession,
@@ -174,7 +174,7 @@ export async function assignVolume(
     metadata: {
       uid: metadata.uid,
       labels: { [boardLabel]: board },
-      annotations: { ...annotations, ...(needsPlan && copyPlanOrder.entry(firstPlan(from))) },
+      annotations: { ...annotations, ...(needsPlan && copyPlanOrder.entry(createInitialPlan(from))) },
     },
     spec: { nodeAffinity: affinityTo(board) },
   });

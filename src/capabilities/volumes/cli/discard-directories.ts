@@ -9,7 +9,7 @@ import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { discardAnnotation } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { findStray, type OnBoard, readStrays, readTrash, trashTable } from "./loose-directories.ts";
+import { findStray, formatTrashTable, type OnBoard, readStrays, readTrash } from "./loose-directories.ts";
 
 export interface EmptyFlags {
   readonly board?: string;
@@ -32,7 +32,7 @@ export async function emptyTrash(session: ObjectSession, ids: readonly string[],
     throw new UsageError(`the trash has no directory with the ID ${unknown}: see \`bramble volume trash list\``);
   const chosen = listed.filter(({ id }) => ids.length === 0 || ids.includes(id));
   if (chosen.length === 0) return io.out("The trash is empty.\n");
-  io.out(trashTable(chosen, io.nowMs()));
+  io.out(formatTrashTable(chosen, io.nowMs()));
   if (!flags.yes && (await io.ask?.("Remove this data permanently?")) !== true)
     throw new UsageError("nothing was removed: confirm with --yes");
   await discardDirectories(session, chosen);
@@ -45,7 +45,7 @@ export async function discardStray(session: ObjectSession, id: string): Promise<
   session.io.out(`The directory is in the trash of ${stray.board} now.\n`);
 }
 
-/** Throws `UsageError` for boards that are offline, after the others are done. */
+/** Makes online boards discard the directories. Afterwards, throws `UsageError` if some boards are offline. */
 async function discardDirectories(session: ObjectSession, directories: readonly OnBoard[]): Promise<void> {
   const online = directories.filter(({ isOnline }) => isOnline);
   await session.io.interruptible(async (signal) => {

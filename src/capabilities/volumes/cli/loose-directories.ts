@@ -96,8 +96,8 @@ async function requireNoVolume(session: ObjectSession, claim: string, namespace:
 }
 
 /**
- * `name` is an ID, or a claim in `namespace`. Prefers a volume to its copies and to the leftovers of a move. If several
- * entries remain, the user must choose. Throws `UsageError`.
+ * Finds a trash entry by its ID, or by claim name and namespace. Prefers a volume to its copies and to the leftovers of
+ * a move. Throws `UsageError` if there is none, or if several match equally.
  */
 export async function findInTrash(session: ObjectSession, name: string, namespace: string): Promise<OnBoard<Trashed>> {
   const trash = await readTrash(session);
@@ -134,7 +134,7 @@ export function findStray(strays: readonly OnBoard[], id: string): OnBoard {
 
 const heads = ["ID", "NAMESPACE", "CLAIM", "BOARD", "SIZE"];
 
-export function trashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): string {
+export function formatTrashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): string {
   const rows = trash.map((entry) => {
     const { timeMs, keepMs } = entry;
     const age = timeMs === undefined || timeMs > nowMs + 60_000 ? "-" : shortDuration(Math.max(0, nowMs - timeMs));
@@ -143,7 +143,7 @@ export function trashTable(trash: readonly OnBoard<Trashed>[], nowMs: number): s
   return textTable([[...heads, "AGE", "KEPT FOR", "WHY"], ...rows]);
 }
 
-export function straysTable(strays: readonly OnBoard[]): string {
+export function formatStraysTable(strays: readonly OnBoard[]): string {
   const pathOf = ({ disk, name }: LooseDirectory) => oneLine(disk === undefined ? name : `${disk}/${name}`, 400);
   return textTable([[...heads, "VOLUME"], ...strays.map((stray) => [...directoryTableCells(stray), pathOf(stray)])]);
 }

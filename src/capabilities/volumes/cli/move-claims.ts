@@ -28,11 +28,11 @@ export interface Move extends VolumeFlags {
   readonly archive?: boolean;
   /** Called once `to` has copies. Pods that remain afterwards are deleted. */
   readonly stopPods?: () => Promise<unknown>;
-  /** By the command's clock. */
+  /** The time at which the move is given up, by the command's clock. */
   readonly deadlineMs?: number;
 }
 
-/** Boards and leaders of earlier releases never answer. */
+/** The timeout for an answer to the move request. Boards and leaders of earlier releases never answer. */
 const answerMsMax = 20_000;
 /** The time that the leader gets to notice that the pods are gone. */
 const lastPassDueMs = 60_000;
@@ -110,7 +110,7 @@ export function moveClaims(
   });
 }
 
-/** The leader completes a move whose last pass has ended, even if the command is killed. */
+/** Warns if the interruption came too late: the leader completes a move whose last pass has ended. */
 async function warnIfAlreadyMoved(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
   for (const { claim, volume } of claims) {
     const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
@@ -119,7 +119,7 @@ async function warnIfAlreadyMoved(session: ObjectSession, claims: readonly Bound
   }
 }
 
-/** An archive would contain the volume's damaged files, and the next pass would overwrite a keeper's intact ones. */
+/** Refuses a move by archive if the volume is damaged and a copy is not: the next pass would overwrite that copy. */
 async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: BoundClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
   const plan = copyPlanOf(volume);

@@ -38,7 +38,7 @@ const promotionMsMax = 180_000;
 
 type Copy = ClaimOverview["copies"][number];
 
-/** A claim of the group, on the old board. */
+/** A claim that is promoted with its group, and whose volume is still on the old board. */
 interface Member extends PlacedClaim {
   readonly name: string;
   readonly known: ClaimOverview | undefined;
@@ -164,7 +164,7 @@ async function printSiblings(
 /** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */
 async function promoteAll(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
   try {
-    // Must precede the first request, which applies to the whole group.
+    // Sets these annotations before any promotion is requested, because the first request affects the whole group.
     for (const member of members) {
       const isDamaged = findCopyOnBoard(member, to)?.damage !== undefined;
       await annotateVolume(session, member.volume, { [promoteDamagedAnnotation]: isDamaged ? to : null });

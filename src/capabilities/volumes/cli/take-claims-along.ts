@@ -16,7 +16,7 @@ import { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { list, read } from "../../../cli/objects/typed-requests.ts";
 import { Interruption, messageOf, UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
-import { canRunPodsOn, isMetered, sortByPenalties, suitedBoards } from "../contract/suited-boards.ts";
+import { canRunPodsOn, isMetered, rankSuitableBoards, sortByPenalties } from "../contract/suited-boards.ts";
 import { type BoundClaim, findSiblingClaims } from "./claim-siblings.ts";
 import type { TransferArchive } from "./copy-volume.ts";
 import { moveClaims } from "./move-claims.ts";
@@ -65,7 +65,7 @@ async function moveClaimsOffBoard(
   return staying;
 }
 
-/** The step of `bramble drain`. The pods of a claim whose move has failed stay, as they could start nowhere else. */
+/** Moves claims for `bramble drain`. If a move fails, its pods are not evicted: they could start nowhere else. */
 export async function drainClaims(
   { session, board, deadlineMs, evict, spare }: Drain,
   transfer: TransferArchive,
@@ -137,7 +137,7 @@ async function listClaimGroupsOnBoard(session: ObjectSession, board: string): Pr
   return groups;
 }
 
-/** Prefers a board that already has copies, because it needs only the last changes. */
+/** Chooses the board for a group of claims. Prefers one with copies, which needs only the last changes. */
 async function chooseTargetBoard(
   session: ObjectSession,
   from: string,
@@ -150,7 +150,7 @@ async function chooseTargetBoard(
   const classes = await list(session, storageClassResource);
   const [first = [], ...others] = claims.map(({ volume }) => {
     const storageClass = storageClassNamed(volume.spec.storageClassName ?? "", classes);
-    return suitedBoards({ volume, storageClass, pods, nodes, volumes });
+    return rankSuitableBoards({ volume, storageClass, pods, nodes, volumes });
   });
   const suited = first.filter((node) => !isMetered(node) && others.every((boards) => boards.includes(node)));
   const [best] = sortByPenalties(

@@ -2,8 +2,8 @@
 import { beforeEach, expect, it } from "vitest";
 import { administrator, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { brambleCommand, connectionTo } from "../../../cli/testing/bramble-command.ts";
-import { firstPlan } from "../contract/copy-plan.ts";
-import { claimMetadataText } from "../contract/volume-origin.ts";
+import { createInitialPlan } from "../contract/copy-plan.ts";
+import { serializeClaimMetadata } from "../contract/volume-origin.ts";
 
 const claims = "/api/v1/namespaces/default/persistentvolumeclaims";
 const volumes = "/api/v1/persistentvolumes";
@@ -103,7 +103,7 @@ it.each(["trash restore notes --replace", "start-empty notes"])(
 );
 
 it("no claim starts empty while a keeper's report cannot be read", async () => {
-  await addClaim("pv", { "bramble.io/copy-plan": JSON.stringify({ ...firstPlan("b1"), keepers: ["b2"] }) });
+  await addClaim("pv", { "bramble.io/copy-plan": JSON.stringify({ ...createInitialPlan("b1"), keepers: ["b2"] }) });
   await annotate("/api/v1/nodes/b2", { "bramble.io/volume-copies": "{" });
   const { code, err } = await run("start-empty notes");
   expect([code, err]).toEqual([1, expect.stringContaining("b2 may have a copy")]);
@@ -127,7 +127,9 @@ it("a restored clone takes its manifest again, whose data source cannot be chang
   const clone = (await fleet.send("POST", claims, { metadata: { name: "notes", namespace: "default" }, spec })).body;
   await patch(`${claims}/notes`, { metadata: { finalizers: null } });
   await fleet.send("DELETE", `${claims}/notes`);
-  await report({ trash: [{ ...trashed, origin: { ...origin, ...JSON.parse(claimMetadataText(clone) ?? "{}") } }] });
+  await report({
+    trash: [{ ...trashed, origin: { ...origin, ...JSON.parse(serializeClaimMetadata(clone) ?? "{}") } }],
+  });
   expect(await run("trash restore notes")).toMatchObject({ code: 0 });
   expect((await patch(`${claims}/notes`, { spec })).body).toMatchObject({ kind: "PersistentVolumeClaim" });
 });

@@ -12,10 +12,10 @@ import { discardStray, type EmptyFlags, emptyTrash } from "./discard-directories
 import {
   findInTrash,
   findStray,
+  formatStraysTable,
+  formatTrashTable,
   readStrays,
   readTrash,
-  straysTable,
-  trashTable,
   waitUntilTrashed,
 } from "./loose-directories.ts";
 import { forceText } from "./without-pods.ts";
@@ -28,7 +28,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
       const entries = (await readTrash(session)).filter(
         ({ origin }) => flags.namespace === undefined || origin?.namespace === flags.namespace,
       );
-      session.io.out(entries.length === 0 ? "The trash is empty.\n" : trashTable(entries, session.io.nowMs()));
+      session.io.out(entries.length === 0 ? "The trash is empty.\n" : formatTrashTable(entries, session.io.nowMs()));
     },
   );
   claimCreationCommand(trash.command("restore").description("bring a deleted claim back, with its data"))
@@ -50,7 +50,7 @@ export function addTrashCommands(volume: Command, open: Open, transferFor: (flag
     async (flags: Flags) => {
       const session = await open(flags);
       const strays = await readStrays(session);
-      session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : straysTable(strays));
+      session.io.out(strays.length === 0 ? "No board has a stray directory.\n" : formatStraysTable(strays));
     },
   );
   claimCreationCommand(volume.command("adopt").description("give a stray directory a claim"))

@@ -43,7 +43,7 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
     await annotateVolume(session, volume, { [verifyAnnotation]: question.id });
     try {
       for (const keeper of keepers) {
-        const { isSound, text } = await awaitResult(session, question, keeper, signal);
+        const { isSound, text } = await waitForVerification(session, question, keeper, signal);
         io.out(`${text}\n`);
         areSound &&= isSound;
       }
@@ -54,25 +54,29 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
   if (!areSound) throw new UsageError(`the check of ${name} has not passed: see above`);
 }
 
-/** Does nothing if another command has replaced the request. */
+/** Removes the verification request, unless another command has replaced it. */
 async function withdrawVerifyRequest(session: ObjectSession, { volume, id }: Question): Promise<void> {
   const { metadata } = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
   if (metadata.annotations?.[verifyAnnotation] === id)
     await annotateVolume(session, volume, { [verifyAnnotation]: null });
 }
 
-async function awaitResult(
+async function waitForVerification(
   session: ObjectSession,
   question: Question,
   keeper: string,
   signal: AbortSignal,
 ): Promise<Result> {
   return poll(session.io, { everyMs: 2 * askEveryMs, signal }, () =>
-    insist(session, () => readResult(session, question, keeper)),
+    insist(session, () => readVerificationResult(session, question, keeper)),
   );
 }
 
-async function readResult(session: ObjectSession, question: Question, keeper: string): Promise<Result | undefined> {
+async function readVerificationResult(
+  session: ObjectSession,
+  question: Question,
+  keeper: string,
+): Promise<Result | undefined> {
   const { name } = question.volume.metadata;
   const volume = await read(session, persistentVolumeResource, name);
   const plan = copyPlanOf(volume);
@@ -115,7 +119,7 @@ async function readResult(session: ObjectSession, question: Question, keeper: st
   return undefined;
 }
 
-/** The source starts no pass of a group while it cannot send one of its volumes. */
+/** Returns why another volume of the group cannot be sent, which blocks the passes of the whole group. */
 async function explainBlockedGroup(
   session: ObjectSession,
   sibling: BoundClaim,

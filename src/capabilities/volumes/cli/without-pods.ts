@@ -81,7 +81,7 @@ export async function listPodsUsingClaims(
     .filter((pod) => claimsOfPod(pod).some(({ name }) => claims.some(({ metadata }) => metadata.name === name)));
 }
 
-/** Throws `UsageError` for a pod on an offline board, unless the pod is to be stopped by force. */
+/** Whether the pod's board is offline. If so, throws `UsageError` unless `--force` is given. */
 async function isOnOfflineBoard(
   session: ObjectSession,
   { metadata: { name }, spec }: Pod,

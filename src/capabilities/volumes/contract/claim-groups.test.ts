@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { makePod } from "../../../client/testing/objects.ts";
-import { claimGroupOf, claimGroups } from "./claim-groups.ts";
+import { claimGroupOf, splitIntoClaimGroups } from "./claim-groups.ts";
 
 function podWith(namespace: string, ...claims: string[]) {
   const volumes = claims.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
@@ -16,6 +16,6 @@ it("connects claims through a chain of pods, within one namespace", () => {
 
 it("splits claims into groups, also if the claim that connects them is left out", () => {
   const nameOf = (key: string) => ({ namespace: key.slice(0, 4), name: key.slice(5) });
-  const groups = claimGroups(["shop/logs", "farm/db", "shop/db", "shop/unused"], nameOf, pods);
+  const groups = splitIntoClaimGroups(["shop/logs", "farm/db", "shop/db", "shop/unused"], nameOf, pods);
   expect(groups).toEqual([["shop/logs", "shop/db"], ["farm/db"], ["shop/unused"]]);
 });

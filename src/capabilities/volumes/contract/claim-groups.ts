@@ -27,7 +27,11 @@ export function claimGroupOf({ namespace, name }: ClaimName, pods: readonly Pod[
 }
 
 /** Splits `claims` into their groups, and keeps their order. A claim that is not among them still connects others. */
-export function claimGroups<T>(claims: readonly T[], nameOf: (claim: T) => ClaimName, pods: readonly Pod[]): T[][] {
+export function splitIntoClaimGroups<T>(
+  claims: readonly T[],
+  nameOf: (claim: T) => ClaimName,
+  pods: readonly Pod[],
+): T[][] {
   const keyOf = (claim: ClaimName) => `${claim.namespace}/${claimGroupOf(claim, pods)[0]}`;
   return [...Map.groupBy(claims, (claim) => keyOf(nameOf(claim))).values()];
 }
@@ -36,7 +40,7 @@ export function claimGroups<T>(claims: readonly T[], nameOf: (claim: T) => Claim
  * The other claims of the group. Claims without pods stay in the group that their plans name: the pods may be
  * restarting, or belong to a CronJob. `volumeOf` takes the name of a claim in the same namespace.
  */
-export function siblingNames(
+export function findSiblingClaimNames(
   claim: ClaimName,
   pods: readonly Pod[],
   volumeOf: (claim: string) => PersistentVolume | undefined,

@@ -21,7 +21,7 @@ export interface HoldReason {
   readonly outlasts?: boolean;
 }
 
-/** Each method throws `UsageError` for a problem that the user can solve. */
+/** Operations on claims. Each throws `UsageError` for a problem that the user can solve. */
 export interface ClaimOperations {
   /** The volume that serves the claim. */
   volumeOf(claim: PersistentVolumeClaim): Promise<PersistentVolume>;

@@ -23,8 +23,8 @@ interface HookedPod {
   readonly spec: { readonly containers: readonly { readonly name: string }[] };
 }
 
-/** Throws for an annotation that cannot be read. */
-export function copyHooksOf({ metadata: { annotations = {} }, spec }: HookedPod): CopyHooks {
+/** Reads the copy hooks from a pod's annotations. Throws if an annotation is invalid. */
+export function parseCopyHooks({ metadata: { annotations = {} }, spec }: HookedPod): CopyHooks {
   const readAnnotation = (key: string) => annotations[key]?.trim() || undefined;
   const timeout = readAnnotation(hookTimeoutAnnotation);
   const timeoutMs = timeout === undefined ? defaultTimeoutMs : (durationMsOf(timeout) ?? 0);
@@ -38,7 +38,7 @@ export function copyHooksOf({ metadata: { annotations = {} }, spec }: HookedPod)
   };
 }
 
-/** A JSON list is a program with its arguments; any other text is for the container's shell. */
+/** Parses a hook's command: a JSON list is a program with arguments, and any other text runs in `/bin/sh`. */
 function parseHookCommand(key: string, text: string | undefined): readonly string[] | undefined {
   if (text === undefined) return undefined;
   if (!/^\[\s*"[^"]*"\s*[,\]]/.test(text)) return ["/bin/sh", "-c", text];

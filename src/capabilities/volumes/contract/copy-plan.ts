@@ -19,7 +19,7 @@ const formerSchema = z.object({
   board: z.string(),
   /** The first epoch in which the board's directory is no longer the volume. */
   epoch: z.int(),
-  /** `remove` only after a move, which has transferred all data. */
+  /** The fate of the old directory. It is `remove` only after a move, which has transferred all data. */
   fate: z.enum(["aside", "remove"]),
 });
 export type FormerBoard = z.infer<typeof formerSchema>;
@@ -72,7 +72,7 @@ export function copyPlanOf(volume: PersistentVolume): CopyPlan | undefined {
   return readPlan(volume).value;
 }
 
-/** The plan is damaged, or from a later release. Nothing may be decided about such a volume. */
+/** Whether the volume's plan is damaged or from a later release. Such a volume must be left unchanged. */
 export function hasUnreadablePlan(volume: PersistentVolume): boolean {
   return readPlan(volume).state === "unreadable";
 }
@@ -82,7 +82,7 @@ export function unreadablePlanText(volume: string): string {
 }
 
 /** The plan of a volume without copies. The leader adds the claim's settings. */
-export function firstPlan(source: string): CopyPlan {
+export function createInitialPlan(source: string): CopyPlan {
   const nobody = { keepers: [], dropped: [], former: [], passedOver: [], behind: [] };
   return { source, epoch: 1, round: 0, intervalMs: 300_000, mayBeEmpty: false, wasCopied: false, ...nobody };
 }
@@ -92,7 +92,7 @@ export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
   return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];
 }
 
-/** Leaves time for one failed pass and one slow pass. */
+/** The age at which a copy counts as stale. It leaves time for one failed pass and one slow pass. */
 export function staleAfterMs({ intervalMs }: Pick<CopyPlan, "intervalMs">): number {
   return 2 * intervalMs + 60_000;
 }

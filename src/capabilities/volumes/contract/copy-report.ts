@@ -16,9 +16,9 @@ const keptCopySchema = z.object({
   isStale: z.boolean().optional(),
   /** The plan's round, once the last pass has arrived or the board refuses further passes. */
   round: z.int().optional(),
-  /** By the source's clock. Reported only while it cannot change: for a stale copy, and in the stage `choosing`. */
+  /** The copy's time by the source's clock. Reported only while it is fixed: if stale, or in the stage `choosing`. */
   time: z.number().optional(),
-  /** In the stage `choosing`, by the monotonic clock. Absent if the board has restarted since the last pass. */
+  /** The copy's monotonic age, in the stage `choosing`. Absent if the board has restarted since the last pass. */
   ageMs: z.number().optional(),
   /** Describes the copy's damaged files, until a pass has repaired them. */
   damage: z.string().optional(),
@@ -42,7 +42,7 @@ export type SendFailure = z.infer<typeof sendFailureSchema>;
 export const copyReportFormat = 2;
 
 const copyReportSchema = z.object({
-  /** Absent from a board of 0.6.0. */
+  /** The version of the report's format. Boards of 0.6.0 omit it. */
   format: z.int().optional(),
   /** The board has files of a copy, complete or not. */
   isKept: z.boolean().optional(),
@@ -89,7 +89,7 @@ export function copyReportsOf(node: Node): ReadonlyMap<string, CopyReport> {
   return readReports(node).reports;
 }
 
-/** The board has, or may have, a report of the volume that is damaged or from a later release. */
+/** Whether the board's report on the volume is, or may be, damaged or from a later release. */
 export function hasUnreadableReport(node: Node, volume: string): boolean {
   const { reports, unreadable, hasNameless } = readReports(node);
   return unreadable.has(volume) || (hasNameless && !reports.has(volume));

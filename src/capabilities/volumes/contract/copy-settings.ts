@@ -21,7 +21,7 @@ export const copiedCondition = "bramble.io/Copied";
 export interface CopySettings {
   readonly copies: number;
   readonly intervalMs: number;
-  /** Undefined if copies are never promoted automatically. */
+  /** How long the board may be offline before a copy is promoted automatically; undefined for never. */
   readonly promoteAfterMs: number | undefined;
   /** The only boards that may keep a copy; empty for any. */
   readonly boards: readonly string[];
@@ -71,7 +71,7 @@ const mayBeEmpty: Setting<boolean> = {
   read: (text) => (text === "true" || text === "false" ? text === "true" : undefined),
 };
 
-/** An empty value counts as absent. */
+/** Returns an annotation's value, trimmed and in lower case. An empty value counts as absent. */
 function readAnnotation(object: Annotated | undefined, key: string): string | undefined {
   return object?.metadata.annotations?.[key]?.trim().toLowerCase() || undefined;
 }

@@ -9,7 +9,7 @@ import type { KeptCopy } from "./copy-report.ts";
 export const forMove = "move";
 export const forReplacement = "replacement";
 
-/** The keeper lists each request in its report, from when it has served the request until that is withdrawn. */
+/** Lists the verification requests for a keeper, which reports each as served until it is withdrawn. */
 export function verificationRequests(plan: CopyPlan, byPerson: string | undefined, keeper: string): readonly string[] {
   return [
     ...(plan.moveTo === keeper ? [forMove] : []),

@@ -12,7 +12,7 @@ import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api
 import { asideName, type FormerBoard } from "./copy-plan.ts";
 import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
 
-/** Leaves space for the board's name. */
+/** Maximum length of the claim's name as a prefix. It leaves space to append the board's name. */
 const claimNameLengthMax = 160;
 
 /** The part of the API's client that this needs. */
@@ -21,7 +21,7 @@ interface Creator {
 }
 
 /** Creates the volume and the claim unless they exist. Returns where the data is, for messages. */
-export async function keepAside(
+export async function createClaimForAsideData(
   client: Creator,
   of: PersistentVolume,
   former: FormerBoard,

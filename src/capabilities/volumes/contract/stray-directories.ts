@@ -3,7 +3,7 @@ import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import type { LooseDirectory, VolumeReport } from "./volume-report.ts";
 
-/** A board sees a manually created volume only while one of its pods uses it, so it may report too many strays. */
+/** Returns the reported strays, except manually created volumes: a board sees those only while a pod uses them. */
 export function findStrayDirectories(
   report: VolumeReport | undefined,
   volumes: readonly PersistentVolume[],

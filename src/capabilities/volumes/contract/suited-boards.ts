@@ -25,7 +25,7 @@ export interface Destination {
 }
 
 /** The Nodes that can take the data now, the best one first. */
-export function suitedBoards({ volume, storageClass, pods, nodes, volumes }: Destination): readonly Node[] {
+export function rankSuitableBoards({ volume, storageClass, pods, nodes, volumes }: Destination): readonly Node[] {
   const source = nodes.find(({ metadata }) => metadata.name === volume.metadata.labels?.[boardLabel]);
   const promised = allocatedBytes(volumes.filter(({ metadata }) => metadata.name !== volume.metadata.name));
   // The size of other disks is unknown.

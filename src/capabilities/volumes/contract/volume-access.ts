@@ -22,7 +22,7 @@ export interface VolumeAccess {
 /** A claim, or a function that selects other volumes of pods. */
 export type HeldData = ClaimName | ((pod: Pod, volume: Volume) => boolean);
 
-/** `VolumeAccess.holdStill` for data that is already chosen. */
+/** Runs `lastPass` while the writers are paused: `VolumeAccess.holdStill` with its data already chosen. */
 export type HoldStill = <T>(lastPass: () => Promise<T>) => Promise<T>;
 
 /** A PersistentVolume, and its `spec.local.path`. */
@@ -34,7 +34,7 @@ export interface VolumePlace {
 export interface DirectoryAccess {
   /** The volume's directory, which may not exist. Undefined for a volume that was created by hand. */
   directoryOf(place: VolumePlace): string | undefined;
-  /** Call this before reading or replacing the directory. False if its disk is missing; rejects if the disk hangs. */
+  /** Prepares the directory for reading or replacing. Returns false if its disk is missing; rejects if it hangs. */
   open(directory: string): Promise<boolean>;
   /** Empties the trash until `bytes` fit on the disk of `path`. If they still do not fit, returns the reason. */
   makeSpace(path: string, bytes: number): Promise<string | undefined>;

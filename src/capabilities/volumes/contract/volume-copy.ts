@@ -34,10 +34,10 @@ export const volumeNoteSchema = z.discriminatedUnion("type", [
 export type VolumeNote = Readonly<z.infer<typeof volumeNoteSchema>>;
 export type NoteOf<Type extends VolumeNote["type"]> = Extract<VolumeNote, { readonly type: Type }>;
 
-/** One line of a board's stream. */
+/** Encodes a note as one JSON line for a board's stream. */
 export const encodeNote: (note: VolumeNote) => Uint8Array = jsonLine;
 
-/** The notes of a board's stream. Throws for anything else. */
+/** Parses the JSON lines of a board's stream as notes. Throws on an invalid line. */
 export async function* readNotes(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<VolumeNote, void, undefined> {
   for await (const line of jsonLines(chunks, Number.POSITIVE_INFINITY)) yield volumeNoteSchema.parse(line);
 }

@@ -49,7 +49,7 @@ export function buildVolumeOrigin({ metadata, spec }: PersistentVolume): VolumeO
   };
 }
 
-/** Limited, because the board's Node holds this text for each directory in the trash. */
+/** The length limit for saved claim metadata, which the Node stores for each directory in the trash. */
 const metadataLengthMax = 2_000;
 const sourceLengthMax = 800;
 /** These annotations describe one binding or one manifest, and would be wrong on another claim. */
@@ -59,7 +59,7 @@ const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
  * The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left
  * out.
  */
-export function claimMetadataText({ metadata, spec }: PersistentVolumeClaim): string | undefined {
+export function serializeClaimMetadata({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
   const annotations = Object.entries(metadata.annotations ?? {})
     .filter(([key]) => !boundAnnotation.test(key) && key !== copyingAnnotation)

@@ -13,7 +13,7 @@ import { volumeOriginSchema } from "./volume-origin.ts";
 const looseDirectorySchema = z.object({
   /** The ID by which commands name the directory. */
   id: z.string(),
-  /** The name that it has as a volume's directory. */
+  /** The directory's name while it belonged to a volume. */
   name: z.string(),
   /** The volumes directory that a StorageClass names, if that is not on the board's own disk. */
   disk: z.string().optional(),
@@ -39,7 +39,7 @@ export type TrashReason = keyof typeof trashReasons;
 export const trashedSchema = looseDirectorySchema.extend({
   /** A `TrashReason`, or one of a later release. */
   reason: z.string(),
-  /** By the board's clock, which may be wrong. It is only shown. */
+  /** When the directory was trashed. Only for display, because the board's clock may be wrong. */
   timeMs: z.number().optional(),
   keepMs: z.number(),
 });
@@ -73,7 +73,7 @@ export const volumeReportOf = memoize((node: AnnotatedObject): VolumeReport | un
 const listLengthMax = 48_000;
 
 /** Serializes the report for the Node's annotation. Returns an empty string if there is nothing to report. */
-export function volumeReportText(report: Omit<VolumeReport, "unlisted">): string {
+export function serializeVolumeReport(report: Omit<VolumeReport, "unlisted">): string {
   let length = 0;
   const fits = (directory: LooseDirectory) => {
     length += JSON.stringify(directory).length;
@@ -111,7 +111,7 @@ export function trashReasonText({ reason }: Pick<Trashed, "reason">): string {
   return Object.entries(trashReasons).find(([known]) => known === reason)?.[1] ?? "unknown";
 }
 
-/** `shop/data`, or the directory's name if its claim is unknown. */
+/** Names a directory for messages: its claim, as in `shop/data`, or its own name if the claim is unknown. */
 export function directoryTitle({ name, origin }: LooseDirectory): string {
   return origin === undefined ? name : `${origin.namespace}/${origin.claim}`;
 }

@@ -38,14 +38,14 @@ export const volumesApiPlugin: ApiPlugin = {
     },
   ],
   firstObjects: () => [
-    localClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
-    localClass(copiedClassName, { [copiesAnnotation]: "1" }),
+    buildLocalStorageClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
+    buildLocalStorageClass(copiedClassName, { [copiesAnnotation]: "1" }),
   ],
   // A transfer replaces data although its WebSocket is a GET, so it needs the right to POST, too.
   streams: [{ prefix: volumesPath, rights: (asked) => [asked, { ...asked, verb: "post" }], open: openArchiveTransfer }],
 };
 
-function localClass(name: string, annotations: Record<string, string>): FirstObject {
+function buildLocalStorageClass(name: string, annotations: Record<string, string>): FirstObject {
   const body = {
     metadata: { name, annotations },
     provisioner: localProvisioner,

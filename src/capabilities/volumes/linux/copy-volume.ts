@@ -18,7 +18,7 @@ const endMarkBytes = 1024;
 
 type Progress = (bytes: number, of: number) => void;
 
-/** Returns the files that could not be read, if the request allows that. Throws `ApiError` and `UsageError`. */
+/** Transfers an archive, and returns the unreadable files if `partial` is set. Throws `ApiError` and `UsageError`. */
 export async function transferArchive(
   files: AdministratorFiles,
   request: ArchiveRequest,
@@ -127,7 +127,7 @@ async function restoreFromFile(path: string, ask: Ask, progress: Progress): Prom
   await ask({ read: { archive: archive(), whole } }, () => {}, { bytes: `${size}` });
 }
 
-/** Throws `UsageError` for a file without the end mark: tar(1) accepts an archive that is cut between two files. */
+/** Returns a tar file's size. Throws `UsageError` if the end mark is missing, which tar(1) may not notice. */
 async function sizeOfArchive(path: string): Promise<number> {
   const end = Buffer.alloc(endMarkBytes, 1);
   let size = 0;

@@ -12,7 +12,7 @@ import type { BoardTelemetry } from "../../../protocol/telemetry/carriers.ts";
 import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardCopies } from "../board/copies/board-copies.ts";
 import type { PlannedVolume } from "../board/copies/ports.ts";
-import { ownDirectory } from "../board/own-directory.ts";
+import { findProvisionedDirectory } from "../board/own-directory.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
@@ -21,7 +21,7 @@ import { BlockCopier } from "./copier/block-copier.ts";
 import { copyFiles } from "./copier/copy-files.ts";
 import { type CopyListener, copyPort, dialBoard, listenForCopies } from "./copier/mesh-links.ts";
 
-/** The ages are sent again for voters that have restarted since the last pass. */
+/** How often the copies' ages are sent again, for voters that have restarted since the last pass. */
 const agesEveryMs = { usual: 30_000, metered: 600_000 };
 
 const recordsEveryMs = 10_000;
@@ -74,7 +74,7 @@ export class CopyWork {
     this.#copies ??= await this.#openBoardCopies();
     const copies = this.#copies;
     if (copies.damagedRecords.length > 0) await copies.readRecords();
-    const volumes = this.#plannedVolumes();
+    const volumes = this.#listPlannedVolumes();
     const unreadable = desired.slice.value.view.persistentVolumes.filter(hasUnreadablePlan);
     copies.update(
       volumes,
@@ -111,17 +111,17 @@ export class CopyWork {
         directories.makeSpace(path, bytes),
       ),
       files: copyFiles({ recordsDirectory: this.#recordsDirectory, directories }),
-      dial: (keeper, signal) => this.#dial(keeper, signal),
-      warn: (volume, reason, message) => this.#warn(volume, reason, message),
+      dial: (keeper, signal) => this.#connectToBoard(keeper, signal),
+      warn: (volume, reason, message) => this.#recordClaimWarning(volume, reason, message),
       reports: own === undefined ? new Map() : copyReportsOf(own),
       onChange: () => this.#loop.wake(),
     });
   }
 
-  #plannedVolumes(): readonly PlannedVolume[] {
+  #listPlannedVolumes(): readonly PlannedVolume[] {
     return this.#context.desired.slice.value.view.persistentVolumes.flatMap((volume) => {
       const plan = copyPlanOf(volume);
-      const directory = ownDirectory(volume, this.#context.services.claims.directories.volumesDirectory);
+      const directory = findProvisionedDirectory(volume, this.#context.services.claims.directories.volumesDirectory);
       if (plan === undefined || directory === undefined) return [];
       const { name, labels, annotations, deletionTimestamp } = volume.metadata;
       const claim = { namespace: volume.spec.claimRef?.namespace ?? "", name: volume.spec.claimRef?.name ?? "" };
@@ -134,7 +134,7 @@ export class CopyWork {
     });
   }
 
-  #warn(volume: string, reason: string, message: string): void {
+  #recordClaimWarning(volume: string, reason: string, message: string): void {
     const { desired, reporter } = this.#context;
     const found = desired.slice.value.view.persistentVolumes.find(({ metadata }) => metadata.name === volume);
     const { namespace, name, uid } = found?.spec.claimRef ?? {};
@@ -147,7 +147,7 @@ export class CopyWork {
     return range === undefined ? undefined : gatewayOf(range).address;
   }
 
-  async #dial(name: string, signal: AbortSignal): Promise<CopyLink> {
+  async #connectToBoard(name: string, signal: AbortSignal): Promise<CopyLink> {
     const { node, board } = this.#context;
     const address = this.#meshAddressOf(name);
     const localAddress = this.#meshAddressOf(node);

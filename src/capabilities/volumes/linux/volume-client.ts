@@ -6,13 +6,13 @@ import { type NoteOf, type VolumeNote, volumeNoteSchema, volumesPath } from "../
 
 /** The client's end of a transfer. A transfer between boards has neither field. */
 export interface ClientEnds {
-  /** Called with one chunk after another. */
+  /** Receives the archive, one chunk at a time. */
   readonly write?: (bytes: Buffer) => Promise<void>;
   /** The archive to send, and its sum, which is read after its last byte. */
   readonly read?: { readonly archive: AsyncIterable<Uint8Array>; readonly whole: () => NoteOf<"whole"> };
 }
 
-/** `query`: see `contract/volume-copy.ts`. Resolves when the request is done; throws `ApiError` and `UsageError`. */
+/** Asks a voter for a transfer (see `contract/volume-copy.ts`), and waits. Throws `ApiError` and `UsageError`. */
 export function requestArchiveTransfer(
   user: KubeconfigUser,
   volume: string,

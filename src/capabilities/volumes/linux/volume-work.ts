@@ -5,7 +5,7 @@ import type { BoardClaims } from "../board/board-claims.ts";
 import { BoardVolumes, type WantedVolumes } from "../board/board-volumes.ts";
 import type { DirectoryChange } from "../board/volume-directories.ts";
 import { discardAnnotation, volumeDisksAnnotation, volumeReportAnnotation } from "../contract/volume-names.ts";
-import { directoryTitle, trashReasonText, volumeReportOf, volumeReportText } from "../contract/volume-report.ts";
+import { directoryTitle, serializeVolumeReport, trashReasonText, volumeReportOf } from "../contract/volume-report.ts";
 
 export function startVolumeWork(context: BoardPartContext<{ readonly claims: BoardClaims }>): RunningPart {
   const { node, desired, reporter } = context;
@@ -27,7 +27,7 @@ export function startVolumeWork(context: BoardPartContext<{ readonly claims: Boa
     knownStrays: (registered && volumeReportOf(registered))?.strays ?? [],
     isUsed: (volume) => claims.isUsed(volume),
     onReport(report) {
-      const text = volumeReportText(report);
+      const text = serializeVolumeReport(report);
       // A board that has never had anything to report writes no empty annotation.
       hasReported ||= Boolean(text || ownNode()?.metadata.annotations?.[volumeReportAnnotation]);
       if (hasReported) reporter.node.annotate({ [volumeReportAnnotation]: text });

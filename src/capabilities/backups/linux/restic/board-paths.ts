@@ -22,7 +22,7 @@ export interface FoundPath {
   readonly origin?: string;
 }
 
-/** Only `root` may lead through links: a pod may have made one below it. Throws `BackupError`. */
+/** Resolves a path and finds its type. Throws `BackupError` for a symlink below `root`: a pod may have made it. */
 export async function inspectPath({ path, root }: ChosenPath): Promise<FoundPath> {
   await boardMounts.requireAnswer(path);
   const expected = join(await resolveSymlinks(root), relative(root, path));
@@ -70,7 +70,7 @@ export async function replacePath(found: FoundPath, fetched: string, mark: numbe
   return aside;
 }
 
-/** A mount point cannot be renamed, so its entries are. No pod may use it meanwhile. */
+/** Moves the entries of a mount point, which itself cannot be renamed. No pod may use it meanwhile. */
 async function replaceEntries(found: FoundPath, fetched: string, mark: number): Promise<string> {
   const { real } = found;
   const aside = await findUnusedPath(join(real, `.aside-${mark}`));
@@ -86,7 +86,7 @@ async function replaceEntries(found: FoundPath, fetched: string, mark: number): 
   return aside;
 }
 
-/** Names are bytes: they need not be UTF-8. */
+/** Moves all entries except `staying`. Names are handled as bytes, because they may not be UTF-8. */
 async function moveEntries(from: string, to: string, staying: readonly string[]): Promise<void> {
   const joinPathBytes = (directory: string, name: Buffer) => Buffer.concat([Buffer.from(`${directory}/`), name]);
   for (const name of await readdir(from, "buffer")) {
@@ -94,7 +94,7 @@ async function moveEntries(from: string, to: string, staying: readonly string[])
   }
 }
 
-/** A rename would replace a file of that name. */
+/** Appends `-1` until no file has the path, so that a rename overwrites nothing. */
 async function findUnusedPath(path: string): Promise<string> {
   return (await lstat(path).catch(ignoreMissing)) === undefined ? path : findUnusedPath(`${path}-1`);
 }

@@ -8,7 +8,7 @@ import { parentOptions, takeSnapshot } from "./take-snapshot.ts";
 const stateName = "fleet.snapshot";
 const keysName = "fleet.snapshot.keys";
 
-/** Returns the ID of the snapshot. Throws `BackupError`. */
+/** Saves the fleet's state and keys as a restic snapshot, and returns its ID. Throws `BackupError`. */
 export async function saveState(
   restic: Restic,
   labels: SnapshotLabels,

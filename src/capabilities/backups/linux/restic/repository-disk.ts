@@ -6,8 +6,8 @@ import { boardMounts } from "../../../../platform/host/volumes/board-mounts.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 
 /**
- * While its disk is not mounted, a path leads to the SD card below the mount point. The repository's own directory may
- * be missing, but not its parent. Throws `BackupError`.
+ * Throws `BackupError` if the repository's parent directory is missing, or if the repository is on the system disk
+ * without permission. Both happen when the backup disk is not mounted.
  */
 export async function requireRepositoryDisk(repository: Repository, dataDirectory: string): Promise<void> {
   const { address: path, place, allowSystemDisk } = repository;

@@ -13,7 +13,7 @@ const partlyRemovedStatus = 3;
 /** restic 0.14 has no exit status for a missing repository, and prints the same hint for any failure to open one. */
 const missingPattern = /does not exist|no such file/i;
 
-/** Takes no lock, so it works on a repository that is full, locked or read-only. Throws `BackupError`, like all below. */
+/** Lists snapshots without a lock, so even in a full, locked or read-only repository. Throws `BackupError`. */
 export async function listSnapshots(restic: Restic, timeoutMs = openMsMax): Promise<SnapshotList> {
   const listing = restic.run(["snapshots", "--json", "--no-lock"], { timeoutMs });
   const { output, stderr } = await listing.catch((thrown: unknown) => {
@@ -60,14 +60,14 @@ async function requireNoOtherFiles({ repository: { address, place } }: Restic): 
   );
 }
 
-/** Some versions of restic exit with 0 although they could remove nothing. */
+/** Removes snapshots and checks the result: some restic versions exit with 0 although they removed nothing. */
 export async function forgetSnapshots(restic: Restic, snapshots: readonly string[]): Promise<void> {
   const forgotten = await restic.run(["forget", "--quiet", ...snapshots], { tolerates: partlyRemovedStatus });
   const left = (await restic.list("snapshots", openMsMax)).filter((id) => snapshots.includes(shortId(id)));
   if (left.length > 0) throw deletionRefusedError(forgotten.stderr, restic.repository);
   const { stderr } = await restic.run(["prune", "--quiet"]).catch((thrown: unknown) => {
     if (!hasErrorReason(thrown, "DiskFull")) throw thrown;
-    // This only deletes files.
+    // Without repacking, prune only deletes files, so it works on a full disk.
     return restic.run(["prune", "--quiet", "--max-repack-size=0"]);
   });
   if (/unable to remove/i.test(stderr)) throw deletionRefusedError(stderr, restic.repository);

@@ -17,14 +17,14 @@ export interface ResticExit {
   readonly sshLog?: string;
 }
 
-/** `backup` has written a snapshot that lacks some files. */
+/** The exit status of `restic backup` when the snapshot lacks some files. */
 export const incompleteStatus = 3;
 const lockedStatus = 11;
 const wrongPasswordStatus = 12;
 
 const shortRetriesMax = 3;
 const fullPattern = /no space left|insufficient storage|quota ?exceeded|XMinioStorageFull|storage cap exceeded/i;
-/** Backblaze's limits for one day. */
+/** Matches the errors for Backblaze's daily limits. */
 const capPattern = /cap[ _]exceeded/i;
 const deniedPattern =
   /permission denied|access ?denied|access key|signature|forbidden|unauthorized|host key verification|certificate/i;
@@ -36,7 +36,7 @@ const transportPattern =
 /** Linux's PATH_MAX. */
 const pathBytesMax = 4_096;
 
-/** From 0.17 on, restic retries a failed request for a quarter of an hour. That is too long for a short command. */
+/** Whether to stop restic's retries. From 0.17 on they last 15 minutes, which is too long for a short command. */
 export function isRetryPointless(stderr: string, isShort: boolean): boolean {
   return (
     fullPattern.test(stderr) ||
@@ -45,7 +45,7 @@ export function isRetryPointless(stderr: string, isShort: boolean): boolean {
   );
 }
 
-/** `scratch` is the start of the paths of restic's temporary files. */
+/** Turns restic's exit into an error with a remedy. `scratch` is the path prefix of its temporary files. */
 export function explainResticFailure(end: ResticExit, repository: Repository, scratch: string): BackupError {
   const { command, status, stderr, sshLog = "" } = end;
   const ofSsh = (sshLog.match(/[^\r\n]+/g) ?? []).map((line) => `subprocess ssh: ${line}`);
@@ -117,7 +117,7 @@ export function explainResticFailure(end: ResticExit, repository: Repository, sc
   );
 }
 
-/** `stderr` is that of `forget` or `prune`. */
+/** Builds the error for a refused deletion from the `stderr` of `restic forget` or `prune`. */
 export function deletionRefusedError(stderr: string, repository: Repository): BackupError {
   const [cause] = stderr.split("\n").flatMap(extractMessages);
   return new BackupError(
@@ -126,7 +126,7 @@ export function deletionRefusedError(stderr: string, repository: Repository): Ba
   );
 }
 
-/** `stderr` is that of `backup`. restic 0.14 gives only the error's number. */
+/** Looks for ENAMETOOLONG in the `stderr` of `restic backup`. restic 0.14 prints only the error number. */
 export function findPathTooLongError(stderr: string): BackupError | undefined {
   const line = stderr.split("\n").find((each) => /file name too long|"Err":36\b/.test(each) && each.startsWith("{"));
   if (line === undefined) return undefined;
@@ -150,7 +150,7 @@ const jsonLineSchema = z.object({
   error: z.object({ message: z.string().optional() }).optional(),
 });
 
-/** With `--json`, some of the messages are JSON. */
+/** Returns the messages in one line of restic's stderr, which may be plain text or JSON. */
 function extractMessages(line: string): string[] {
   if (!line.startsWith("{")) return line.trim() === "" ? [] : [line.trim()];
   const { message, item, error } = jsonAs(jsonLineSchema, line) ?? {};

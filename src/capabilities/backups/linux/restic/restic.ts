@@ -9,7 +9,7 @@ import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { type ResticAccess, resticAccess } from "./restic-access.ts";
 import { explainResticFailure, isRetryPointless } from "./restic-failure.ts";
 
-/** In memory: neither restic's cache, nor the packs that it assembles, nor a key is written to the SD card. */
+/** A tmpfs, so that restic's cache, its temporary packs and the keys are never written to the SD card. */
 const scratchParent = "/dev/shm";
 const scratchName = "bramble-restic";
 const errorLengthMax = 32_768;
@@ -29,7 +29,7 @@ export interface ResticRun {
 
 export interface ResticOutcome {
   readonly output: Buffer;
-  /** Only the end of the output. */
+  /** The last part of restic's error output. */
   readonly stderr: string;
   readonly status: number;
 }
@@ -69,7 +69,7 @@ export class Restic implements AsyncDisposable {
     }
   }
 
-  /** Throws `BackupError`, and the reason of an abort. */
+  /** Runs one restic command. Throws `BackupError`, or the abort reason. */
   async run(args: readonly string[], run: ResticRun = {}): Promise<ResticOutcome> {
     const signal = AbortSignal.any([this.#signal, run.signal ?? this.#signal]);
     signal.throwIfAborted();
@@ -156,7 +156,7 @@ export class Restic implements AsyncDisposable {
   }
 }
 
-/** restic ends with this process, may take half of the memory, and is the first choice of the OOM killer. */
+/** Builds a wrapper that ends restic with this process, limits its memory, and makes the OOM killer prefer it. */
 function resourceLimitCommand(): string[] {
   const dataBytes = Math.max(256 * mebibyte, Math.floor(totalmem() / 2));
   return [

@@ -27,7 +27,7 @@ const gateCheckMs = 20;
 const waitingMax = Math.max(1, Math.floor(totalmem() / (256 * 1024 * 1024)));
 
 interface SavedVolume extends Pick<JobOf<"saveClaim">, "labels" | "parent" | "mayBeEmpty"> {
-  /** May also be a single file. */
+  /** The directory to save, or a single file. */
   readonly directory: string;
 }
 
@@ -46,7 +46,7 @@ interface VolumeAfterFirstPass {
   readonly second: (options: readonly string[], signal?: AbortSignal) => Promise<TakenSnapshot>;
 }
 
-/** Throws `BackupError`. */
+/** Saves one directory as a restic snapshot. Throws `BackupError`. */
 export async function saveVolume(
   restic: Restic,
   directory: string,
@@ -115,7 +115,7 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
     for (const each of all) if (!each.first.isComplete) seconds.set(each, await each.second([]));
     return { seconds, pausedMs: 0 };
   }
-  // After all first passes: volumes that have not changed by now have their snapshots of one moment.
+  // Checks for changes only after all first passes, so that the snapshots of unchanged volumes show one moment.
   const changed: VolumeAfterFirstPass[] = [];
   for (const each of all) if (await each.needsSecond()) changed.push(each);
   if (changed.length === 0) return { seconds, pausedMs: 0 };
@@ -154,7 +154,7 @@ async function runSecondPasses(restic: Restic, all: readonly VolumeAfterFirstPas
   }
 }
 
-/** Returns the length of the pause. */
+/** Runs `pass` while the writers are paused, and returns the length of the pause in milliseconds. */
 async function runWhilePaused({ holdStill, pauseMsMax }: Pause, pass: () => Promise<void>): Promise<number> {
   try {
     return await holdStill(async () => {
@@ -213,7 +213,7 @@ async function watchChanges(directory: string, scratch: string) {
   };
 }
 
-/** A mount on which no link is followed, even if a pod replaces a directory by one while restic is in it. */
+/** Builds a wrapper that mounts the directory with `nosymfollow`, so that a pod cannot redirect restic by a link. */
 function noSymlinkMountCommand(directory: string): string[] {
   return ["unshare", "--mount", "sh", "-c", 'mount --bind -o ro,nosymfollow "$0" "$0" && exec "$@"', directory];
 }

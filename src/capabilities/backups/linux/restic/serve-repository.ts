@@ -18,7 +18,7 @@ const namePattern = /^[0-9a-f]{64}$/;
 const pathPattern = /^\/(?:config|(data|index|keys|locks|snapshots)\/([0-9a-f]{64})?)$/;
 
 export interface ServedRepository extends Disposable {
-  /** In restic's notation, with a password that is valid for this server only. */
+  /** The server's address in restic's notation, with a password that is valid for this server only. */
   readonly address: string;
 }
 
@@ -26,7 +26,7 @@ export interface ServedRepository extends Disposable {
 export async function serveRepository(directory: string, host: string): Promise<ServedRepository> {
   const login = `bramble:${randomBytes(24).toString("hex")}`;
   const expected = sha256(`Basic ${btoa(login)}`);
-  // A pack may take long on a slow link.
+  // No timeout, because uploading a pack file may take long on a slow link.
   const server = createServer({ requestTimeout: 0 }, (request, response) => {
     const end = (status: number) => response.writeHead(status, { "content-length": 0 }).end();
     if (!timingSafeEqual(sha256(request.headers.authorization ?? ""), expected)) return void end(401);
@@ -97,7 +97,7 @@ async function sendFile(path: string, request: IncomingMessage, response: Server
   return undefined;
 }
 
-/** A file's name is the SHA-256 of its content, so no client can replace one by something else. */
+/** Stores an upload if its SHA-256 equals its name, so no client can replace a file with other content. */
 async function saveUpload(path: string, name: string, body: AsyncIterable<Buffer>): Promise<number> {
   // Not recursively: the disk may have been unmounted.
   await mkdir(dirname(path), 0o700).catch(ignoreCodes("EEXIST"));

@@ -11,12 +11,12 @@ export class SharedCache {
   #jobs = 0;
   #removal: NodeJS.Timeout | undefined;
 
-  /** `user`: as for `Restic.open`. */
+  /** `user` becomes part of the cache directory's name, as in `Restic.open`. */
   constructor(user: string) {
     this.#user = user;
   }
 
-  /** The directory lasts until the result is disposed of. */
+  /** Returns the cache directory, which exists at least until the result is disposed of. */
   async use(): Promise<Disposable & { readonly path: string }> {
     this.#path ??= await createScratchDirectory(this.#user);
     clearTimeout(this.#removal);

@@ -18,7 +18,7 @@ const lockSchema = z.object({ time: z.string(), hostname: z.string(), pid: z.int
  */
 type LockState = "held" | "stale" | "mistaken" | "unreadable";
 
-/** Throws `BackupError`. */
+/** Removes the locks of ended processes, unless some lock is still held. Throws `BackupError`. */
 export async function removeStaleLocks(restic: Restic, timeoutMs: number): Promise<void> {
   const states = new Set<LockState>();
   for (const id of await restic.list("locks", timeoutMs)) {

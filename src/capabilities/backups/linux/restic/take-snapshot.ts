@@ -15,17 +15,17 @@ export interface TakenSnapshot {
   readonly snapshot: string;
   readonly files: number;
   readonly bytes: number;
-  /** False only if `tolerates` allows it. */
+  /** False if restic skipped some files, which happens only if `tolerates` allows that exit status. */
   readonly isComplete: boolean;
 }
 
-/** Without these options, restic loads every snapshot to find the parent. `null`: there is no parent. */
+/** Returns restic's options for the parent snapshot (`null`: none). Without them, restic loads every snapshot. */
 export function parentOptions(parent: string | null | undefined): string[] {
   if (parent === undefined) return [];
   return [parent === null ? "--force" : `--parent=${parent}`];
 }
 
-/** `args` ends with the names in `run.cwd` that are saved. Throws `BackupError`. */
+/** Runs `restic backup`. `args` ends with the names to save, relative to `run.cwd`. Throws `BackupError`. */
 export async function takeSnapshot(
   restic: Restic,
   { host, timeMs, tags }: SnapshotLabels,

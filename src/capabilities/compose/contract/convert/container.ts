@@ -1,7 +1,7 @@
 /** A service's container: image, command, variables, health check, limits and devices. */
 
 import { configKey, envVarName } from "../../../../api/validation/names.ts";
-import { devicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
+import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../../../devices/contract/device-names.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize, parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
@@ -166,7 +166,7 @@ function addDevice(device: Value, pod: DraftPod, conversion: Conversion): string
     resolvePath("/", path),
   );
   const permissions = device.get("permissions")?.text() ?? "rwm";
-  const fault = devicePath(source) ?? devicePath(target);
+  const fault = checkDevicePath(source) ?? checkDevicePath(target);
   if (fault !== undefined) return void conversion.note(device, `the device ${written} is left out: its path ${fault}`);
   if (!permissions.includes("w")) conversion.note(device, `${source} can also be written: a Device has no permissions`);
   const { namespace, options } = conversion;

@@ -34,7 +34,7 @@ export class VolumeArchives {
   }
 
   /**
-   * `onProblem` is called for each file that cannot be read; without it, the archive ends with an error then. Throws
+   * Reads a volume as an archive. An unreadable file goes to `onProblem` or, without it, fails the archive. Throws
    * `StreamRefusal`, also if a pod uses the volume and `live` is false.
    */
   async read(
@@ -140,6 +140,6 @@ export interface IncomingArchive {
   /** Resolves when everything is on the disk. */
   unpack(archive: AsyncIterable<Uint8Array>): Promise<ArchiveSum>;
   keep(): Promise<void>;
-  /** Always call this at the end. */
+  /** Removes the temporary files. Always call this at the end. */
   discard(): Promise<void>;
 }

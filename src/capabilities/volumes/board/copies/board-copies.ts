@@ -8,7 +8,7 @@ import type { CopyLink } from "../transfer/ports.ts";
 import { CopySenders } from "./copy-senders.ts";
 import { offerSchema, readLine, writeLine } from "./greeting.ts";
 import { Moments } from "./moments.ts";
-import { hasRoleInPlan, passRefusalReason } from "./plan.ts";
+import { explainPassRefusal, hasRoleInPlan } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { VolumeDuty } from "./volume-duty.ts";
 
@@ -17,7 +17,7 @@ const offerMsMax = 15_000;
 export interface BoardCopiesOptions extends CopyContext {
   /** The reports that an earlier process left on the board's Node. */
   readonly reports: ReadonlyMap<string, CopyReport>;
-  /** `reports`, `ages` or `orphans` may have changed. */
+  /** Called when `reports`, `ages` or `orphans` may have changed. */
   readonly onChange: () => void;
 }
 
@@ -35,14 +35,14 @@ export class BoardCopies {
     this.#options = options;
   }
 
-  /** Does nothing until the first `update`. */
+  /** Loads the stored records of the copies. No copying starts until the first `update`. */
   static async open(options: BoardCopiesOptions): Promise<BoardCopies> {
     const copies = new BoardCopies(options, new Moments(options.files, await options.files.readMoments()));
     await copies.readRecords();
     return copies;
   }
 
-  /** Call this again while there are `damagedRecords`: an administrator may have removed the files. */
+  /** Loads the volumes' records. Repeat this while some are damaged: an administrator may have removed those files. */
   async readRecords(): Promise<void> {
     const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
     for (const [name, record] of records)
@@ -55,7 +55,7 @@ export class BoardCopies {
     return this.#damaged;
   }
 
-  /** See `VolumeDuty.update`. `unreadable`: the volumes of the slice whose plans cannot be read. */
+  /** Applies the volumes' plans (see `VolumeDuty.update`). `unreadable` names volumes whose plan cannot be parsed. */
   update(volumes: readonly PlannedVolume[], isInStep: boolean, unreadable: readonly string[] = []): void {
     const byName = new Map(volumes.map((volume) => [volume.name, volume]));
     this.#unreadable = unreadable;
@@ -77,7 +77,7 @@ export class BoardCopies {
       const duty = this.#duties.get(offer.volume);
       if (duty !== undefined) await duty.receive(from, offer, rest);
       else
-        await writeLine(link, { refusal: passRefusalReason(undefined, node, { name: from, epoch: offer.epoch }, 0) });
+        await writeLine(link, { refusal: explainPassRefusal(undefined, node, { name: from, epoch: offer.epoch }, 0) });
     } catch (thrown) {
       log.debug("an update of a volume's copy has failed", { from, reason: messageOf(thrown) });
     } finally {

@@ -15,7 +15,7 @@ import type { CopyContext, PlannedVolume } from "./ports.ts";
 
 /** Time limit for reading the content before a promotion, because an application is waiting. */
 const promotionReadMsMax = 3_000;
-/** The first read waits, so that the board's applications can start. */
+/** The delay before the first content check, so that the board's applications can start first. */
 const firstReadMs = 600_000;
 
 export class CopyChecks {
@@ -33,7 +33,7 @@ export class CopyChecks {
   #repaired: string | undefined;
   #checkedRound: number | undefined;
 
-  /** `earlier` is the report of an earlier process. It is valid until a check has another result. */
+  /** `earlier` is the report from before a restart. Its findings apply until a check gives another result. */
   constructor(context: CopyContext, place: string, earlier: KeptCopy | undefined, onChange: () => void) {
     this.#context = context;
     this.#place = place;
@@ -75,7 +75,7 @@ export class CopyChecks {
     }
     const { stage, round } = volume.plan;
     if (stage !== "choosing" || this.#checkedRound === round) return;
-    await this.#check({ readMsMax: promotionReadMsMax }, this.#running.ending.signal);
+    await this.#checkCopy({ readMsMax: promotionReadMsMax }, this.#running.ending.signal);
     this.#checkedRound = round;
   }
 
@@ -103,7 +103,7 @@ export class CopyChecks {
     if (result.findings === undefined) return result;
     const { damage, repaired, sourceDamage } = result.findings;
     this.#lacksSums = false;
-    this.#noteDamage(damage);
+    this.#recordDamage(damage);
     if (sourceDamage !== undefined) this.#sourceDamage = { text: sourceDamage, epoch: offer.epoch };
     if (isFull) this.#verified = requests;
     if (isFull) this.#repaired = repaired;
@@ -118,7 +118,7 @@ export class CopyChecks {
     const { clock } = this.#context;
     for (;;) {
       const startMs = clock.monotonicMs();
-      await this.#check({}, signal);
+      await this.#checkCopy({}, signal);
       await delay(
         clock,
         statusCheckIntervalMs(this.#volume?.plan.intervalMs ?? 0, clock.monotonicMs() - startMs),
@@ -133,23 +133,23 @@ export class CopyChecks {
     // Includes the entries that were due while the board restarted.
     for (let untilMs = clock.nowMs() - 2 * readEveryMs; ; await delay(clock, readEveryMs, signal)) {
       const next = dueEntryRange(untilMs, clock.nowMs());
-      await this.#check({ share: next.share }, signal);
+      await this.#checkCopy({ share: next.share }, signal);
       untilMs = next.untilMs;
     }
   }
 
-  /** A copy that cannot be checked does not count as intact. */
-  async #check(scope: CheckScope, signal: AbortSignal): Promise<void> {
+  /** Checks the copy and records any damage. A check that fails counts as damage. */
+  async #checkCopy(scope: CheckScope, signal: AbortSignal): Promise<void> {
     const health = await this.#context.copier.check(this.#place, scope, signal).catch((thrown: unknown) => ({
       damage: `it cannot be checked: ${oneLine(messageOf(thrown), 300)}`,
       lacksSums: false,
     }));
     signal.throwIfAborted();
     this.#lacksSums = health.lacksSums;
-    this.#noteDamage(health.damage);
+    this.#recordDamage(health.damage);
   }
 
-  #noteDamage(damage: string | undefined): void {
+  #recordDamage(damage: string | undefined): void {
     if (damage === this.#damage) return;
     this.#damage = damage;
     if (damage !== undefined) this.#context.log.warn("the copy of a volume is damaged", { place: this.#place, damage });

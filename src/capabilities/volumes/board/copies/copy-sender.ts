@@ -17,7 +17,7 @@ import { JointPass } from "./joint-pass.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 import type { Shipment } from "./shipments.ts";
 
-/** The keeper may first have to finish the journal of an earlier pass. */
+/** The timeout for the keeper's answer. It is long, as the keeper may first have to apply an earlier journal. */
 const answerMsMax = 120_000;
 /** A failure is reported only after this time, as the keeper may be restarting. Shorter for a move: a user waits. */
 const quietMs = { copy: 30_000, move: 6_000 };
@@ -35,7 +35,7 @@ export interface SenderOptions {
 }
 
 export class CopySender {
-  /** The first cause of a lasting failure, by volume. Later texts may differ in numbers, each costing a write. */
+  /** The first message of each volume's lasting failure. Later variants are ignored, as each would cost a write. */
   readonly failures = new Map<string, SendFailure>();
   readonly #context: CopyContext;
   readonly #options: SenderOptions;
@@ -54,7 +54,7 @@ export class CopySender {
     return this.#options.shipment.volumes.some(({ name }) => name === volume);
   }
 
-  /** Resolves when the pods are resumed and the link is closed. */
+  /** Stops sending. Resolves when the pods are resumed and the link is closed. */
   stop(): Promise<void> {
     this.#stopping.abort(new Error("the volume's plan has changed, or the board is stopping"));
     return this.#running;
@@ -95,7 +95,7 @@ export class CopySender {
     }
   }
 
-  /** Stopping the sender cancels the wait for a turn, but waits for a pass that has begun. */
+  /** Runs a pass when a slot is free. Stopping the sender cancels the waiting, but awaits a pass that has begun. */
   async #runQueuedPass(passes: Semaphore): Promise<void> {
     let pass: Promise<void> | undefined;
     const turn = passes.run(() => {
@@ -109,7 +109,7 @@ export class CopySender {
     }
   }
 
-  /** If one volume fails, the passes of all volumes end. Rejects with a `PassError`. */
+  /** Sends all volumes to the keeper once. If one fails, all are aborted, and this rejects with a `PassError`. */
   async #runPass(): Promise<void> {
     const { clock, holdStill } = this.#context;
     const { volumes } = this.#options.shipment;

@@ -6,7 +6,7 @@ import { CopySender } from "./copy-sender.ts";
 import type { CopyContext, PlannedVolume } from "./ports.ts";
 import { planShipments, shipmentKey } from "./shipments.ts";
 
-/** More than one, so that a first copy that takes hours does not block the others. */
+/** Maximum number of parallel passes. More than one, so that a first copy of several hours blocks no others. */
 const passesAtOnce = 2;
 
 export class CopySenders {
@@ -45,7 +45,7 @@ export class CopySenders {
     }
   }
 
-  /** Resolves when the passes that must no longer read the volume have ended. */
+  /** Records whether the volume's directory exists. Resolves when senders that must stop reading it have ended. */
   async notePresence(volume: string, isThere: boolean): Promise<void> {
     if (isThere) this.#present.add(volume);
     else this.#present.delete(volume);

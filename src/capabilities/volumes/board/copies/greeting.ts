@@ -12,9 +12,9 @@ export const offerSchema = z.object({
   lastPass: z.int().optional(),
   /** The verification requests that the source has seen. Absent from release 0.6.0, which cannot compare. */
   verify: z.array(z.string()).readonly().optional(),
-  /** The same for all `size` volumes of a pass. The keeper accepts all or none. Release 0.6.0 ignores this. */
+  /** Identifies a pass of `size` volumes, which the keeper accepts all or none. Release 0.6.0 ignores this. */
   group: z.object({ id: z.string(), size: z.int() }).optional(),
-  /** By the source's clock, which also dates the copy. */
+  /** The current time on the source's clock, which also gives the copy its timestamp. */
   nowMs: z.number(),
 });
 export type Offer = z.infer<typeof offerSchema>;

@@ -18,7 +18,7 @@ export class JointPass {
     this.#signal = signal;
   }
 
-  /** See `SendOptions.all`. */
+  /** Waits until every pass of the group has voted, and returns whether all votes are true. */
   readonly all = (vote: boolean): Promise<boolean> => {
     const outcome = this.#outcome;
     if (this.#votes.push(vote) === this.#size) {
@@ -29,7 +29,7 @@ export class JointPass {
     return untilAborted(outcome.promise, this.#signal);
   };
 
-  /** The pause begins when all passes have asked for it. */
+  /** Runs `lastPass` in one shared pause of the pods, which begins when all passes have asked for it. */
   readonly holdStill: HoldStill = async (lastPass) => {
     const pause = this.#pause;
     const lastPasses = this.#lastPasses;

@@ -19,7 +19,7 @@ export interface KeptOptions {
   readonly onChange: () => void;
 }
 
-/** Calls of the asynchronous methods must not overlap. */
+/** This board's copy of one volume. Calls of its asynchronous methods must not overlap. */
 export class KeptVolume {
   /** The copy's directory. It is beside the volume's directory, so that a promotion is a rename. */
   readonly place: string;
@@ -28,9 +28,9 @@ export class KeptVolume {
   readonly #name: string;
   readonly #moments: Moments;
   #state: CopyState | undefined;
-  /** This process's last pass, even one without changes: by the source's clock, and by the monotonic one. */
+  /** The time of the last pass, even one without changes, by the source's clock and by the monotonic clock. */
   #confirmed: { readonly time: number; readonly atMs: number; readonly lastPass: number | undefined } | undefined;
-  /** Until the first pass, the time after which a copy is stale counts from here. */
+  /** The start time from which the copy's staleness is measured until the first pass arrives. */
   readonly #startedMs: number;
 
   constructor(context: CopyContext, { name, directory, earlier, moments, onChange }: KeptOptions) {

@@ -17,7 +17,7 @@ interface PendingPass {
 export class Moments {
   readonly #files: Pick<CopyFiles, "writeMoments">;
   readonly #writes = new Semaphore(1);
-  /** By the ids of the passes. */
+  /** The group passes that still wait for some of their volumes, by pass ID. */
   readonly #pendingPasses = new Map<string, PendingPass>();
   /** Volumes whose copies have another time than the record, such as after a pass without their group. */
   readonly #differing = new Set<string>();
@@ -69,7 +69,7 @@ export class Moments {
     await decision.promise.finally(() => signal.removeEventListener("abort", giveUp));
   }
 
-  /** Call this when the board no longer has a copy of the volume. */
+  /** Removes the volume from the record. Call this when the board no longer has its copy. */
   forget(volume: string): Promise<void> {
     return this.#writes.run(async () => {
       if (this.timeOf(volume) !== undefined) await this.#saveMoments(withoutVolumes(this.#moments, [volume]));
@@ -81,7 +81,7 @@ export class Moments {
     return this.#moments.find((moment) => Object.hasOwn(moment, volume));
   }
 
-  /** Writes nothing if no volume has changed. */
+  /** Stores the copy times of one group pass, unless the record already has them. */
   async #recordCopyTimes(times: ReadonlyMap<string, number>): Promise<void> {
     const isKnown = this.#moments.some((moment) => [...times].every(([volume, time]) => moment[volume] === time));
     if (!isKnown)

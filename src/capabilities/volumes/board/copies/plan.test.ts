@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
-import { passRefusalReason } from "./plan.ts";
+import { explainPassRefusal } from "./plan.ts";
 
 const nobody = { dropped: [], former: [], passedOver: [], behind: [] };
 const plan: CopyPlan = {
@@ -16,7 +16,7 @@ const plan: CopyPlan = {
 
 it("a keeper takes a pass only from the source of its plan, and never from before its copy", () => {
   const takes = (name: string, epoch: number, change: Partial<CopyPlan> = {}) =>
-    passRefusalReason({ ...plan, ...change }, "c", { name, epoch }, 2) === undefined;
+    explainPassRefusal({ ...plan, ...change }, "c", { name, epoch }, 2) === undefined;
   expect(takes("b", 2)).toBe(true);
   expect(takes("a", 1), "the old source").toBe(false);
   expect(takes("a", 2), "another board").toBe(false);

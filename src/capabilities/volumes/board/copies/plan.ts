@@ -17,7 +17,7 @@ export function directoryPresence({ wasCopied, asked }: CopyPlan, isThere: boole
 }
 
 /** The keepers that the board sends to now. */
-export function keepersToSendTo(
+export function listKeepersToSendTo(
   { source, takeover, stage, keepers, moveTo }: CopyPlan,
   board: string,
 ): readonly string[] {
@@ -26,7 +26,7 @@ export function keepersToSendTo(
 }
 
 /** Returns why the board refuses passes from `sender`, if it does. `keptEpoch` is the epoch of the board's copy. */
-export function passRefusalReason(
+export function explainPassRefusal(
   plan: CopyPlan | undefined,
   board: string,
   sender: { readonly name: string; readonly epoch: number },

@@ -25,7 +25,7 @@ export const volumeRecordSchema = z.object({
   directory: z.string(),
   /** Files of a copy may exist. `epoch` is that of the last source that completed the copy, or 0. */
   copy: z.object({ epoch: z.int() }).optional(),
-  /** See `CopyReport`. */
+  /** The last epoch for which the board has cleared the volume's directory, as in `CopyReport`. */
   cleared: z.int().optional(),
   /** The epoch in which the copy becomes the volume. Written before the takeover's first step. */
   taking: z.int().optional(),
@@ -36,12 +36,12 @@ export type VolumeRecord = Readonly<z.infer<typeof volumeRecordSchema>>;
 export type Moment = Readonly<Record<string, number>>;
 export const momentsSchema = z.array(z.record(z.string(), z.number()));
 
-/** Each change is durable once it resolves. */
+/** The file operations for copies. Each change is on the disk when its promise resolves. */
 export interface CopyFiles {
   /** Returns the records by volume name. A record that is damaged or from a later release is undefined. */
   readRecords(): Promise<ReadonlyMap<string, VolumeRecord | undefined>>;
   writeRecord(volume: string, record: VolumeRecord | undefined): Promise<void>;
-  /** Returns an empty list if the file is unreadable: until the next pass, no two copies count as simultaneous. */
+  /** Reads which copies are from the same moment. Returns an empty list if the file is unreadable. */
   readMoments(): Promise<readonly Moment[]>;
   writeMoments(moments: readonly Moment[]): Promise<void>;
   /** Rejects if the disk for a volume's directory is missing. */

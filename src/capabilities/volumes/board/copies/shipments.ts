@@ -1,6 +1,6 @@
 /** Decides which volumes a board sends together, and to which keepers. Pure. */
 import { verificationRequests } from "../../contract/copy-verification.ts";
-import { keepersToSendTo } from "./plan.ts";
+import { listKeepersToSendTo } from "./plan.ts";
 import type { PlannedVolume } from "./ports.ts";
 
 /** Volumes that go to one keeper in one pass, with one pause. */
@@ -10,8 +10,8 @@ export interface Shipment {
 }
 
 /**
- * `present`: the volumes whose directories exist. A group waits while one of its volumes cannot be sent: after a pass
- * of the others, the keeper's copies would no longer be from the same moment.
+ * Groups the volumes to send, by keeper. `present` names those whose directories exist. A group waits while one of its
+ * volumes cannot be sent, so that the keeper's copies stay from the same moment.
  */
 export function planShipments(
   volumes: readonly PlannedVolume[],
@@ -20,7 +20,7 @@ export function planShipments(
 ): Shipment[] {
   const own = volumes.filter(({ plan, isDeleted }) => plan.source === board && !isDeleted);
   const isDue = ({ name, plan }: PlannedVolume, keeper: string) =>
-    present.has(name) && keepersToSendTo(plan, board).includes(keeper);
+    present.has(name) && listKeepersToSendTo(plan, board).includes(keeper);
   return own
     .flatMap((volume) => volume.plan.keepers.map((keeper) => ({ volume, keeper })))
     .flatMap(({ volume, keeper }) => {
@@ -29,7 +29,7 @@ export function planShipments(
     });
 }
 
-/** Returns the group sorted by name. Plans are written one by one, so it is enough that one plan names the other. */
+/** Finds the volumes sent with this one, sorted by name. One plan naming another is enough: they change in turn. */
 function volumesSentTogether(
   volume: PlannedVolume,
   volumes: readonly PlannedVolume[],
@@ -48,7 +48,7 @@ function volumesSentTogether(
   return [...group].sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-/** A sender is replaced when this key changes, so the key has everything that the sender depends on. */
+/** Returns a key of all settings that a sender depends on. The sender is replaced when the key changes. */
 export function shipmentKey({ keeper, volumes }: Shipment): string {
   const keys = volumes.map(({ name, claim, plan, verify }) => {
     const { epoch, round, intervalMs, mayBeEmpty, moveTo } = plan;

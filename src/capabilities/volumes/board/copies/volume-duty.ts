@@ -12,14 +12,14 @@ import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
 import type { Moments } from "./moments.ts";
-import { directoryPresence, hasRoleInPlan, type Presence, passRefusalReason } from "./plan.ts";
+import { directoryPresence, explainPassRefusal, hasRoleInPlan, type Presence } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { planRemovals, type Removals } from "./removals/plan.ts";
 
-/** A volume's directory appears with its first pod. */
+/** How often to check for the volume's directory, which is created when its first pod starts. */
 const directoryEveryMs = 2_000;
 const orphanEveryMs = 60_000;
-/** A disk may be mounted long after the board has started. */
+/** How often to check for a missing disk, which may be mounted long after the board has started. */
 const diskEveryMs = 10_000;
 
 export interface DutyOptions {
@@ -82,7 +82,7 @@ export class VolumeDuty {
     this.#hasBegun = true;
     this.#volume = volume;
     this.#isInStep = isInStep;
-    const refusal = this.#incoming && this.#refusalReason(this.#incoming.from, this.#incoming.epoch);
+    const refusal = this.#incoming && this.#findRefusalReason(this.#incoming.from, this.#incoming.epoch);
     if (refusal !== undefined) this.#incoming?.ending.abort(new Error(refusal));
     this.#loop.wake();
   }
@@ -94,9 +94,9 @@ export class VolumeDuty {
   /** Answers the offer, and receives the pass. Every failure is sent to the source, which reports it. */
   async receive(from: string, offer: Offer, link: CopyLink): Promise<void> {
     const offeredMs = this.#context.clock.monotonicMs();
-    const refusal = this.#refusalReason(from, offer.epoch);
+    const refusal = this.#findRefusalReason(from, offer.epoch);
     if (refusal !== undefined) return writeLine(link, { refusal });
-    // The source makes one pass at a time, so an earlier link is dead.
+    // Aborts any earlier pass: the source runs one at a time, so that connection must be dead.
     this.#incoming?.ending.abort(new Error("the volume's board has started another update of the copy"));
     const incoming = { from, epoch: offer.epoch, ending: new AbortController() };
     this.#incoming = incoming;
@@ -117,8 +117,8 @@ export class VolumeDuty {
     await this.#turns.run(async () => {});
   }
 
-  #refusalReason(name: string, epoch: number): string | undefined {
-    return passRefusalReason(this.#volume?.plan, this.#context.node, { name, epoch }, this.#record.copy?.epoch ?? 0);
+  #findRefusalReason(name: string, epoch: number): string | undefined {
+    return explainPassRefusal(this.#volume?.plan, this.#context.node, { name, epoch }, this.#record.copy?.epoch ?? 0);
   }
 
   async #receivePass(offer: Offer, offeredMs: number, link: CopyLink, signal: AbortSignal): Promise<void> {
@@ -182,7 +182,7 @@ export class VolumeDuty {
     await this.kept.checks.follow(volume, this.kept.isComplete);
     if (volume !== undefined && isInStep) {
       await this.#clearFormerDirectories(volume, removals.directory);
-      if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#takeOver(volume);
+      if (volume.plan.source === node && volume.plan.takeover !== undefined) await this.#promoteCopyToVolume(volume);
     }
     this.#freezeCopyReport(volume?.plan);
     this.isOrphan = isInStep && volume === undefined && this.kept.isComplete;
@@ -198,12 +198,12 @@ export class VolumeDuty {
     });
   }
 
-  /** Reads the copy. A keeper also finds a copy whose record is lost. */
+  /** Reads the copy's state from the disk. On a keeper, this also finds a copy whose record is lost. */
   async #loadCopyState(isKeeper: boolean): Promise<void> {
     const { place } = this.kept;
     const isGone = isKeeper && !(await this.#context.files.isThere(place));
     if (isKeeper && !isGone) await this.#updateRecord({ copy: this.#record.copy ?? { epoch: 0 } });
-    // A mount point without its disk is an empty directory.
+    // A complete copy that has vanished may be on an unmounted disk, whose mount point looks empty.
     const wasComplete = (this.#record.copy?.epoch ?? 0) > 0;
     this.#absence = isGone && wasComplete ? `${place} is missing: if its disk is not mounted, mount it` : undefined;
     if (this.#record.copy !== undefined) await this.kept.open();
@@ -231,7 +231,7 @@ export class VolumeDuty {
     return own.filter((_, index) => found[index]).map(({ epoch }) => epoch);
   }
 
-  async #takeOver({ directory, plan: { epoch } }: PlannedVolume): Promise<void> {
+  async #promoteCopyToVolume({ directory, plan: { epoch } }: PlannedVolume): Promise<void> {
     if (this.#took === epoch) return;
     if (this.#record.taking !== epoch && !this.kept.isComplete)
       throw new Error("the board has no complete copy of the volume");
@@ -246,7 +246,7 @@ export class VolumeDuty {
   /** Freezes the copy's report in the stage `choosing`. No pass runs then, so the copy's time is final. */
   #freezeCopyReport(plan: CopyPlan | undefined): void {
     const copy =
-      plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#copyReport(plan) : undefined;
+      plan?.stage === "choosing" && this.kept.checks.isReadyForPromotion ? this.#buildCopyReport(plan) : undefined;
     if (copy === undefined || this.#frozen?.round !== plan?.round)
       this.#frozen = copy && { ...copy, ...this.kept.age, round: plan?.round };
   }
@@ -273,7 +273,7 @@ export class VolumeDuty {
     this.#record = { directory: this.#record.directory };
   }
 
-  #copyReport(plan: CopyPlan | undefined): KeptCopy | undefined {
+  #buildCopyReport(plan: CopyPlan | undefined): KeptCopy | undefined {
     return this.kept.report(this.#record.copy?.epoch ?? 0, plan ? staleAfterMs(plan) : Number.POSITIVE_INFINITY);
   }
 
@@ -285,7 +285,7 @@ export class VolumeDuty {
       ...(this.#aside !== undefined && { cleared }),
       problem,
       took: this.#took,
-      copy: this.#frozen ?? this.#copyReport(volume?.plan),
+      copy: this.#frozen ?? this.#buildCopyReport(volume?.plan),
       ...(copy !== undefined && { isKept: true }),
       ...(this.#aside?.length && { aside: [...this.#aside] }),
       ...this.#presence,

@@ -1,7 +1,7 @@
 import type { ClaimDriver } from "../../../../agent/volumes/claim-driver.ts";
 import { VirtualClock } from "../../../../lib/testing/virtual-clock.ts";
 import { boardDiskCalls } from "../../linux/board-disk-calls.ts";
-import { boundVolume, claimVolume, type PersistentVolumeContext } from "../persistent-volume.ts";
+import { type PersistentVolumeContext, requireBoundVolume, toClaimVolume } from "../persistent-volume.ts";
 import { VolumeDirectories, type VolumeDirectoriesOptions } from "../volume-directories.ts";
 
 /** Creates `VolumeDirectories` on the real disk, with defaults for the options that the test omits. */
@@ -21,5 +21,5 @@ export function testDirectories(
 
 /** The volumes of claims, without an agent. */
 export function testClaims(context: PersistentVolumeContext): Pick<ClaimDriver, "volumeOf"> {
-  return { volumeOf: (pod, claim, slice) => claimVolume(boundVolume(pod, claim, slice), context) };
+  return { volumeOf: (pod, claim, slice) => toClaimVolume(requireBoundVolume(pod, claim, slice), context) };
 }

@@ -29,7 +29,7 @@ export interface Run {
   readonly isHole: boolean;
 }
 
-export function changedRuns(before: Buffer, now: Buffer): readonly Run[] {
+export function findChangedRanges(before: Buffer, now: Buffer): readonly Run[] {
   if (before.equals(now)) return [];
   const runs: Run[] = [];
   for (let block = 0; block * hashBytes < Math.max(before.length, now.length); block += 1) {

@@ -8,11 +8,11 @@ import { ByteReader, emptyFrame, MessageWriter, readMessages } from "./frames.ts
 import { type Message, type Received, wireVersion } from "./messages.ts";
 import type { CopyLink } from "./ports.ts";
 
-/** Followed by the version in one byte. Greeting and version byte have the same format in every release. */
+/** The first bytes on a link, followed by one version byte. This format is the same in every release. */
 const greeting = Buffer.from("bramble-copy");
 const heartbeatMs = 10_000;
 const silenceMsMax = 45_000;
-/** Closing a socket with unread input resets it, and the other board may lose the last message. */
+/** The wait before closing: closing a socket with unread input resets it, which may lose the last message. */
 const lingerMs = 2_000;
 
 export class Channel {
@@ -25,7 +25,7 @@ export class Channel {
   readonly #onBytes: (count: number) => void;
   readonly #failure = new AbortController();
   readonly #reading: Promise<void>;
-  /** Messages are handed over one at a time, so a slow disk slows the other board down. */
+  /** Hands messages to the reader one at a time, so that a slow disk slows down the sending board. */
   #taker = Promise.withResolvers<(received: Received) => void>();
   #isClosing = false;
   #cancelBeat = () => {};
@@ -94,7 +94,7 @@ export class Channel {
   }
 
   #sendHeartbeats(bytes: Uint8Array): void {
-    // The read loop detects a broken link.
+    // Write errors are ignored here, because the read loop detects a broken link.
     this.#link.write(bytes).catch(() => {});
     this.#cancelBeat = this.#clock.after(heartbeatMs, () => this.#sendHeartbeats(emptyFrame));
   }

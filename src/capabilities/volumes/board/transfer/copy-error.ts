@@ -17,7 +17,7 @@ export const copyFailures = [
 
 export type CopyFailure = (typeof copyFailures)[number];
 
-/** Both boards fail with the same reason and message, unless the link is broken. */
+/** A failed copy. Both boards get the same reason and message, unless the link is broken. */
 export class CopyError extends OperationalError {
   readonly reason: CopyFailure;
 

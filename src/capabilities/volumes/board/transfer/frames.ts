@@ -26,7 +26,7 @@ export class MessageWriter {
     this.#write = write;
   }
 
-  /** The caller may overwrite `payload` afterwards. */
+  /** Adds a message to the batch. `payload` is copied, so the caller may reuse it. */
   async put(sent: Message, payload: Uint8Array = new Uint8Array()): Promise<void> {
     const json = Buffer.from(JSON.stringify(sent));
     const bytes = Buffer.concat([encodeLength(json), encodeLength(payload), json, payload]);

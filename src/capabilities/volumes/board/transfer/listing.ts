@@ -60,14 +60,14 @@ export function digestOf(content: Uint8Array | string): string {
   return hash("sha256", content).slice(0, 32);
 }
 
-/** Compares the lines bytewise. A directory may come after some of its entries. */
+/** Whether `one` sorts before `other`, bytewise. A directory may sort after some of its entries. */
 export function sortsBefore(one: Pick<Entry, "path">, other: Pick<Entry, "path">): boolean {
   return `${one.path}//` < `${other.path}//`;
 }
 
 /** Cuts sorted lines into pages, and counts them. */
 export class PageCutter {
-  /** Counts all entries except directories. */
+  /** The number of entries that are not directories. */
   files = 0;
   /** The total size of the regular files. */
   bytes = 0;
@@ -85,7 +85,7 @@ export class PageCutter {
       const pathEnd = line.indexOf("//");
       const path = line.slice(0, pathEnd);
       const kind = line[pathEnd + 2];
-      // A name that is replaced while its directory is read may be listed twice. A directory must stay, for its entries.
+      // An entry replaced during the listing may appear twice. Keeps one line, and prefers a directory.
       if (path === this.#lastPath && kind !== "d") continue;
       if (path === this.#lastPath) this.#lines.pop();
       else if (this.#isPageFull()) pages.push(this.cut());

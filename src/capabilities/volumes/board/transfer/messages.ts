@@ -18,7 +18,7 @@ const attributes = z.object({
   gid: id,
   permissions: count.max(0o7777),
   modifiedNs: nanoseconds,
-  /** Extended attributes in hex: names and values in turn, each behind its length as four bytes. */
+  /** Extended attributes in hex: names and values alternate, each preceded by its length in four bytes. */
   extended: z.string().regex(/^[0-9a-f]*$/),
 });
 export type Attributes = z.infer<typeof attributes>;
@@ -48,7 +48,7 @@ export type CopyRecord = z.infer<typeof copyRecord>;
 const changes = [
   z.object({ type: z.literal("remove"), path: entryPath }),
   z.object({ type: z.literal("directory"), path, attributes }),
-  /** Replacing an entry of the copy changes its directory's time, even if that time has not changed at the source. */
+  /** Resets a directory's modification time, which replacing one of its entries in the copy has changed. */
   z.object({ type: z.literal("directoryTime"), path, modifiedNs: nanoseconds }),
   /** Payload: the link's target. */
   z.object({ type: z.literal("symlink"), path: entryPath, attributes }),
@@ -59,7 +59,7 @@ const changes = [
     device: count.max(2 ** 32 - 1),
     attributes,
   }),
-  /** Followed by `blocks` and `hole`, and then by `fileEnd`. `isWhole`: they apply to an empty file. */
+  /** Starts a file; `blocks`, `hole` and `fileEnd` follow. With `isWhole`, they apply to an empty file. */
   content.extend({ type: z.literal("file"), isWhole: z.boolean() }),
   z.object({ type: z.literal("blocks"), at: count }),
   z.object({ type: z.literal("hole"), at: count, length: count.min(1) }),
@@ -73,14 +73,14 @@ const fromSource = [
   z.object({ type: z.literal("passEnd") }),
   z.object({ type: z.literal("commit"), record: copyRecord }),
   z.object({ type: z.literal("unchanged"), time: z.number() }),
-  /** `digest` covers the sums. `changed`: the positions of entries without a sum, changed since the listing. */
+  /** A digest of the requested checksums. `changed` has the positions of entries that changed since the listing. */
   z.object({ type: z.literal("sums"), digest, changed: z.array(count) }),
-  /** Payload: the sums of the last answer, with commas between them. */
+  /** Payload: the individual checksums behind the last `sums` message, separated by commas. */
   z.object({ type: z.literal("eachSum") }),
 ] as const;
 
 const fromTarget = [
-  /** For these lines of a page, or all lines. Sent only before `copy`, and if the source has offered sums. */
+  /** Asks for the checksums of some or all lines of a page. Only before `copy`, and if the source offers checksums. */
   z.object({ type: z.literal("askSums"), digest, lines: z.array(count).optional() }),
   z.object({ type: z.literal("askEachSum") }),
   z.object({ type: z.literal("copy"), copy: summary.extend({ id: digest }).optional() }),

@@ -3,16 +3,16 @@ import type { HoldStill } from "../../contract/volume-access.ts";
 
 /** A two-way byte stream between two boards, such as a TCP socket. */
 export interface CopyLink extends AsyncIterable<Uint8Array> {
-  /** Resolves when more may be written. */
+  /** Sends bytes, and resolves when more may be written. */
   write(bytes: Uint8Array): Promise<void>;
   close(): void;
 }
 
 /** A complete copy: a crash-consistent state of the volume at `time`. */
 export interface CopyState {
-  /** Milliseconds since 1970, by the source's clock. */
+  /** The copy's time in milliseconds since 1970, by the source's clock. */
   readonly time: number;
-  /** Counts all entries except directories. */
+  /** The number of entries that are not directories. */
   readonly files: number;
   readonly bytes: number;
 }
@@ -27,7 +27,7 @@ export interface CopyResult extends CopyState {
   readonly findings?: PassFindings;
 }
 
-/** Each text names a few entries and their defects. */
+/** The damage that a pass has found. Each text names a few entries and their defects. */
 export interface PassFindings {
   /** The damage that remains in the copy after the pass. */
   readonly damage: string | undefined;
@@ -38,11 +38,11 @@ export interface PassFindings {
 
 /** The checks that the target runs with a pass (`docs/design/verified-copies.md`). */
 export interface PassChecks {
-  /** Finds damage first, which the pass repairs. `status` reads only entries that have changed or have no sum. */
+  /** The check to run before the pass, which repairs any damage. `status` reads only changed or unchecked entries. */
   readonly before?: "status" | "content" | undefined;
   /** The source can send checksums of its content. Release 0.6.0 cannot. */
   readonly canCompare?: boolean;
-  /** The last pass of a move: the status is checked meanwhile, and no time is spent on sums. */
+  /** True in the last pass of a move, which checks file metadata in parallel and skips checksums. */
   readonly isLast?: boolean;
 }
 
@@ -54,9 +54,9 @@ export interface EntryRange {
 
 /** The content that a check reads, besides the status of all entries. */
 export interface CheckScope {
-  /** Reads from the beginning at full speed, for at most this time. */
+  /** If set, the check reads content from the beginning at full speed, for at most this time. */
   readonly readMsMax?: number;
-  /** Reads these entries at a limited rate, while passes continue. */
+  /** If set, the check reads these entries at a limited rate, while passes continue. */
   readonly share?: EntryRange;
 }
 
@@ -82,16 +82,16 @@ export interface SendOptions {
 }
 
 /**
- * For a copy that is valid only with the others of its group. Called with the copy's new time, once its journal is on
- * the disk. If the call rejects, the copy stays unchanged. `signal` aborts when the link fails.
+ * Commits a copy together with the others of its group. Called with the copy's new time, once its journal is on the
+ * disk. If the call rejects, the copy stays unchanged. `signal` aborts when the link fails.
  */
 export type Agree = (time: number, signal: AbortSignal) => Promise<void>;
 
-/** Failures are `CopyError`s with a reason and a message for people. The last complete copy stays. */
+/** Copies directories between boards. A failure is a `CopyError`, and leaves the last complete copy intact. */
 export interface VolumeCopier {
-  /** Closes the link, as `receive` does. */
+  /** Sends the changes of the directory `source` to the other board, and closes the link. */
   send(source: string, link: CopyLink, options: SendOptions): Promise<CopyResult>;
-  /** `place` is a directory that belongs to this one copy. */
+  /** Receives one pass into `place`, the directory of this copy, and closes the link. */
   receive(place: string, link: CopyLink, signal: AbortSignal, checks?: PassChecks, agree?: Agree): Promise<CopyResult>;
   /** Compares the copy's files with their recorded state. Damage is reported by every check until it is repaired. */
   check(place: string, scope: CheckScope, signal: AbortSignal): Promise<CopyHealth>;

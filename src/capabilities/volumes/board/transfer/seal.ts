@@ -9,7 +9,7 @@ export interface Seal {
   readonly sum: string | undefined;
 }
 
-/** Release 0.6.0 records nothing, and a power cut may lose the newest seals. */
+/** The seal of an entry without checksums: release 0.6.0 records none, and a power cut may lose the newest. */
 export const noSeal: Seal = { mark: undefined, sum: undefined };
 /** Replaces the sum of an entry that cannot be read. */
 export const unreadable = "unreadable";
@@ -26,14 +26,14 @@ export interface Reading {
 export interface Status {
   readonly path: string;
   readonly mark: number;
-  /** As in a listing. */
+  /** The file type as one letter, such as `f` or `d`, as in a listing. */
   readonly kind: string;
   readonly links: number;
   readonly size: number;
   readonly modifiedSeconds: number;
 }
 
-/** Indexed by the type bits of a mode. */
+/** The letters of the file types, indexed by the type bits of a mode. */
 const kinds = "?pc?d?b?f?l?s???";
 
 export function statusChecksum(statusLine: string): number {
@@ -77,10 +77,15 @@ export interface Verdict {
 }
 
 /**
- * The seal decides which side is damaged. Without a seal, a readable source wins, because the pods use its data. `own`
- * is undefined for a missing entry; `atSource`, if the source was not asked or has changed the entry since.
+ * Decides whether the copy or the source of an entry is damaged. Without a seal, a readable source is trusted. `own` is
+ * undefined for a missing entry, and `atSource` if the source was not asked or has changed the entry.
  */
-export function judgeEntry(entry: Entry, seal: Seal, own: Reading | undefined, atSource: string | undefined): Verdict {
+export function findDamagedSide(
+  entry: Entry,
+  seal: Seal,
+  own: Reading | undefined,
+  atSource: string | undefined,
+): Verdict {
   if (own === undefined) return { seal };
   if (own.sum === unreadable) return { seal: { ...seal, mark: "unreadable" } };
   if (!own.isLinkedRight) return { seal: { ...seal, mark: "differs" } };
@@ -89,7 +94,7 @@ export function judgeEntry(entry: Entry, seal: Seal, own: Reading | undefined, a
   if (seal.sum !== undefined && own.sum !== seal.sum) return { seal: { ...seal, mark: "differs" } };
   const kept = seal.sum === undefined ? seal : sound;
   if (atSource === unreadable) return { seal: kept, isSourceDamaged: true };
-  // A line with a doubt may stand for newer content, which the next pass sends.
+  // An entry marked as doubtful may have newer content at the source, which the next pass sends.
   if (atSource === undefined || entry.doubt !== undefined) return { seal: kept };
   return seal.sum === undefined ? { seal: { mark: "differs", sum: atSource } } : { seal: kept, isSourceDamaged: true };
 }

@@ -7,7 +7,7 @@
 export const levelsMax = 256;
 const nameBytesMax = 255;
 
-/** False for every path that could lead outside the volume, or that no file can have. */
+/** Whether the path is valid and stays inside the volume. */
 export function isVolumePath(path: string): boolean {
   if (path === "") return true;
   const names = path.split("/", levelsMax + 1);

@@ -14,7 +14,7 @@ export interface CollectorOptions {
 }
 
 export function collectorPart({ directories: { trash, calls }, clock, discarded }: CollectorOptions): Part {
-  async function keepReserve(disk: string): Promise<void> {
+  async function freeReservedSpace(disk: string): Promise<void> {
     const space = await calls
       .requireAnswer(disk)
       .then(() => calls.space(disk))
@@ -41,7 +41,7 @@ export function collectorPart({ directories: { trash, calls }, clock, discarded 
         if (discarded().includes(entry.id)) await attempt(trash.remove(entry.id, "emptied"));
         else if (isExpired(entry, clock.monotonicMs())) await attempt(trash.remove(entry.id, "expired"));
       }
-      for (const disk of new Set(trash.entries.map((entry) => entry.disk))) await attempt(keepReserve(disk));
+      for (const disk of new Set(trash.entries.map((entry) => entry.disk))) await attempt(freeReservedSpace(disk));
       if (failures.length > 0) throw failures[0];
       return { againMs: trash.entries.length === 0 ? undefined : untilNext(clock, checkMs) };
     },

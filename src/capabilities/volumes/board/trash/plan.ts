@@ -3,7 +3,7 @@ import { z } from "zod";
 import type { DiskSpace } from "../../../../agent/ports/machine.ts";
 import { isRedundantData, trashedSchema } from "../../contract/volume-report.ts";
 
-/** The file beside a directory in the trash. */
+/** The metadata file that is stored beside each directory in the trash. */
 export const trashNoteSchema = trashedSchema.omit({ id: true, disk: true }).extend({
   /** A sequence number, because the board's clock may jump. */
   number: z.int(),
@@ -24,7 +24,7 @@ export interface TrashEntry {
   readonly seenMs: number;
 }
 
-/** Only running time counts: a forward clock jump looks the same as a board that was off. */
+/** The entry's time in the trash. Only the board's running time counts, because its clock may jump forward. */
 export function timeInTrashMs({ note, seenMs }: TrashEntry, monotonicMs: number): number {
   return note.keptMs + monotonicMs - seenMs;
 }
@@ -34,7 +34,7 @@ export function isExpired(entry: TrashEntry, monotonicMs: number): boolean {
 }
 
 /** Sorts for freeing space: first expired entries, then data that the fleet has elsewhere, then the oldest. */
-export function inRemovalOrder(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[] {
+export function sortForRemoval(entries: readonly TrashEntry[], monotonicMs: number): TrashEntry[] {
   const rankOf = (entry: TrashEntry) => (isExpired(entry, monotonicMs) ? 0 : isRedundantData(entry.note) ? 1 : 2);
   return entries.toSorted((one, other) => rankOf(one) - rankOf(other) || one.note.number - other.note.number);
 }
@@ -48,7 +48,11 @@ export function lacksReserve({ sizeBytes, freeBytes, inodes }: DiskSpace, bytes 
   return lacksInodes || freeBytes - bytes < Math.min(reserve.share * sizeBytes, reserve.bytesMax);
 }
 
-/** The trash is emptied only if the bytes would fit afterwards. An entry of unknown size counts as large enough. */
-export function wouldFit(bytes: number, { freeBytes }: DiskSpace, entries: readonly TrashEntry[]): boolean {
+/** Whether `bytes` would fit after removing these entries. An entry of unknown size counts as large enough. */
+export function wouldFitAfterEmptying(
+  bytes: number,
+  { freeBytes }: DiskSpace,
+  entries: readonly TrashEntry[],
+): boolean {
   return entries.reduce((sum, { note }) => sum + (note.bytes ?? Number.POSITIVE_INFINITY), freeBytes) >= bytes;
 }

@@ -16,13 +16,20 @@ import { Semaphore } from "../../../../lib/semaphore.ts";
 import { trashName } from "../../contract/directory-names.ts";
 import { defaultTrashMs } from "../../contract/trash-time.ts";
 import type { DiskCalls } from "../disk-calls.ts";
-import { inRemovalOrder, type TrashEntry, type TrashNote, timeInTrashMs, trashNoteSchema, wouldFit } from "./plan.ts";
+import {
+  sortForRemoval,
+  type TrashEntry,
+  type TrashNote,
+  timeInTrashMs,
+  trashNoteSchema,
+  wouldFitAfterEmptying,
+} from "./plan.ts";
 
 /** `<id>-<name>`, or `<id>-copy-<name>`. The name identifies the directory in a shell, even without its note. */
 const entryName = /^([0-9a-f]{8})-(copy-)?(.+)$/;
 const noteName = /^([0-9a-f]{8})\.json(\.new)?$/;
 const removingPrefix = "removing-";
-/** A shorter time in the trash is not worth a write. */
+/** An entry's time in the trash is saved only if it has grown by at least this much. */
 const savedMsMin = 10_000;
 
 /** The reason why a directory is permanently removed from the trash. */
@@ -61,7 +68,7 @@ export class Trash implements SpareSpace {
     const { calls, clock, onPut } = this.#options;
     const disk = dirname(directory);
     return this.#renames.run(async () => {
-      await this.#read(disk);
+      await this.#loadEntries(disk);
       if (await makeDirectories(join(disk, trashName), 0o700)) await calls.syncDirectory(disk);
       const id = randomBytes(4).toString("hex");
       const number = 1 + (this.entries[0]?.note.number ?? 0);
@@ -87,7 +94,7 @@ export class Trash implements SpareSpace {
 
   /** Rereads the trash of that volumes directory. Writes nothing, unless a power cut left an orphaned note. */
   read(disk: string): Promise<void> {
-    return this.#renames.run(() => this.#read(disk));
+    return this.#renames.run(() => this.#loadEntries(disk));
   }
 
   /** Measures and records the size of an entry, which may take minutes. */
@@ -113,7 +120,7 @@ export class Trash implements SpareSpace {
   }
 
   remove(id: string, cause: RemovalCause): Promise<void> {
-    return this.#removals.run(() => this.#remove(id, cause));
+    return this.#removals.run(() => this.#removeEntry(id, cause));
   }
 
   /** Finishes interrupted removals. */
@@ -134,17 +141,17 @@ export class Trash implements SpareSpace {
       const [disk] = disks;
       if (disk === undefined) return;
       const entries = this.entries.filter((entry) => disks.includes(entry.disk));
-      if (!wouldFit(bytes, await calls.space(disk), entries)) return;
+      if (!wouldFitAfterEmptying(bytes, await calls.space(disk), entries)) return;
       const failures: unknown[] = [];
-      for (const { id } of inRemovalOrder(entries, clock.monotonicMs())) {
+      for (const { id } of sortForRemoval(entries, clock.monotonicMs())) {
         if (!isShort(await calls.space(disk))) break;
-        await this.#remove(id, "space").catch((thrown: unknown) => failures.push(thrown));
+        await this.#removeEntry(id, "space").catch((thrown: unknown) => failures.push(thrown));
       }
       if (failures.length > 0) throw failures[0];
     });
   }
 
-  /** Several volumes directories may share a file system. Unresponsive ones are left out. */
+  /** Lists the volumes directories with trash on that file system. Skips those that do not respond. */
   async #findDisksOnDevice(device: DiskSpace["device"]): Promise<readonly string[]> {
     const { calls } = this.#options;
     const found: string[] = [];
@@ -158,8 +165,8 @@ export class Trash implements SpareSpace {
     return found;
   }
 
-  /** Renames first, so that a half-removed directory cannot be restored after a power cut. */
-  async #remove(id: string, cause: RemovalCause): Promise<void> {
+  /** Deletes an entry. Renames it first, so that a half-deleted directory cannot be restored after a power cut. */
+  async #removeEntry(id: string, cause: RemovalCause): Promise<void> {
     const { calls, isWanted, onRemoved } = this.#options;
     const doomed = await this.#renames.run(async () => {
       const entry = this.#entries.get(id);
@@ -169,7 +176,7 @@ export class Trash implements SpareSpace {
       this.#entries.delete(id);
       this.#remains.add(path);
       await calls.syncDirectory(dirname(path));
-      await this.#read(entry.disk);
+      await this.#loadEntries(entry.disk);
       return { entry, path };
     });
     if (doomed === undefined) return;
@@ -182,7 +189,7 @@ export class Trash implements SpareSpace {
     this.#remains.delete(path);
   }
 
-  async #read(disk: string): Promise<void> {
+  async #loadEntries(disk: string): Promise<void> {
     const trash = join(disk, trashName);
     const names = await namesIn(trash);
     const present = new Set<string>();
@@ -219,7 +226,7 @@ async function readNote(path: string): Promise<TrashNote | undefined> {
   return trashNoteSchema.safeParse(jsonOf(await readFile(path, "utf8").catch(() => ""))).data;
 }
 
-/** A directory without a readable note is kept for the usual time, and counts as newer than those that have one. */
+/** Builds the note for a directory without a readable one: default retention, and sorted as the newest. */
 function fallbackNote(name: string, isCopy: boolean): TrashNote {
   return { name, isCopy, reason: "unknown", keepMs: defaultTrashMs, keptMs: 0, number: 2 ** 40 };
 }

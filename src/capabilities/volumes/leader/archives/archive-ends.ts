@@ -6,7 +6,7 @@ export interface ArchiveSource {
   /** The estimated size of the archive. */
   readonly sizeBytes: number;
   readonly chunks: AsyncIterable<Uint8Array>;
-  /** Call this after the last chunk. Throws if the archive is incomplete. */
+  /** Returns the archive's size and checksum, after the last chunk. Throws if the archive is incomplete. */
   whole(): Promise<NoteOf<"whole">>;
   close(): void;
 }
@@ -69,7 +69,7 @@ export async function openBoardSink(
       }
       await stream.write(2, encodeNote({ type: "keep" }));
       stream.finish(2);
-      // `ended` waits until everything is read.
+      // Reads the channel to its end, because `ended` resolves only after that.
       await notes.next();
       const end = await stream.ended;
       if (end.type === "failed") throw new BoardStreamError(end.reason, end.message);

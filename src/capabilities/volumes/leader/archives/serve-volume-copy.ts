@@ -11,7 +11,7 @@ import { ArchiveClient } from "./copy-client.ts";
 
 const progressMs = 1_000;
 
-/** Opens the boards' ends before the connection is accepted. Throws `ApiError`. */
+/** Opens the streams to the boards, and returns a function that accepts the WebSocket. Throws `ApiError`. */
 export async function openArchiveTransfer(
   { objects, boards, clock }: StreamSources,
   name: string,

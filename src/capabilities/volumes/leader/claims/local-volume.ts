@@ -12,7 +12,7 @@ import { cloneOfAnnotation, provisionedByAnnotation } from "../../contract/volum
 const diskParameter = "path";
 
 /** Returns why no volume can be created for the class; undefined if the class is valid. */
-export function storageClassProblem({ metadata, parameters }: StorageClass): string | undefined {
+export function findStorageClassProblem({ metadata, parameters }: StorageClass): string | undefined {
   const disk = ownValue(parameters, diskParameter);
   const isPlain = disk === undefined || (disk.startsWith("/") && !disk.split("/").includes(".."));
   return isPlain
@@ -21,8 +21,8 @@ export function storageClassProblem({ metadata, parameters }: StorageClass): str
 }
 
 /**
- * The name contains the claim's uid, so that a claim never gets two volumes. `spec.local.path` names the directory
- * among the board's volumes, or on the disk that the class names.
+ * Builds the PersistentVolume for a claim. Its name contains the claim's uid, so a claim never gets two.
+ * `spec.local.path` is relative to the board's volumes directory, or on the disk that the class names.
  */
 export function buildLocalVolume(
   claim: PersistentVolumeClaim,

@@ -23,8 +23,8 @@ import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts"
 import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } from "../../../../api/volume-names.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { selectedNodeAnnotation } from "../../contract/volume-names.ts";
-import { claimMetadataAnnotation, claimMetadataText } from "../../contract/volume-origin.ts";
-import { buildLocalVolume, storageClassProblem } from "./local-volume.ts";
+import { claimMetadataAnnotation, serializeClaimMetadata } from "../../contract/volume-origin.ts";
+import { buildLocalVolume, findStorageClassProblem } from "./local-volume.ts";
 import { claimProtectionFinalizer, defaultClassAnnotation, volumeProtectionFinalizer } from "./names.ts";
 
 export type ClaimStep =
@@ -60,18 +60,18 @@ export function planClaim(snapshot: ClaimSnapshot): ClaimStep {
   const isProtected = claim.metadata.finalizers?.includes(claimProtectionFinalizer) === true;
   if (claim.metadata.deletionTimestamp !== undefined) {
     const inUse = pods.some((pod) => !isPodFinished(pod));
-    return isProtected && !inUse ? planRelease(snapshot) : { step: "none" };
+    return isProtected && !inUse ? planClaimDeletion(snapshot) : { step: "none" };
   }
   if (!isProtected) return { step: "protect" };
   return claim.status.phase === "Bound" || claim.spec.volumeName !== undefined
     ? planNamedVolume(snapshot, claim.spec.volumeName ?? "")
-    : planUnbound(snapshot);
+    : planUnboundClaim(snapshot);
 }
 
-/** The volume's data outlives the claim, in the trash or retained, and may later get the same claim again. */
-function planRelease({ claim, volumes }: ClaimSnapshot): ClaimStep {
+/** Saves a deleted claim's metadata in its volume, so that it can be recreated, and then removes the finalizer. */
+function planClaimDeletion({ claim, volumes }: ClaimSnapshot): ClaimStep {
   const volume = volumeOfClaim(claim, (name) => volumes.get(name));
-  const text = claimMetadataText(claim);
+  const text = serializeClaimMetadata(claim);
   const { labels, annotations } = volume?.metadata ?? {};
   if (volume === undefined || labels?.[boardLabel] === undefined || text === annotations?.[claimMetadataAnnotation])
     return { step: "unprotect" };
@@ -81,8 +81,8 @@ function planRelease({ claim, volumes }: ClaimSnapshot): ClaimStep {
 function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: string): ClaimStep {
   const volume = volumes.get(volumeName);
   if (volume === undefined) {
-    if (claim.status.phase !== "Bound") return setPhase(claim, "Pending");
-    return setPhase(claim, "Lost");
+    if (claim.status.phase !== "Bound") return planPhaseChange(claim, "Pending");
+    return planPhaseChange(claim, "Lost");
   }
   if (volume.spec.claimRef === undefined) {
     const wrong = mismatch(volume, claim);
@@ -91,7 +91,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   }
   if (volume.spec.claimRef?.uid !== claim.metadata.uid) {
     if (isReservedFor(volume, claim) || volume.spec.claimRef === undefined) return { step: "reserveVolume", volume };
-    return claim.status.phase === "Bound" ? setPhase(claim, "Lost") : setPhase(claim, "Pending");
+    return claim.status.phase === "Bound" ? planPhaseChange(claim, "Lost") : planPhaseChange(claim, "Pending");
   }
   const { accessModes, capacity } = volume.spec;
   if (claim.status.phase === "Bound") {
@@ -107,7 +107,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
   return { step: "setStatus", status };
 }
 
-/** Checks only volumes on the board's data disk, because the size of other disks is unknown. */
+/** Warns if the claim is larger than the board's data disk. Other disks have an unknown size, and are not checked. */
 function warnIfLargerThanDisk(
   bytes: number,
   volume: PersistentVolume,
@@ -120,7 +120,7 @@ function warnIfLargerThanDisk(
   return warningStep("VolumeResizeFailed", message);
 }
 
-function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
+function planUnboundClaim(snapshot: ClaimSnapshot): ClaimStep {
   const { claim, pods, volumes, nodes, classes } = snapshot;
   const mine = Array.from(volumes.values()).find((volume) => volume.spec.claimRef?.uid === claim.metadata.uid);
   if (mine !== undefined) return { step: "bindClaim", volume: mine };
@@ -134,7 +134,7 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
     const volume = matchingVolume(claim, className ?? "", volumes.values(), node);
     if (volume !== undefined) return { step: "reserveVolume", volume };
   }
-  if (claim.status.phase !== "Pending") return setPhase(claim, "Pending");
+  if (claim.status.phase !== "Pending") return planPhaseChange(claim, "Pending");
   if (storageClass === undefined) return explainMissingClass(className);
   if (storageClass.provisioner !== localProvisioner) {
     return warningStep(
@@ -158,7 +158,7 @@ function planUnbound(snapshot: ClaimSnapshot): ClaimStep {
       `storage class "${storageClass.metadata.name}" creates directories, and the claim has volumeMode Block: create a PersistentVolume of the type local that names a block device`,
     );
   }
-  const mistake = storageClassProblem(storageClass);
+  const mistake = findStorageClassProblem(storageClass);
   if (mistake !== undefined) return warningStep("ProvisioningFailed", mistake);
   const origin = findCloneSource(snapshot, node.metadata.name);
   if ("step" in origin) return origin;
@@ -208,7 +208,7 @@ function warningStep(reason: string, message: string): ClaimStep {
   return { step: "explain", type: "Warning", reason, message };
 }
 
-function setPhase(claim: PersistentVolumeClaim, phase: "Pending" | "Lost"): ClaimStep {
+function planPhaseChange(claim: PersistentVolumeClaim, phase: "Pending" | "Lost"): ClaimStep {
   return claim.status.phase === phase ? { step: "none" } : { step: "setStatus", status: { ...claim.status, phase } };
 }
 
@@ -233,7 +233,7 @@ export interface VolumeFilesContext {
 
 const nowhere: VolumeFilesContext = { nodes: new Map(), pods: [] };
 
-/** `claim` is the claim that the volume names, if it still exists and has the same uid. */
+/** Decides a volume's next step. `claim` is the claim in its `claimRef`, if that exists with the same uid. */
 export function planVolume(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim | undefined,
@@ -270,7 +270,7 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
     return known === undefined || boards.length > known.length ? { step: "noteBoards", boards } : { step: "none" };
   }
   if (phase !== "Released") return { step: "none" };
-  // An earlier release has released this volume and kept the data. Users may rely on that.
+  // Bramble of an earlier version kept this volume's data when its claim was deleted. Users may rely on that.
   if (known === undefined) {
     return {
       step: "explain",

@@ -6,7 +6,7 @@ import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
 import { remedyWithoutCopy } from "../../contract/lost-data.ts";
-import { copyDamageOn, sourceDamageText } from "./damage.ts";
+import { copyDamageOn, describeSourceDamage } from "./damage.ts";
 import {
   boardReport,
   type CopyFacts,
@@ -23,7 +23,7 @@ import {
   hasPlan,
   siblingsWithCopyOn,
 } from "./group.ts";
-import { promotionCandidates } from "./promotion.ts";
+import { findPromotionCandidates } from "./promotion.ts";
 
 export interface CopyCondition {
   readonly status: "True" | "False";
@@ -62,11 +62,11 @@ function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): Co
   if (isThere && problem !== undefined) return falseCondition("Failing", `${source}: ${problem}`);
   if (isThere && plan.takeover !== undefined)
     return falseCondition("Promoting", `the copy on ${source} becomes the volume`);
-  const sourceDamage = sourceDamageText(facts, plan, `${claim.name} -n ${claim.namespace}`);
+  const sourceDamage = describeSourceDamage(facts, plan, `${claim.name} -n ${claim.namespace}`);
   if (isThere && !isMissing)
     return sourceDamage === undefined ? undefined : falseCondition("SourceDamaged", sourceDamage);
   const holders = keepersWithCompleteCopy(facts, plan);
-  const { obstacle } = promotionCandidates(facts, plan);
+  const { obstacle } = findPromotionCandidates(facts, plan);
   const withheld = obstacle === undefined ? "" : `; it is not promoted automatically, because ${obstacle}`;
   const force = holders.every((holder) => copyDamageOn(facts, holder) !== undefined) ? " --force" : "";
   const remedy =

@@ -18,8 +18,8 @@ export function keepersWithIntactFiles(
   });
 }
 
-/** Undefined unless a keeper has found the volume itself damaged. `claim`: name and namespace as command arguments. */
-export function sourceDamageText(facts: CopyFacts, plan: CopyPlan, claim: string): string | undefined {
+/** Describes damage that a keeper has found in the volume itself, if any. `claim` is `NAME -n NAMESPACE`. */
+export function describeSourceDamage(facts: CopyFacts, plan: CopyPlan, claim: string): string | undefined {
   const [keeper] = keepersWithIntactFiles(facts, plan);
   if (keeper === undefined) return undefined;
   const damage = boardReport(facts, keeper).copy?.sourceDamage;
@@ -33,7 +33,7 @@ export function moveRefusalReason(facts: CopyFacts, plan: CopyPlan, to: string):
   if (better.length > 0 && !better.includes(to) && plan.stage === "lastPass")
     return `the volume on ${plan.source} is damaged, and its copy on ${better[0]} is not: move it there first`;
   const { copy } = boardReport(facts, to);
-  // A later release confirms a last pass only together with its verification.
+  // A keeper of 0.7.0 or later confirms a last pass only together with its verification.
   if (plan.stage === "lastPass" && copy?.round === plan.round && copy.verified?.includes(forMove) !== true)
     return `${to} cannot verify its copy: upgrade it to release 0.7.0 or later, or move the claim with --archive`;
   return undefined;

@@ -10,9 +10,9 @@ export interface CopyBoard {
   readonly isCordoned: boolean;
   /** The claim's pods would start on this board: each has a controller that recreates it, and may run there. */
   readonly runsPods: boolean;
-  /** An offline board's last report stays. Undefined until the board is in the plan, and from earlier releases. */
+  /** The board's last report, kept while it is offline. Undefined outside the plan, or from an earlier release. */
   readonly report: CopyReport | undefined;
-  /** There may be a report, which cannot be read. */
+  /** True if the board's report on this volume is, or may be, unreadable. */
   readonly isUnreadable?: boolean;
 }
 
@@ -31,7 +31,7 @@ export interface CopyFacts {
   readonly asides?: readonly AsideClaim[];
   /** The claim's annotation `bramble.io/copying`. */
   readonly copying: string | undefined;
-  /** The boards that a user has requested. */
+  /** The board to which a user has asked to move the volume. */
   readonly moveTo: string | undefined;
   /** The claims that move only together. */
   readonly moveWith?: readonly string[] | undefined;
@@ -44,7 +44,7 @@ export interface CopyFacts {
   readonly suited: readonly string[];
   /** The boards with pods that may use the claim. */
   readonly usedOn: readonly string[];
-  /** The other volumes of the same pods, which need all on one board. Each sibling's `siblings` is empty. */
+  /** The other volumes of the same pods, which must be on the same board. Their own `siblings` are empty. */
   readonly siblings: readonly CopyFacts[];
   /** The time since this leader first saw the plan's round, or the loss of the directory. */
   readonly roundMs: number;

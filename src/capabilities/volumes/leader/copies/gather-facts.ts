@@ -11,12 +11,12 @@ import { claimsOfPod } from "../../../../api/pod-claims.ts";
 import { storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../../api/volume-names.ts";
-import { siblingNames } from "../../contract/claim-groups.ts";
+import { findSiblingClaimNames } from "../../contract/claim-groups.ts";
 import { copyPlanOf } from "../../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport } from "../../contract/copy-report.ts";
 import { type CopySettings, copySettingsOf, noCopies } from "../../contract/copy-settings.ts";
 import { findAsideClaims } from "../../contract/lost-data.ts";
-import { canRunPodsOn, isMetered, suitedBoards } from "../../contract/suited-boards.ts";
+import { canRunPodsOn, isMetered, rankSuitableBoards } from "../../contract/suited-boards.ts";
 import {
   moveToAnnotation,
   moveWithAnnotation,
@@ -26,13 +26,13 @@ import {
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 
 export interface FleetObjects {
-  /** Sorted by name, so that every leader chooses the same boards. */
+  /** All Nodes, sorted by name so that every leader chooses the same boards. */
   readonly nodes: readonly Node[];
   readonly volumes: readonly PersistentVolume[];
   readonly classes: readonly StorageClass[];
   readonly awayMs: ReadonlyMap<string, number>;
   claim(namespace: string, name: string): PersistentVolumeClaim | undefined;
-  /** See `CopyFacts.roundMs`. */
+  /** The time since the leader first saw the current round of the volume's plan (see `CopyFacts.roundMs`). */
   roundMs(volume: PersistentVolume): number;
 }
 
@@ -43,12 +43,12 @@ export interface ClaimedVolume {
   readonly pods: readonly Pod[];
 }
 
-/** A force-deleted pod may remain because of a finalizer, but no longer counts as a writer. */
+/** Whether the pod may still write. A force-deleted pod does not count, even if a finalizer keeps it. */
 export function mayWrite(pod: Pod): boolean {
   return !isPodFinished(pod) && pod.metadata.deletionGracePeriodSeconds !== 0;
 }
 
-export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFacts {
+export function gatherCopyFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFacts {
   const own = gatherVolumeFacts(claimed, fleet);
   const namespace = claimed.claim?.metadata.namespace;
   if (namespace === undefined) return own;
@@ -59,7 +59,7 @@ export function gatherFacts(claimed: ClaimedVolume, fleet: FleetObjects): CopyFa
     );
   // The pods of a group stop one after the other while it changes its board.
   const changing = [...(own.moveWith ?? []), ...(own.plan?.takeover?.along ?? [])];
-  const names = new Set([...siblingNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
+  const names = new Set([...findSiblingClaimNames({ namespace, name: own.claim }, pods, volumeOf), ...changing]);
   names.delete(own.claim);
   const siblings = [...names].sort().flatMap((name) => {
     const volume = volumeOf(name);
@@ -98,7 +98,7 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
     promoteTo: annotations?.[promoteToAnnotation],
     promotesDamaged: annotations?.[promoteDamagedAnnotation],
     boards: new Map(fleet.nodes.map((node) => [node.metadata.name, toCopyBoard(node)])),
-    suited: suitedBoards({ ...fleet, volume, storageClass, pods })
+    suited: rankSuitableBoards({ ...fleet, volume, storageClass, pods })
       .filter((node) => !isMetered(node) || settings.boards.includes(node.metadata.name))
       .map(({ metadata }) => metadata.name),
     usedOn: pods.flatMap(({ spec }) => spec.nodeName ?? []),
@@ -107,8 +107,8 @@ function gatherVolumeFacts({ volume, claim, pods: neighbours }: ClaimedVolume, f
 }
 
 /**
- * A missing class may soon be created again, so the plan's settings are used meanwhile. A volume without a claim keeps
- * its copies until it is deleted.
+ * Returns the copy settings that apply to a volume. While its StorageClass is missing, the plan's settings stay in use.
+ * A volume without a claim keeps its copies until it is deleted.
  */
 export function effectiveCopySettings(
   volume: PersistentVolume,

@@ -29,7 +29,7 @@ export function groupIntervalMs(facts: CopyFacts): number {
   return Math.min(...[facts, ...copiedSiblings(facts)].map(({ settings }) => settings.intervalMs));
 }
 
-/** A first copy may take hours, so a volume joins the passes of its group only once that copy is complete. */
+/** Plans the volume's group. It joins the group's passes only after its first copy, which may take hours. */
 export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
   if (facts.siblings.length === 0) return undefined;
   const joined = [...keepersWithCompleteCopy(facts, plan), ...(plan.group?.keepers ?? [])];

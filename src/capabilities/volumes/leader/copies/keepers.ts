@@ -55,7 +55,7 @@ export function planKeepers(facts: CopyFacts, plan: CopyPlan): Keeping {
   };
 }
 
-/** The volumes of a group rank the boards by the same facts, so they choose the same keepers. */
+/** Chooses the boards for the copies. All volumes of a group rank boards alike, so they get the same ones. */
 function chooseKeepers(facts: CopyFacts, plan: CopyPlan): readonly string[] {
   const own = { ...facts, plan };
   const members = [own, ...copiedSiblings(facts)];
@@ -87,7 +87,7 @@ function keeperCandidates(facts: CopyFacts): readonly string[] {
   );
 }
 
-/** A copy that was current a moment ago is not dropped after a single failure. */
+/** Whether the keeper causes a failure, and its copy is missing or stale. One failed pass is not enough. */
 function hasKeeperFailed(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const { copy, problem } = boardReport(facts, keeper);
   const isAtFault = problem !== undefined || findSendFailure(facts, plan, keeper)?.isKeepersFault === true;
@@ -106,7 +106,7 @@ function hasCurrentCopy(facts: CopyFacts, plan: CopyPlan, keeper: string): boole
   return isWell && copy?.epoch === plan.epoch && copy.isStale !== true && !plan.dropped.includes(keeper);
 }
 
-/** Whether the fleet can do without this board's copy. */
+/** Whether this board's copy can be removed safely. */
 function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: readonly string[]): boolean {
   const { settings } = facts;
   const { copy } = boardReport(facts, holder);
@@ -127,15 +127,15 @@ function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: r
   return chosen.length >= wanted && chosen.every(isEnough) && chosen.every(isProven);
 }
 
-/** A source notices a lost directory only at the next pass, so it must confirm its data before the last copy goes. */
+/** Whether the source has confirmed that it has the data, as it must before the last copy is dropped. */
 function hasConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
   const report = boards.get(source)?.report;
   return report !== undefined && (report.hasData === true || report.format === undefined);
 }
 
 /**
- * While the source is not serving, all copies become stale. That does not show whether they lack data, so the earlier
- * answer is kept.
+ * Whether the copy lacks changes of the volume. While the source is unavailable, every copy becomes stale without
+ * lacking data, so the earlier answer is kept.
  */
 function isCopyBehind(facts: CopyFacts, plan: CopyPlan, keeper: string): boolean {
   const was = plan.behind.includes(keeper);

@@ -6,7 +6,7 @@ import { type CopyPlan, copyPlanAnnotation } from "../../contract/copy-plan.ts";
 import { type CopyReport, copyReportsText } from "../../contract/copy-report.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";
 import { copyCondition } from "./condition.ts";
-import { gatherFacts } from "./gather-facts.ts";
+import { gatherCopyFacts } from "./gather-facts.ts";
 import { planCopies } from "./plan.ts";
 
 type Texts = Readonly<Record<string, string>>;
@@ -111,7 +111,7 @@ function decide({
   };
   const asides = asideOn === undefined ? [] : [objectsOf(`data-aside-${asideOn}-2`, undefined, {}, asideOn)];
   const storageClass = makeStorageClass("local-copied", { metadata: { name: "local-copied", annotations: oneCopy } });
-  const facts = gatherFacts(
+  const facts = gatherCopyFacts(
     { ...own, ...released, pods: [user] },
     {
       nodes: Object.entries(boards).map(nodeOf),

@@ -4,7 +4,7 @@
  * them.
  */
 import { formatTime } from "../../../../api/meta/time.ts";
-import { type CopyPlan, type FormerBoard, firstPlan, staleAfterMs } from "../../contract/copy-plan.ts";
+import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
 import { movingTo } from "../../contract/volume-names.ts";
 import { copyDamageOn, moveRefusalReason } from "./damage.ts";
@@ -27,7 +27,7 @@ import {
   siblingsWithCopyOn,
 } from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
-import { answerMsMax, findBoardWithNewestCopy, msUntilPromotion, promotionCandidates } from "./promotion.ts";
+import { answerMsMax, findBoardWithNewestCopy, findPromotionCandidates, msUntilPromotion } from "./promotion.ts";
 
 /** After this time the volume returns to its previous board, if that board is online. */
 const takeoverMsMax = 60_000;
@@ -49,7 +49,7 @@ export interface CopyStep {
 export interface CopyDecision extends CopyStep {
   /** Data that was put aside. It needs a volume and a claim before `plan` is written, which no longer lists it. */
   readonly asides: readonly FormerBoard[];
-  /** When time alone may change the decision. */
+  /** The delay after which the decision may change without any event. */
   readonly recheckMs: number | undefined;
 }
 
@@ -64,7 +64,7 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const { mayBeEmpty, copies, boards, promoteAfterMs } = settings;
   const asked = { copies, boards, promoteAfterMs };
   const intervalMs = groupIntervalMs(facts);
-  const before = { ...(facts.plan ?? firstPlan(facts.board)), intervalMs, mayBeEmpty, asked };
+  const before = { ...(facts.plan ?? createInitialPlan(facts.board)), intervalMs, mayBeEmpty, asked };
   const step = isDeleted ? planDeletion(before) : planSource(facts, before);
   const isDone = ({ board, epoch }: FormerBoard) => (boardReport(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
@@ -92,7 +92,7 @@ function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
   );
 }
 
-/** A command has moved the data to another board itself, and removes the old directory if that is reachable. */
+/** Updates the plan after a command has changed the board label. That command removes a reachable old directory. */
 function planSourceFromLabel(facts: CopyFacts, plan: CopyPlan): CopyPlan {
   const next = withSource(facts, plan, facts.board);
   const isLeftBehind = !isReady(facts, plan.source) || plan.takeover !== undefined;
@@ -112,7 +112,7 @@ function planFollowingSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | unde
   return plan.stage === "lastPass" && plan.moveTo === source ? moveStep(facts, plan, source, along) : undefined;
 }
 
-/** The takeovers of a group all complete or are all undone. Until then, the old board keeps its directories. */
+/** Completes or undoes a takeover, for all volumes of a group alike. Until then the old board keeps its data. */
 function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.takeover === undefined) return undefined;
   const { source } = plan;
@@ -143,7 +143,7 @@ function planTakeover(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   // The request for another claim of the group has already promoted this copy.
   if (facts.promoteTo === plan.source) return { plan, endsRequests: true };
-  const { boards, obstacle = "it is offline, or has no complete copy" } = promotionCandidates(facts, plan);
+  const { boards, obstacle = "it is offline, or has no complete copy" } = findPromotionCandidates(facts, plan);
   if (boards.length === 0) {
     if (facts.promoteTo === undefined) return undefined;
     const message = `the copy on ${facts.promoteTo} cannot be promoted: ${obstacle}`;
@@ -204,7 +204,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   );
 }
 
-/** The pods have stopped for the move. */
+/** Whether the claim is held for the move, its pods have stopped, and its source is available. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, copying, usedOn, plan } = member;
   return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
@@ -241,7 +241,7 @@ function withStage(plan: CopyPlan, stage: CopyPlan["stage"]): CopyPlan {
   return plan.stage === stage ? plan : { ...plan, stage, round: plan.round + 1 };
 }
 
-/** The board turns its copy into the volume. An older directory of the volume on that board is put aside first. */
+/** Plans that `board` turns its copy into the volume, after putting aside any older directory of that volume. */
 function planHandover(
   facts: CopyFacts,
   plan: CopyPlan,
@@ -260,11 +260,11 @@ function planHandover(
   };
 }
 
-/** After the fleet was restored from a snapshot, boards may report later epochs than the plan has. */
+/** Sets a new source, with an epoch above all reported ones: after a fleet restore, those may exceed the plan's. */
 function withSource(facts: CopyFacts, plan: CopyPlan, source: string): CopyPlan {
   const known = [...facts.boards.values()].flatMap(({ report }) => [report?.copy?.epoch ?? 0, report?.cleared ?? 0]);
   const ended = { takeover: undefined, stage: undefined, moveTo: undefined };
-  // An unfinished move has not transferred the data.
+  // If a takeover was unfinished, its data was not transferred, so old directories are kept aside.
   const former = plan.former.map((entry) => (plan.takeover ? { ...entry, fate: "aside" as const } : entry));
   return { ...plan, ...ended, source, former, epoch: Math.max(plan.epoch, ...known) + 1, round: plan.round + 1 };
 }

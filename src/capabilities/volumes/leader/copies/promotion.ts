@@ -24,20 +24,20 @@ export const answerMsMax = 15_000;
 /** The boards whose copies may be promoted now; or the obstacle to a promotion that the claim allows. */
 export type Candidates = { readonly boards: readonly string[]; readonly obstacle?: string };
 
-export function promotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
+export function findPromotionCandidates(facts: CopyFacts, plan: CopyPlan): Candidates {
   const own = { ...facts, plan };
   if (facts.copying !== undefined) return { boards: [], obstacle: `the claim is held (${facts.copying})` };
-  const requested = requestedBoard(own);
-  return requested === undefined ? automaticCandidates(own) : requestedCandidate(own, requested);
+  const requested = findRequestedBoard(own);
+  return requested === undefined ? findAutomaticCandidates(own) : checkRequestedCandidate(own, requested);
 }
 
-/** A request for one volume applies to all volumes of its group that have copies on that board. */
-function requestedBoard(own: Member): string | undefined {
+/** Finds the board that a user has asked to promote, for this volume or another of its group. */
+function findRequestedBoard(own: Member): string | undefined {
   const isAskedFor = (keeper: string) => siblingsWithCopyOn(own, keeper).some(({ promoteTo }) => promoteTo === keeper);
   return own.promoteTo ?? keepersWithCompleteCopy(own, own.plan).find(isAskedFor);
 }
 
-function requestedCandidate(own: Member, board: string): Candidates {
+function checkRequestedCandidate(own: Member, board: string): Candidates {
   if (!keepersWithCompleteCopy(own, own.plan).includes(board) || !isReady(own, board)) return { boards: [] };
   for (const member of [own, ...siblingsWithCopyOn(own, board)]) {
     const damage = member.promotesDamaged === board ? undefined : copyDamageOn(member, board);
@@ -50,7 +50,7 @@ function requestedCandidate(own: Member, board: string): Candidates {
   return { boards: [board] };
 }
 
-function automaticCandidates(own: Member): Candidates {
+function findAutomaticCandidates(own: Member): Candidates {
   const { plan, siblings } = own;
   if ((msUntilPromotion(own, plan) ?? 1) > 0) return { boards: [] };
   const members = [own, ...siblings.filter(hasPlan).filter((sibling) => sibling.board === plan.source)];
@@ -126,7 +126,7 @@ export function findBoardWithNewestCopy(
     return copy !== undefined && isComplete ? [{ board, ...copy }] : [];
   });
   if (answers.length < candidates.length && facts.roundMs < answerMsMax) return undefined;
-  // Unlike times, ages are right even if a board's clock is wrong.
+  // Compares ages if possible, because they are correct even if a board's clock is wrong.
   const hasAges = answers.every(({ ageMs }) => ageMs !== undefined);
   return sortByPenalties(answers, ({ epoch, isEmpty = false, ageMs = 0, time = 0 }) => [
     isEmpty && !plan.mayBeEmpty,

@@ -31,7 +31,7 @@ import {
 } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
-import { keepAside } from "../../contract/keep-aside.ts";
+import { createClaimForAsideData } from "../../contract/keep-aside.ts";
 import {
   asideOfAnnotation,
   moveToAnnotation,
@@ -47,7 +47,7 @@ import {
   unsupported,
 } from "./condition.ts";
 import { type CopyFacts, isReady, isSourceAvailable } from "./facts.ts";
-import { effectiveCopySettings, type FleetObjects, gatherFacts, mayWrite } from "./gather-facts.ts";
+import { effectiveCopySettings, type FleetObjects, gatherCopyFacts, mayWrite } from "./gather-facts.ts";
 import { type CopyDecision, planCopies } from "./plan.ts";
 
 const again: Outcome = { kind: "after", delayMs: 0 };
@@ -72,7 +72,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
   nodes.onChange(({ type, key, object }) =>
     away.note(key, type === "deleted" ? undefined : object, clock.monotonicMs()),
   );
-  /** By volume; see `CopyFacts.roundMs`. */
+  /** When this leader first saw each volume's current round, by volume name. */
   const rounds = new Map<string, { readonly round: string; readonly sinceMs: number }>();
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
@@ -99,14 +99,14 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       return writeCopiedCondition(claim, wantsCopies ? unsupported : undefined, undefined, signal);
 
     const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
-    const facts = gatherFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
+    const facts = gatherCopyFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
     const decision = planCopies(facts);
     if (decision === undefined) {
       const unreadable = unreadableReportCondition(facts);
       return unreadable === undefined ? done : reportUnreadableAnnotation(volume, claim, unreadable, signal);
     }
     for (const former of decision.asides) {
-      const message = `${former.board} has put its data aside, in ${await keepAside(client, volume, former, signal)}`;
+      const message = `${former.board} has put its data aside, in ${await createClaimForAsideData(client, volume, former, signal)}`;
       recorder.record(claim ?? volume, { type: "Warning", reason: "DataPutAside", message });
     }
     if (await writePlan(volume, facts, decision, signal)) {
@@ -159,7 +159,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return 0;
   }
 
-  /** Returns false if the volume needs no change. */
+  /** Writes the plan, board label and finalizer to the volume. Returns false if nothing had to change. */
   async function writePlan(
     { metadata }: PersistentVolume,
     facts: CopyFacts,
@@ -190,7 +190,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return true;
   }
 
-  /** Pods on offline boards get no grace period, because such a board cannot confirm that they have ended. */
+  /** Deletes pods that are not on the volume's board; without a grace period if their board is offline. */
   async function deletePodsOnOtherBoards(
     users: readonly Pod[],
     facts: CopyFacts,

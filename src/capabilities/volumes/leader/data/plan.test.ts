@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { makeClaim, makePod, makeStorageClass, makeVolume } from "../../../../client/testing/objects.ts";
 import { type VolumeReport, volumeReportOf } from "../../contract/volume-report.ts";
-import { missingDataMessage, planAnnotations, type VolumeFacts } from "./plan.ts";
+import { describeMissingData, planAnnotations, type VolumeFacts } from "./plan.ts";
 
 const claim = makeClaim("data");
 const created = { "bramble.io/created": "true" };
@@ -89,11 +89,11 @@ it.each<[string, Record<string, Partial<VolumeReport>>, RegExp]>([
     /trash of b2.*trash restore a --replace/,
   ],
 ])("the claim's condition names the next command for %s", (_, reports, message) => {
-  expect(missingDataMessage(factsWith({ reports: reportsOf(reports) }), claim)).toMatch(message);
+  expect(describeMissingData(factsWith({ reports: reportsOf(reports) }), claim)).toMatch(message);
 });
 
 it("no data is missing while a restore is under way, or on a report that cannot be read", () => {
   const restoring = makeClaim("data", { metadata: { annotations: { "bramble.io/copying": "restoring" } } });
-  expect(missingDataMessage(factsWith({ reports: reportsOf({ b1: missing }) }), restoring)).toBeUndefined();
-  expect(missingDataMessage(factsWith({ reports: new Map([["b1", undefined]]) }), claim)).toBeUndefined();
+  expect(describeMissingData(factsWith({ reports: reportsOf({ b1: missing }) }), restoring)).toBeUndefined();
+  expect(describeMissingData(factsWith({ reports: new Map([["b1", undefined]]) }), claim)).toBeUndefined();
 });

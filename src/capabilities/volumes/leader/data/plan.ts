@@ -29,7 +29,7 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   const { name, annotations = {} } = facts.volume.metadata;
   const order = annotations[beginWithAnnotation];
   const answer = facts.reports.get(facts.board)?.begun.find(({ volume, id }) => volume === name && id === order);
-  const trashTime = wantedTrashTime(facts);
+  const trashTime = chooseTrashTime(facts);
   return {
     ...(annotations[createdAnnotation] === undefined && mayHaveHadDirectory(facts) && { [createdAnnotation]: "true" }),
     ...(answer !== undefined && answer.problem === undefined && { [beginWithAnnotation]: null }),
@@ -37,7 +37,7 @@ export function planAnnotations(facts: VolumeFacts): Readonly<Record<string, str
   };
 }
 
-/** A board of an earlier release reports nothing, and a removed board may have had no time to report. */
+/** Whether the volume may have had a directory. Checks pods too, as old or removed boards may not report it. */
 function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boolean {
   const hasStarted = ({ spec, status }: Pod) =>
     spec.nodeName === board &&
@@ -49,8 +49,8 @@ function mayHaveHadDirectory({ volume, board, pods, reports }: VolumeFacts): boo
   return !reports.has(board) || reports.get(board)?.created.includes(volume.metadata.name) || isUsed;
 }
 
-/** The volume keeps its trash time while its class or its claim is missing. An ephemeral volume ends with its pod. */
-function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
+/** Chooses the volume's trash time: zero if ephemeral, and unchanged while its class or claim is missing. */
+function chooseTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): string | undefined {
   const present = volume.metadata.annotations?.[trashTimeAnnotation];
   if (claim === undefined) return present;
   if (controllerOf(claim)?.kind !== "Pod")
@@ -61,7 +61,7 @@ function wantedTrashTime({ volume, claim, storageClass, pods }: VolumeFacts): st
 }
 
 /** The message of the claim's condition: the cause, and the next command. Undefined while no data is missing. */
-export function missingDataMessage(facts: VolumeFacts, claim: PersistentVolumeClaim): string | undefined {
+export function describeMissingData(facts: VolumeFacts, claim: PersistentVolumeClaim): string | undefined {
   const { volume, board, reports } = facts;
   // A restore is under way.
   if (claim.metadata.annotations?.[copyingAnnotation] !== undefined) return undefined;

@@ -21,7 +21,7 @@ import { byClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { dataMissingCondition, volumeReportAnnotation } from "../../contract/volume-names.ts";
 import { volumeReportOf } from "../../contract/volume-report.ts";
-import { missingDataMessage, planAnnotations, type VolumeFacts } from "./plan.ts";
+import { describeMissingData, planAnnotations, type VolumeFacts } from "./plan.ts";
 
 const reason = "DataMissing";
 
@@ -60,7 +60,7 @@ export function volumeDataController(context: ControllerContext): Controller {
       await volumes.caughtUp(written.metadata.resourceVersion, signal);
     }
     return claim?.status.phase === "Bound"
-      ? writeDataMissingCondition(claim, missingDataMessage(facts, claim), signal)
+      ? writeDataMissingCondition(claim, describeMissingData(facts, claim), signal)
       : done;
   }
 

@@ -39,7 +39,7 @@ export function listCopiesWithAges(volume: PersistentVolume | undefined, view: C
 /** Clocks of boards differ by this much at most, unless one is wrong. */
 const clockSkewMsMax = 5_000;
 
-/** A time in the future is from a wrong clock. The copy's age is then unknown, and not zero. */
+/** Computes an age from a timestamp. Returns undefined for a future time, which comes from a wrong clock. */
 function ageByClock(time: number | undefined, nowMs: number): number | undefined {
   return time === undefined || time > nowMs + clockSkewMsMax ? undefined : Math.max(0, nowMs - time);
 }

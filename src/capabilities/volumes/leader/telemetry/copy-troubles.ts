@@ -9,10 +9,10 @@ import { asideOfAnnotation } from "../../contract/volume-names.ts";
 /** A first copy or a promotion counts as a problem only after this time. */
 const underWayMsMax = 3_600_000;
 
-/** By the reason of the claim's condition. */
+/** The wording of the problem's title, by the reason of the claim's condition. */
 const lacks: Readonly<Record<string, string>> = { Damaged: "has a damaged copy", SourceDamaged: "has damaged files" };
 
-/** `fromMs`: the time from which the state counts as a problem. `claims`: all claims of the fleet. */
+/** Finds a claim's problem with copies or data put aside. It counts as a problem from the time `fromMs` on. */
 export function findCopyProblem(
   claim: PersistentVolumeClaim,
   claims: readonly PersistentVolumeClaim[],

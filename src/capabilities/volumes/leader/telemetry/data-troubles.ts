@@ -20,7 +20,7 @@ export function findMissingDataProblem({ metadata, status }: PersistentVolumeCla
   return { severity: "critical", title, advice, namespace, kind: "PersistentVolumeClaim", name };
 }
 
-/** At most one problem per board. A stray copy is already reported as a fault of the board. */
+/** Reports a board's stray directories as one problem. Skips copies, which the board reports as a fault. */
 export function findStrayDataProblem(node: Node, volumes: readonly PersistentVolume[]): Trouble | undefined {
   const [first, ...others] = findStrayDirectories(volumeReportOf(node), volumes).filter(
     ({ isCopy }) => isCopy !== true,

@@ -8,7 +8,7 @@ const fullShare = 0.9;
 const relievedShare = 0.85;
 const freeBytesMin = 16 * 1024 * 1024;
 
-/** `lasts` is true if the previous check has found this problem, too. */
+/** Reports a claim that is full or nearly full. `lasts` is true if the previous check found this problem too. */
 export function findFullClaimProblem(claim: MeasuredClaim, lasts: boolean): Trouble | undefined {
   const { namespace, name, node, usedBytes, freeBytes, capacityBytes = Number.POSITIVE_INFINITY } = claim;
   const about = { namespace, kind: "PersistentVolumeClaim", name, ...(node !== undefined && { node }) };

@@ -114,7 +114,7 @@ export class BlockCopier implements VolumeCopier {
   }
 
   async open(directory: string, agreedTime?: number): Promise<CopyState | undefined> {
-    // An incoming pass may take hours, and has already settled the place.
+    // Skips the lock while a pass arrives: that may take hours, and has already handled any earlier journal.
     const reading = this.#receiving.has(directory)
       ? new Place(directory).read()
       : this.#withJournalSettled(directory, (place) => place.read(), agreedTime);
@@ -144,7 +144,7 @@ export class BlockCopier implements VolumeCopier {
     });
   }
 
-  /** Removes a power cut's leftovers. A small copy needs no scratch files, so it works from a read-only disk. */
+  /** Creates the scratch directory and removes leftovers. Ignores errors: a small copy works on a read-only disk. */
   async #prepareScratch(): Promise<string> {
     const directory = this.#scratchDirectory;
     await mkdir(directory, { recursive: true, mode: 0o700 }).catch(() => {});

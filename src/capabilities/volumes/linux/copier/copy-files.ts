@@ -9,11 +9,11 @@ import { type CopyFiles, momentsSchema, volumeRecordSchema } from "../../board/c
 import type { VolumeDirectories } from "../../board/volume-directories.ts";
 
 const suffix = ".json";
-/** Has no suffix, so that it is not mistaken for a volume's record. */
+/** The file of simultaneous copies. It has no `.json` suffix, so that it is not mistaken for a volume's record. */
 const momentsName = "moments";
 
 export interface CopyFilesOptions {
-  /** `<data directory>/copies`. */
+  /** The directory of the volumes' records: `<data directory>/copies`. */
   readonly recordsDirectory: string;
   readonly directories: VolumeDirectories;
 }

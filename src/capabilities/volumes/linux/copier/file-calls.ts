@@ -72,7 +72,7 @@ while (my $line = <STDIN>) {
 }
 `;
 
-/** The process starts with the first call. Errors have a `code`, as those of `node:fs` do. */
+/** Makes system calls through Perl, started on first use. Errors have a `code`, like those of `node:fs`. */
 export class FileCalls implements Disposable {
   #child: StartedProcess["child"] | undefined;
   #ended: Error | undefined;
@@ -80,21 +80,21 @@ export class FileCalls implements Disposable {
 
   /** Returns the file's extended attributes, encoded like `Attributes.extended`. */
   extendedAttributes(file: FileHandle): Promise<string> {
-    return this.#call("extended", file);
+    return this.#runSystemCall("extended", file);
   }
 
   /** Sets owner, mode, time and extended attributes, and removes all other extended attributes. */
   async setAttributes(file: FileHandle, { uid, gid, permissions, modifiedNs, extended }: Attributes): Promise<void> {
-    await this.#call("attributes", file, uid, gid, permissions, ...timespec(modifiedNs), extended);
+    await this.#runSystemCall("attributes", file, uid, gid, permissions, ...timespec(modifiedNs), extended);
   }
 
   async setTime(file: FileHandle, modifiedNs: string): Promise<void> {
-    await this.#call("time", file, ...timespec(modifiedNs));
+    await this.#runSystemCall("time", file, ...timespec(modifiedNs));
   }
 
   /** The first offset from `at` on that is not in a hole. */
   async nextData(file: FileHandle, at: number): Promise<number | undefined> {
-    const found = Number(await this.#call("data", file, at));
+    const found = Number(await this.#runSystemCall("data", file, at));
     return found < 0 ? undefined : found;
   }
 
@@ -103,34 +103,38 @@ export class FileCalls implements Disposable {
    * already. Flushing dirty pages makes the next write to a mapped page fault, and only a fault sets the times.
    */
   async settle(file: FileHandle): Promise<void> {
-    await this.#call("settle", file);
+    await this.#runSystemCall("settle", file);
   }
 
   /** Drops the file from the page cache, so that the next read comes from the disk. */
   async dropCache(file: FileHandle): Promise<void> {
-    await this.#call("uncache", file);
+    await this.#runSystemCall("uncache", file);
   }
 
   async punchHole(file: FileHandle, at: number, length: number): Promise<void> {
-    await this.#call("punch", file, at, length);
+    await this.#runSystemCall("punch", file, at, length);
   }
 
-  /** `mode` includes the file's type. */
+  /** Creates a FIFO, socket or device file with mknodat(2). `mode` includes the file type. */
   async makeNode(directory: FileHandle, name: number, mode: number, device: number): Promise<void> {
-    await this.#call("node", directory, name, mode, device);
+    await this.#runSystemCall("node", directory, name, mode, device);
   }
 
   async syncFileSystem(directory: FileHandle): Promise<void> {
-    await this.#call("sync", directory);
+    await this.#runSystemCall("sync", directory);
   }
 
   [Symbol.dispose](): void {
     this.#child?.stdin.end();
   }
 
-  async #call(name: string, { fd }: FileHandle, ...args: readonly (string | number | bigint)[]): Promise<string> {
+  async #runSystemCall(
+    name: string,
+    { fd }: FileHandle,
+    ...args: readonly (string | number | bigint)[]
+  ): Promise<string> {
     if (this.#ended !== undefined) throw this.#ended;
-    this.#child ??= this.#start();
+    this.#child ??= this.#startPerl();
     const answer = Promise.withResolvers<string>();
     this.#waiting.push(answer);
     const { stdin } = this.#child;
@@ -146,7 +150,7 @@ export class FileCalls implements Disposable {
     throw Object.assign(new Error(`${code}: ${getSystemErrorMessage(-Number(errno))}, ${name}`), { code });
   }
 
-  #start(): StartedProcess["child"] {
+  #startPerl(): StartedProcess["child"] {
     const options = { env: { PATH: searchPath() }, stderrMax: 500 };
     const { child, ended } = startProcess(["perl", "-e", program, readlinkSync("/proc/self")], options);
     void ended.then(({ status, killedBy, error, stderr }) => {

@@ -6,11 +6,11 @@ import type { FileCalls } from "./file-calls.ts";
 
 export interface Segment {
   readonly index: number;
-  /** Overwritten by the next segment. */
+  /** The segment's content. The buffer is reused for the next segment. */
   readonly bytes: Buffer;
 }
 
-/** Leaves out the segments that lie in holes. Ends at the size in `stats`, or earlier if the file has shrunk. */
+/** Reads a file in segments, skipping holes. Ends at the size in `stats`, or earlier if the file has shrunk. */
 export async function* readSegments(
   file: FileHandle,
   stats: BigIntStats,
@@ -40,7 +40,7 @@ export async function readAt(file: FileHandle, buffer: Buffer, at: number): Prom
   return buffer.subarray(0, filled);
 }
 
-/** Handles short writes: a nearly full disk takes some of the bytes without an error. */
+/** Writes all bytes at an offset, repeating short writes, which a nearly full disk causes without an error. */
 export async function writeAt(file: FileHandle, bytes: Uint8Array, at: number): Promise<void> {
   for (let written = 0; written < bytes.length; )
     written += (await file.write(bytes, written, bytes.length - written, at + written)).bytesWritten;

@@ -6,7 +6,7 @@ import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
 
 export interface Location {
   readonly parent: FileHandle;
-  /** For calls that do not follow the path's last component. Valid until the tree enters another directory. */
+  /** The entry's path, for calls that do not follow a final link. Valid until the tree enters another directory. */
   readonly at: Buffer;
 }
 
@@ -15,7 +15,7 @@ export class HeldTree implements AsyncDisposable {
   readonly #root: FileHandle;
   readonly #levels: { readonly name: string; readonly directory: FileHandle }[] = [];
 
-  /** The caller still owns `root`. */
+  /** Disposing of the tree does not close `root`. */
   constructor(root: FileHandle) {
     this.#root = root;
   }
@@ -41,7 +41,7 @@ export class HeldTree implements AsyncDisposable {
     return this.#locateInOpenDirectory(path);
   }
 
-  /** Returns undefined for a missing entry. Does not follow a link, or activate a device or FIFO. */
+  /** Opens an entry without following a link or activating a device or FIFO. Returns undefined if it is missing. */
   async open(path: string): Promise<FileHandle | undefined> {
     const location = await this.locate(path);
     return location && openEntry(location.at);
@@ -53,7 +53,7 @@ export class HeldTree implements AsyncDisposable {
 
   #locateInOpenDirectory(path: string): Location {
     const parent = this.#levels.at(-1)?.directory ?? this.#root;
-    return { parent, at: locationIn(parent, path) };
+    return { parent, at: pathInOpenDirectory(parent, path) };
   }
 
   async #closeFrom(level: number): Promise<void> {
@@ -61,8 +61,8 @@ export class HeldTree implements AsyncDisposable {
   }
 }
 
-/** The last name of `path` in its open directory. */
-export function locationIn(parent: FileHandle, path: string): Buffer {
+/** Builds a path to the last component of `path` through the descriptor of its open parent directory. */
+export function pathInOpenDirectory(parent: FileHandle, path: string): Buffer {
   return Buffer.from(`${placeOf(parent)}/${path.slice(path.lastIndexOf("/") + 1) || "."}`, "latin1");
 }
 

@@ -19,7 +19,7 @@ export interface MeshBoard {
   readonly address: string;
 }
 
-/** `localAddress` is this board's mesh address. */
+/** Opens a TLS link to another board and verifies its name. `localAddress` is this board's mesh address. */
 export async function dialBoard(
   { name, address }: MeshBoard,
   { localAddress, credentials }: { readonly localAddress: string; readonly credentials: TlsCredentials },
@@ -45,11 +45,11 @@ export async function dialBoard(
 
 export interface CopyListener extends Disposable {
   readonly port: number;
-  /** Applies to new connections only. */
+  /** Replaces the TLS certificate for new connections. */
   renew(credentials: TlsCredentials): void;
 }
 
-/** Rejects if it cannot listen. `accept` gets the name in the other board's certificate, and closes the link. */
+/** Listens for TLS links, or rejects. `accept` gets the other board's certified name, and must close the link. */
 export async function listenForCopies(
   address: string,
   credentials: TlsCredentials,

@@ -1,6 +1,6 @@
 /**
- * A small file takes a dozen calls, each of which waits for another thread. More at once would delay the board's other
- * I/O.
+ * The number of entries handled in parallel. A small file takes a dozen calls, each waiting for another thread; a
+ * higher number would delay the board's other I/O.
  */
 export const entriesAtOnce = 16;
 

@@ -17,7 +17,7 @@ export class Scratch implements AsyncDisposable {
 
   constructor(directory: string, memoryBytes: number) {
     this.#directory = directory;
-    // The kernel provides its pages when they are first written.
+    // The buffer uses no real memory until it is written to.
     this.#memory = Buffer.allocUnsafeSlow(memoryBytes);
   }
 

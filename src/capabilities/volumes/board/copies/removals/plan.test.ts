@@ -1,10 +1,15 @@
 import { expect, it } from "vitest";
-import { type CopyPlan, type FormerBoard, firstPlan } from "../../../contract/copy-plan.ts";
+import { type CopyPlan, createInitialPlan, type FormerBoard } from "../../../contract/copy-plan.ts";
 import { planRemovals, type RemovalFacts } from "./plan.ts";
 
 /** The board is `b`, and the volume is on `a` unless the plan says otherwise. */
 function facts(change: Partial<CopyPlan>, isDeleted = false): RemovalFacts {
-  return { board: "b", volume: { plan: { ...firstPlan("a"), ...change }, isDeleted }, isInStep: true, cleared: 0 };
+  return {
+    board: "b",
+    volume: { plan: { ...createInitialPlan("a"), ...change }, isDeleted },
+    isInStep: true,
+    cleared: 0,
+  };
 }
 
 const moved: FormerBoard = { board: "b", epoch: 2, fate: "remove" };

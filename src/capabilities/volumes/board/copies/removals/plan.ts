@@ -12,7 +12,7 @@ export interface RemovalFacts {
   readonly cleared: number;
 }
 
-/** `moved`, `deleted`: the directory goes to the trash with this reason. `aside`: it is renamed, and gets a claim. */
+/** The action for a directory. `moved` and `deleted` put it in the trash; `aside` renames it, for a new claim. */
 export type DirectoryFate = "keep" | "aside" | "moved" | "deleted";
 
 export interface Removals {
@@ -37,15 +37,19 @@ export function planRemovals({ board, volume, isInStep, cleared }: RemovalFacts)
   };
   return {
     copy: plan.dropped.includes(board) ? "drop" : "keep",
-    directory: entriesToClear(plan, board, cleared).map((entry) => ({ entry, fate: chooseFate(entry) })),
+    directory: listFormerEntriesToClear(plan, board, cleared).map((entry) => ({ entry, fate: chooseFate(entry) })),
   };
 }
 
 /**
- * A former board's data stays in place until the new source has the volume, because the takeover may be undone. The new
- * source itself clears its directory first.
+ * Lists the entries of `former` that this board must clear now. During a takeover, only the new source clears its
+ * directory: the other boards keep their data, because the takeover may be undone.
  */
-function entriesToClear({ former, source, takeover }: CopyPlan, board: string, cleared: number): FormerBoard[] {
+function listFormerEntriesToClear(
+  { former, source, takeover }: CopyPlan,
+  board: string,
+  cleared: number,
+): FormerBoard[] {
   if (takeover !== undefined && source !== board) return [];
   return former.filter((entry) => entry.board === board && entry.epoch > cleared);
 }

@@ -2,9 +2,9 @@
 import { crc32 } from "node:zlib";
 import { type Clock, delay } from "../../../../../lib/clock.ts";
 import type { CopyHealth, EntryRange } from "../../../board/transfer/ports.ts";
-import { judgeEntry } from "../../../board/transfer/seal.ts";
+import { findDamagedSide } from "../../../board/transfer/seal.ts";
 import type { Place } from "../target/place.ts";
-import { inspectCopy, quickCheck } from "./inspect-copy.ts";
+import { compareStatusChecksums, inspectCopy } from "./inspect-copy.ts";
 import { type Reader, readCopyEntries } from "./read-entries.ts";
 import { verifyContent } from "./read-through.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
@@ -17,9 +17,9 @@ export interface Checker extends Reader {
   scratchDirectory(): Promise<string>;
 }
 
-/** The cheap check. It also reports the damage that an earlier read has marked. */
+/** Checks the metadata of a copy's files, which is cheap. Also reports damage that earlier reads have marked. */
 export async function checkCopyHealth(listing: SealedListing, checker: Checker): Promise<CopyHealth> {
-  const { isAsSealed, lacksSums } = await quickCheck(listing, checker.signal);
+  const { isAsSealed, lacksSums } = await compareStatusChecksums(listing, checker.signal);
   if (isAsSealed) return { damage: undefined, lacksSums };
   const scratchDirectory = await checker.scratchDirectory();
   return { damage: await inspectCopy(listing, { scratchDirectory }, checker), lacksSums };
@@ -44,7 +44,7 @@ export async function verifyContentWithin(
   }
 }
 
-/** An entry's path decides when in the week it is read. Reading a symbolic link would write its access time. */
+/** Lists the entries whose path hash is in the range. Skips symbolic links: reading one writes its access time. */
 export async function listEntriesInRange(listing: SealedListing, { from, length }: EntryRange): Promise<SealedEntry[]> {
   const isDue = ({ entry, seal }: SealedEntry) =>
     seal.sum !== undefined && entry.kind !== "l" && (crc32(entry.path) / 2 ** 32 - from + 1) % 1 < length;
@@ -57,7 +57,7 @@ export async function listEntriesInRange(listing: SealedListing, { from, length 
   return due;
 }
 
-/** Passes continue meanwhile, so this only returns suspect paths. The caller reads them again between passes. */
+/** Reads entries at a limited rate while passes continue. The caller must recheck the returned paths afterwards. */
 export async function findSuspectPathsSlowly(
   place: Place,
   due: readonly SealedEntry[],
@@ -76,6 +76,6 @@ export async function findSuspectPathsSlowly(
   const entries = due.map(({ entry }) => entry);
   const readings = await readCopyEntries(place, entries, { ...reader, pace }, "disk");
   const looksDamaged = ({ entry, seal }: SealedEntry, index: number) =>
-    typeof judgeEntry(entry, seal, readings[index], undefined).seal.mark === "string";
+    typeof findDamagedSide(entry, seal, readings[index], undefined).seal.mark === "string";
   return new Set(due.filter(looksDamaged).map(({ entry }) => entry.path));
 }

@@ -7,7 +7,7 @@ export class Findings {
   readonly #examples: string[] = [];
   #count = 0;
 
-  /** `what` follows the path, such as "is missing". */
+  /** Adds a finding. `what` is the text after the path, such as "is missing". */
   add(path: string, what: string): void {
     this.addText(`${quotePath(path)} ${what}`);
   }

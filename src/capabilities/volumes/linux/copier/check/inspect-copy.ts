@@ -1,7 +1,7 @@
 /** The cheap check: compares the names and the status of a copy's real files with its listing and its seals. */
 import { type Entry, formatEntry, sortsBefore } from "../../../board/transfer/listing.ts";
 import {
-  judgeEntry,
+  findDamagedSide,
   matchesListing,
   parseStatusLine,
   type Status,
@@ -20,8 +20,8 @@ export interface QuickCheck {
   readonly lacksSums: boolean;
 }
 
-/** Adds up the marks on both sides, so it needs no sorting and writes nothing, however large the copy is. */
-export async function quickCheck(listing: SealedListing, signal: AbortSignal): Promise<QuickCheck> {
+/** Compares the sum of the files' metadata checksums with the recorded sum. Needs no sorting and writes nothing. */
+export async function compareStatusChecksums(listing: SealedListing, signal: AbortSignal): Promise<QuickCheck> {
   let balance = 0;
   let isAsSealed = true;
   let lacksSums = false;
@@ -85,7 +85,7 @@ export async function inspectCopy(
         // A wrong directory time is corrected, but does not count as damage.
         const hasOtherTime = status?.kind === "d" && !matchesListing(entry, status);
         const isWanted = fault !== undefined || hasOtherTime || (distrustsUnsummed && seal.sum === undefined);
-        const doubt = seal.mark === "unreadable" ? "unknown" : repairDoubtFor(status);
+        const doubt = seal.mark === "unreadable" ? "unknown" : chooseRepairMode(status);
         await repair?.add(formatEntry(entry, isWanted ? doubt : entry.doubt), isWanted);
       }
       await repair?.endPage(digest);
@@ -101,12 +101,12 @@ export async function inspectCopy(
   /** The source removes the extra entry, or sends its own entry of that name. */
   async function recordExtraEntry(status: Status, mayBeListed: boolean): Promise<void> {
     if (!mayBeListed) damage.add(status.path, "does not belong there");
-    await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${repairDoubtFor(status)}`, true);
+    await repair?.add(`${status.path}//${status.kind} 0 1 0 0 0 ?${chooseRepairMode(status)}`, true);
   }
 }
 
-/** See `EntrySender`: the source sends the blocks of an `outdated` file that differ, and any other entry whole. */
-function repairDoubtFor(status: Status | undefined): NonNullable<Entry["doubt"]> {
+/** Chooses how the source repairs an entry: only the changed blocks (`outdated`), or in full (`unknown`). */
+function chooseRepairMode(status: Status | undefined): NonNullable<Entry["doubt"]> {
   return status?.kind === "f" && status.links === 1 ? "outdated" : "unknown";
 }
 
@@ -124,7 +124,7 @@ async function inspectEntry(
     return { seal: { ...seal, mark: status.mark } };
   const mayBeSound = typeof seal.mark === "number" && seal.sum !== undefined;
   const [reading] = mayBeSound ? await readCopyEntries(place, [entry], reader, "disk") : [];
-  const judged = judgeEntry(entry, seal, reading, undefined).seal;
+  const judged = findDamagedSide(entry, seal, reading, undefined).seal;
   if (reading !== undefined && typeof judged.mark === "number") return { seal: judged };
   return { seal: judged, fault: judged.mark === "unreadable" ? "cannot be read" : "differs" };
 }

@@ -12,7 +12,7 @@ import { portableSeconds, type Reading, statusChecksum, unreadable } from "../..
 import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
-import { HeldTree, locationIn, openEntry, openToRead } from "../held-tree.ts";
+import { HeldTree, openEntry, openToRead, pathInOpenDirectory } from "../held-tree.ts";
 import { entriesAtOnce, Overlap } from "../overlap.ts";
 import { matchesListedStamp } from "../source/open-entry.ts";
 import type { Place } from "../target/place.ts";
@@ -44,7 +44,7 @@ export async function readCopyEntries(
     const stats = await held.stat({ bigint: true });
     const sum = depth === "status" ? "" : await checksumEntry(held, at, stats, reader, depth);
     return {
-      mark: statusChecksum(statusLine(entry.path, stats)),
+      mark: statusChecksum(formatStatusLine(entry.path, stats)),
       sum,
       isLinkedRight: await hasExpectedHardLinks(place, entry, stats),
     };
@@ -78,7 +78,7 @@ async function readEachEntry<T>(
   const readOne = async (entry: Entry, locating: Promise<FileHandle | undefined>) => {
     try {
       const parent = await locating;
-      const at = parent && locationIn(parent, entry.path);
+      const at = parent && pathInOpenDirectory(parent, entry.path);
       await using held = at && (await openEntry(at));
       results.set(entry, at && held && (await read(entry, held, at)));
     } catch (thrown) {
@@ -104,13 +104,13 @@ async function readEachEntry<T>(
   return entries.map((entry) => results.get(entry));
 }
 
-/** EBADMSG and EUCLEAN, for which Node has no names, are how file systems report a wrong checksum or structure. */
+/** Whether the error means disk damage: EIO, or EBADMSG and EUCLEAN, for which Node has no names. */
 function isBadBlock(thrown: unknown): boolean {
   const errno = thrown instanceof Error && "errno" in thrown ? thrown.errno : undefined;
   return hasErrorCode(thrown, "EIO") || errno === -74 || errno === -117;
 }
 
-/** A directory's time is left out: it changes with every entry that is lost or repaired. */
+/** Hashes an entry's content and attributes. Omits a directory's time, which every repair inside it changes. */
 async function checksumEntry(
   held: FileHandle,
   at: Buffer,
@@ -120,7 +120,7 @@ async function checksumEntry(
 ): Promise<string> {
   const { mode, uid, gid, rdev, size, mtimeNs } = stats;
   const sum = createHash("sha256");
-  sum.update(`${mode} ${uid} ${gid} ${rdev} ${portableAttributes(await reader.calls.extendedAttributes(held))}\n`);
+  sum.update(`${mode} ${uid} ${gid} ${rdev} ${withoutSecurityLabels(await reader.calls.extendedAttributes(held))}\n`);
   if (!stats.isDirectory()) sum.update(`${portableSeconds(floorToSeconds(mtimeNs))}\n`);
   if (stats.isSymbolicLink()) sum.update(await readlink(at, "buffer"));
   if (stats.isFile()) {
@@ -129,7 +129,7 @@ async function checksumEntry(
     if (depth === "disk") await reader.calls.dropCache(file);
     for await (const { index, bytes } of readSegments(file, stats, reader.calls)) {
       reader.signal.throwIfAborted();
-      // The same checksum as file systems use: on a processor without SHA instructions it is many times faster.
+      // Uses CRC32, as file systems do: without SHA instructions, it is many times faster than SHA-256.
       if (!isHole(bytes)) sum.update(`${index} ${crc32(bytes)}\n`);
       await reader.pace(bytes.length);
     }
@@ -146,7 +146,7 @@ function isHole(segment: Buffer): boolean {
 }
 
 /** Drops the labels of security modules from the extended attributes: each board sets those itself. */
-function portableAttributes(extended: string): string {
+function withoutSecurityLabels(extended: string): string {
   const bytes = Buffer.from(extended, "hex");
   let kept = "";
   for (let at = 0; at < bytes.length; ) {
@@ -166,7 +166,7 @@ async function hasExpectedHardLinks(place: Place, entry: Entry, stats: BigIntSta
 }
 
 /** Formats the entry's status in the same way as `walkCopy`. */
-function statusLine(path: string, stats: BigIntStats): string {
+function formatStatusLine(path: string, stats: BigIntStats): string {
   const { mode, uid, gid, nlink, size, mtimeNs, ctimeNs } = stats;
   if (stats.isDirectory()) return `${path}//${mode} ${uid} ${gid}`;
   const changed = `${floorToSeconds(ctimeNs)} ${ctimeNs - BigInt(floorToSeconds(ctimeNs)) * second}`;

@@ -3,7 +3,7 @@
 import type { Channel } from "../../../board/transfer/channel.ts";
 import { badPeerError } from "../../../board/transfer/copy-error.ts";
 import { digestOf } from "../../../board/transfer/listing.ts";
-import { judgeEntry, type Reading, unreadable } from "../../../board/transfer/seal.ts";
+import { findDamagedSide, type Reading, unreadable } from "../../../board/transfer/seal.ts";
 import type { Findings } from "./findings.ts";
 import { type Reader, readCopyEntries } from "./read-entries.ts";
 import type { SealedEntry, SealedListing } from "./sealed-listing.ts";
@@ -32,7 +32,7 @@ export async function verifyContent(listing: SealedListing, plan: ReadingPlan, r
     ]);
     const judged = new Map<SealedEntry, SealedEntry>();
     for (const [index, sealed] of wanted.entries()) {
-      const { seal, isSourceDamaged } = judgeEntry(sealed.entry, sealed.seal, own[index], atSource?.[index]);
+      const { seal, isSourceDamaged } = findDamagedSide(sealed.entry, sealed.seal, own[index], atSource?.[index]);
       judged.set(sealed, { entry: sealed.entry, seal });
       const what = atSource?.[index] === unreadable ? "cannot be read" : "differs";
       if (isSourceDamaged) source?.damage.add(sealed.entry.path, what);

@@ -6,7 +6,7 @@ import { digestOf, encodePage } from "../../../board/transfer/listing.ts";
 import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 ** 20;
-/** Splits a page that extra entries have made too long. */
+/** The size at which a page is split, if extra entries have made it too long. */
 const pageBytesMax = 512 * 1024;
 
 export class RepairListing implements AsyncDisposable {
@@ -34,7 +34,7 @@ export class RepairListing implements AsyncDisposable {
     if (this.#hasChanges && this.#bytes > pageBytesMax) await this.#flushPage();
   }
 
-  /** `digest` names the copy's page that the lines replace. */
+  /** Ends the current page. `digest` names the page of the copy that its lines replace. */
   async endPage(digest: string | undefined): Promise<void> {
     if (this.#hasChanges) await this.#flushPage();
     if (digest !== undefined && this.#hasChanges) this.replaced.add(digest);

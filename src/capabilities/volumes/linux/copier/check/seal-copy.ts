@@ -37,7 +37,7 @@ export interface Sealing {
   readonly depth: Depth;
 }
 
-/** Call this after the journal is applied, while the previous pages still exist. */
+/** Records the checksums of newly written entries. Call it after applying the journal, while old pages exist. */
 export async function sealCopy(now: SealedListing, sealing: Sealing, reader: Reader): Promise<void> {
   const { before, written, repairedPages, depth } = sealing;
   const names = new Set(await readdir(now.place.listing));

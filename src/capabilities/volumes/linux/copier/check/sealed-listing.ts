@@ -44,7 +44,7 @@ export class SealedListing {
     return text && parseSeals(text.toString());
   }
 
-  /** Writes nothing if the seals are unchanged. A damage mark must survive a power cut; other seals need not. */
+  /** Stores a page's seals if they have changed. Syncs to disk only if one of them marks damage. */
   async write(digest: string, page: readonly SealedEntry[]): Promise<void> {
     const seals = page.map(({ seal }) => seal);
     const text = formatSeals(seals);

@@ -33,7 +33,7 @@ sub visit {
 visit($cwd, $ARGV[0], "", 0);
 `;
 
-/** Yields batches in directory order. Writes nothing. */
+/** Lists a copy's files as batches of status lines, in directory order. Writes nothing. */
 export async function* walkCopy(
   files: string,
   signal: AbortSignal,

@@ -2,7 +2,7 @@
 import type { BigIntStats } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { withDiskRemedy } from "../../../../../lib/disk-faults.ts";
-import { changedRuns, hashBlocks, segmentBytes } from "../../../board/transfer/block-hashes.ts";
+import { findChangedRanges, hashBlocks, segmentBytes } from "../../../board/transfer/block-hashes.ts";
 import { CopyError } from "../../../board/transfer/copy-error.ts";
 import { digestOf, type Entry } from "../../../board/transfer/listing.ts";
 import type { Content, Message, MessageOf } from "../../../board/transfer/messages.ts";
@@ -52,10 +52,10 @@ export class EntrySender {
   }
 
   remove(path: string): Promise<void> {
-    return this.#put({ type: "remove", path });
+    return this.#queueMessage({ type: "remove", path });
   }
 
-  /** Returns the entries' doubts. */
+  /** Sends the entries, and returns for each its doubt: a mark that makes the next pass compare it again. */
   async send(suspects: readonly Suspect[]): Promise<ReadonlyMap<Entry, string | undefined>> {
     const doubts = new Map<Entry, string | undefined>();
     for (const siblings of Map.groupBy(suspects, ({ entry }) => parentOf(entry.path)).values()) {
@@ -74,7 +74,7 @@ export class EntrySender {
     const parent = (await this.#tree.locate(path).catch(rethrowWithPath(path)))?.parent;
     const turns = siblings.map((suspect) => {
       const stack = new AsyncDisposableStack();
-      return { suspect, stack, opening: this.#open(suspect, parent, stack) };
+      return { suspect, stack, opening: this.#openEntry(suspect, parent, stack) };
     });
     await Promise.allSettled(turns.map(({ opening }) => opening));
     try {
@@ -87,7 +87,7 @@ export class EntrySender {
     }
   }
 
-  async #open(suspect: Suspect, parent: FileHandle | undefined, stack: AsyncDisposableStack) {
+  async #openEntry(suspect: Suspect, parent: FileHandle | undefined, stack: AsyncDisposableStack) {
     if (parent === undefined) return undefined;
     const { clock, calls, hasReliableTimes } = this.#source;
     const { entry } = suspect;
@@ -132,7 +132,7 @@ export class EntrySender {
     const put: Put = async (message, payload) => {
       if (!hasBegun) await this.#putFirstMessage(opened, { type: "file", ...content, isWhole: base === undefined });
       hasBegun = true;
-      await this.#put(message, payload);
+      await this.#queueMessage(message, payload);
     };
     await this.#sendBlocks(opened, content, base, put);
     const doubt = digestOf(JSON.stringify([attributes, size]));
@@ -161,7 +161,7 @@ export class EntrySender {
   async #sendBlocks({ stats, segments }: Opened, content: Content, base: Extent | undefined, put: Put): Promise<void> {
     const { hashes: sent } = this.#source;
     const putRuns = async (index: number, before: Buffer, now: Buffer, bytes: Buffer) => {
-      for (const { at, length, isHole } of changedRuns(before, now)) {
+      for (const { at, length, isHole } of findChangedRanges(before, now)) {
         const offset = index * segmentBytes + at;
         if (isHole) await put({ type: "hole", at: offset, length });
         else await put({ type: "blocks", at: offset }, bytes.subarray(at, at + length));
@@ -193,12 +193,12 @@ export class EntrySender {
     if (path !== this.#lastParent) {
       this.#lastParent = path;
       const { mtimeNs } = await parent.stat({ bigint: true });
-      await this.#put({ type: "directoryTime", path, modifiedNs: String(mtimeNs) });
+      await this.#queueMessage({ type: "directoryTime", path, modifiedNs: String(mtimeNs) });
     }
-    await this.#put(message, payload);
+    await this.#queueMessage(message, payload);
   }
 
-  #put(message: Message, payload?: Buffer): Promise<void> {
+  #queueMessage(message: Message, payload?: Buffer): Promise<void> {
     this.hasChanged = true;
     return this.#options.writer.put(message, payload);
   }

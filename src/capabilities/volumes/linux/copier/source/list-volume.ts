@@ -11,7 +11,7 @@ import { lineFormat, PageCutter } from "../../../board/transfer/listing.ts";
 export interface Survey {
   /** The digest of the lines in directory order. That order is stable while the directories do not change. */
   readonly digest: string;
-  /** Why lines may be missing. Entries that vanish meanwhile can cause one. */
+  /** The error of `find`, if lines may be missing. Entries that vanish during the listing can cause one. */
   readonly problem: string | undefined;
 }
 

@@ -18,7 +18,7 @@ export class ListingPages implements AsyncDisposable {
     this.#scratch = new Scratch(scratchDirectory, memoryBytes);
   }
 
-  /** Returns the page's digest. */
+  /** Stores the page in scratch space, and returns its digest. */
   async keep(page: Buffer): Promise<string> {
     const digest = digestOf(page);
     if (!this.#kept.has(digest)) this.#kept.set(digest, await this.#scratch.append(page));

@@ -7,14 +7,14 @@ import type { Entry } from "../../../board/transfer/listing.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readAt, readSegments, type Segment } from "../file-segments.ts";
-import { locationIn, openEntry, openToRead } from "../held-tree.ts";
+import { openEntry, openToRead, pathInOpenDirectory } from "../held-tree.ts";
 
 const smallBytesMax = 64 * 1024;
 
 export interface OpenEntry {
   readonly stats: BigIntStats;
   readonly attributes: Attributes;
-  /** Empty unless the entry is a symbolic link. */
+  /** The target of a symbolic link; empty for other entries. */
   readonly target: Buffer;
   /** Returns the file's content; no segments unless the entry is a regular file. */
   segments(): AsyncIterable<Segment> | readonly Segment[];
@@ -26,17 +26,17 @@ export interface OpenOptions {
   readonly calls: FileCalls;
   /** Owns the opened descriptors. */
   readonly stack: AsyncDisposableStack;
-  /** See `FileCalls.settle`. */
+  /** Whether to flush the file first, so that every later write changes its times (see `FileCalls.settle`). */
   readonly settles: boolean;
 }
 
-/** Returns undefined if the path is gone, or now names another file. */
+/** Opens an entry of the listing. Returns undefined if the path is gone, or now names another file. */
 export async function openListedEntry(
   parent: FileHandle,
   entry: Entry,
   { calls, stack, settles }: OpenOptions,
 ): Promise<OpenEntry | undefined> {
-  const at = locationIn(parent, entry.path);
+  const at = pathInOpenDirectory(parent, entry.path);
   const held = stack.use(await openEntry(at));
   const stats = await held?.stat({ bigint: true });
   if (held === undefined || stats === undefined || !isSameEntry(stats, entry)) return undefined;

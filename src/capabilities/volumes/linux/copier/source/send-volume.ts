@@ -21,7 +21,7 @@ import type { Source } from "./source.ts";
 
 const usualHoldMsMax = 20_000;
 const holdsMax = 3;
-/** Limits the files that first change just before a hold. Above this, another pass and another hold are cheaper. */
+/** The most bytes of whole files sent during a pause. Above this, another pass and another pause are cheaper. */
 const wholeBytesMax = 512 * 1024;
 const heldMemoryBytes = 8 * 2 ** 20;
 /** After a pass this short, little can have changed. */
@@ -107,7 +107,7 @@ export async function sendVolume(
   return await end(last, true, heldMs);
 }
 
-/** Runs passes until one has seen the volume as it was at one moment. */
+/** Runs passes until one gives a consistent state of the volume, pausing the pods if necessary. */
 async function finishPasses(
   source: Source,
   first: PassResult,
@@ -147,7 +147,7 @@ async function runCatchUpPasses(source: Source, first: PassResult): Promise<Pass
   return pass;
 }
 
-/** The changes are buffered on this board until the writers run again. */
+/** Runs a pass with the pods paused. Its changes are buffered on this board, and sent after the pods resume. */
 async function runPausedPass(
   source: Source,
   before: PassResult,
@@ -168,7 +168,7 @@ async function runPausedPass(
     const pass = await untilAborted(passing, signal).finally(cancel);
     return { pass, heldMs: Math.ceil(pass.tookMs) };
   }).finally(() => {
-    // `holdStill` may give up first.
+    // Aborts the pass and waits for it, because `holdStill` may reject while the pass still runs.
     limit.abort();
     return passing?.catch(() => {});
   });

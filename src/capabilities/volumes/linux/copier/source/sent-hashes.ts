@@ -9,7 +9,7 @@ import { type Extent, Scratch } from "../scratch.ts";
 
 /** This much memory holds the hashes of a gigabyte of changed files. */
 const memoryBytes = 4 * 2 ** 20;
-/** Hashes of further files are not recorded. Small files have the lower limit, because sending one again is cheap. */
+/** The most files whose hashes are kept. The limit is lower for small files, which are cheap to send again. */
 const filesMax = { small: 10_000, large: 30_000 };
 const smallBytesMax = 64 * 1024;
 const forgottenBits = 2 ** 22;
@@ -64,7 +64,7 @@ export class SentHashes implements AsyncDisposable {
       if (answer.type === "done") return { at, length: this.#scratch.length - at };
       if (answer.segment <= last || answer.payload.length > segmentHashesBytesMax) throw badPeerError("invalid hashes");
       last = answer.segment;
-      await this.#append(answer.segment, answer.payload);
+      await this.#appendSegmentHashes(answer.segment, answer.payload);
     }
   }
 
@@ -88,7 +88,7 @@ export class SentHashes implements AsyncDisposable {
     const extent = { at: this.#scratch.length, length: 0 };
     this.#files.set(key, extent);
     return async (...segment) => {
-      const { length } = await this.#append(...segment);
+      const { length } = await this.#appendSegmentHashes(...segment);
       extent.length += length;
     };
   }
@@ -97,7 +97,7 @@ export class SentHashes implements AsyncDisposable {
     return this.#scratch[Symbol.asyncDispose]();
   }
 
-  #append(index: number, hashes: Buffer, tag: Buffer = Buffer.alloc(tagBytes)): Promise<Extent> {
+  #appendSegmentHashes(index: number, hashes: Buffer, tag: Buffer = Buffer.alloc(tagBytes)): Promise<Extent> {
     const bytes = Buffer.concat([Buffer.alloc(8), tag, hashes]);
     bytes.writeUInt32BE(index, 0);
     bytes.writeUInt32BE(hashes.length, 4);
@@ -110,7 +110,7 @@ function bitmapPosition(key: string): { readonly byte: number; readonly mask: nu
   return { byte: bit >> 3, mask: 1 << (bit & 7) };
 }
 
-/** A digest, because a path would keep its whole page in memory. */
+/** Returns a file's map key. It is a digest, because a path string would keep its whole page in memory. */
 function contentKey({ path, inode }: Content): string {
   return digestOf(inode === undefined ? path : `/${inode}`);
 }

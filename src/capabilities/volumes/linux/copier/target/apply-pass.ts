@@ -66,7 +66,7 @@ async function* readPass(path: string): Changes {
   throw new CopyError("TargetFailed", `the journal ${path} is damaged. ${remedy}`, { cause });
 }
 
-/** The steps within one directory run concurrently: a pass has at most one step for each path. */
+/** Applies changes to entries, in parallel within one directory: a pass has at most one change for each path. */
 class Entries implements AsyncDisposable {
   readonly #tree: HeldTree;
   readonly #place: Directories;
@@ -91,7 +91,7 @@ class Entries implements AsyncDisposable {
     if (!(await lstat(at).catch(ignoreMissingPath))?.isDirectory()) await this.#replaceByDirectory(at);
   }
 
-  /** If the staged entry is missing, it was moved before the power cut. */
+  /** Moves a staged entry from the journal into the copy. A missing one was already moved before a power cut. */
   async moveIn({ name, path }: MessageOf<"staged">): Promise<void> {
     const staged = join(this.#place.journal, String(name));
     const at = await this.#ensureParentAndLocate(path);
@@ -104,7 +104,7 @@ class Entries implements AsyncDisposable {
     );
   }
 
-  /** Takes the file's further messages from `changes`. */
+  /** Updates a file in place, reading its blocks and holes from `changes`. */
   async patch({ path, inode, isWhole }: MessageOf<"file">, changes: Changes): Promise<void> {
     const at = await this.#ensureParentAndLocate(path);
     const shared = inode === undefined ? undefined : join(this.#place.inodes, inode);
@@ -143,7 +143,7 @@ class Entries implements AsyncDisposable {
     await mkdir(at, 0o700);
   }
 
-  /** A directory is moved into the journal, and deleted with the journal. */
+  /** Unlinks a file. A directory is moved into the journal instead, and deleted with it. */
   async #removeEntry(at: Buffer): Promise<void> {
     await unlink(at).catch((thrown: unknown) =>
       hasErrorCode(thrown, "EISDIR")

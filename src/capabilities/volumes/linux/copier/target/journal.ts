@@ -39,7 +39,7 @@ export class Journal implements AsyncDisposable {
   readonly #channel: Channel;
   readonly #calls: FileCalls;
   readonly #pages: Set<string>;
-  readonly #writer = new MessageWriter((frame) => this.#append(frame));
+  readonly #writer = new MessageWriter((frame) => this.#appendFrame(frame));
   readonly #staging = new Overlap();
   #passFile: FileHandle | undefined;
   #passes = 0;
@@ -68,13 +68,13 @@ export class Journal implements AsyncDisposable {
     return new Journal(place, channel, calls, pages ?? []);
   }
 
-  /** Reads the further messages of a file from the channel. */
+  /** Adds a change to the journal. For a file, also reads its content from the channel. */
   async add(change: Change): Promise<void> {
     await this.#checkSpacePeriodically(blockBytes);
     if (change.type === "symlink" || change.type === "special")
       return withPathInError(change.path, this.#stageLinkOrSpecialFile(change));
     if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
-    await this.#put(change);
+    await this.#recordChange(change);
     if (change.type === "file") await withPathInError(change.path, this.#addPatch());
     else if (change.type === "directory")
       await withPathInError(change.path, this.#testAttributes("trial-directory", change.attributes));
@@ -151,7 +151,7 @@ export class Journal implements AsyncDisposable {
     let hole: Received<"hole"> | undefined;
     for (;;) {
       const change = await this.#nextFileMessage();
-      await this.#put(change);
+      await this.#recordChange(change);
       if (change.type === "fileEnd") {
         await using trial = await open(join(this.#place.journal, "trial-file"), "r+");
         await trial.truncate(Math.max(end, change.size));
@@ -170,18 +170,18 @@ export class Journal implements AsyncDisposable {
     return change;
   }
 
-  /** Fails if this file system does not take the extended attributes. */
+  /** Sets the extended attributes on a trial entry, to fail early if this file system does not support them. */
   async #testAttributes(name: string, attributes: Attributes): Promise<void> {
     if (attributes.extended === "") return;
     await using trial = await openName(join(this.#place.journal, name));
     await this.#calls.setAttributes(trial, { ...attributes, permissions: 0o700 });
   }
 
-  #put({ payload, ...change }: Received): Promise<void> {
+  #recordChange({ payload, ...change }: Received): Promise<void> {
     return this.#writer.put(change, payload);
   }
 
-  async #append(frame: Buffer): Promise<void> {
+  async #appendFrame(frame: Buffer): Promise<void> {
     this.#passFile ??= await open(this.#place.passFile(this.#passes), "ax", 0o600);
     await this.#passFile.appendFile(frame);
   }

@@ -22,17 +22,17 @@ export type MakeSpace = (path: string, bytes: number) => Promise<unknown>;
 
 export class Place {
   readonly directory: string;
-  /** The copy itself. */
+  /** The directory with the copied files. */
   readonly files: string;
   /** An extra link to each file with hard links, named after its inode at the source. */
   readonly inodes: string;
   /** The pages of the listing, by their digests, and their seals. */
   readonly listing: string;
-  /** Exists from the first change of a copy until all are applied or dropped. */
+  /** The journal's directory. It exists from the first change of a pass until all are applied or dropped. */
   readonly journal: string;
   readonly makeSpace: MakeSpace | undefined;
   readonly #record: string;
-  /** Once this exists, the journal is complete and will be applied. */
+  /** The path of the next record. Once that file exists, the journal is complete and will be applied. */
   readonly #nextRecord: string;
   /** The next record, while the journal waits for the journals of other volumes. */
   readonly #preparedRecord: string;
@@ -65,9 +65,9 @@ export class Place {
     for (const path of [this.journal, this.files, this.inodes, this.listing]) await makeDirectories(path, 0o700);
   }
 
-  /** With `agreement`, the journal is committed only after that has resolved. */
+  /** Syncs the journal and marks it as complete. With `agreement`, waits for that to resolve first. */
   async commit(record: CopyRecord, passes: number, calls: FileCalls, agreement?: () => Promise<void>): Promise<void> {
-    await this.#sync(calls);
+    await this.#syncFileSystem(calls);
     const text = JSON.stringify({ version: 1, passes, ...record });
     if (agreement === undefined) return writeDurably(this.#nextRecord, text);
     await writeDurably(this.#preparedRecord, text);
@@ -89,7 +89,7 @@ export class Place {
     if (next !== undefined) {
       // An earlier process may have ended before its last step reached the disk.
       await syncDirectory(this.journal);
-      for (let pass = 0; pass < next.passes; pass += 1) await this.#apply(pass, calls);
+      for (let pass = 0; pass < next.passes; pass += 1) await this.#applyAndDeletePass(pass, calls);
       await rename(this.#nextRecord, this.#record);
       await syncDirectory(this.directory);
       await onApplied?.(next);
@@ -101,7 +101,7 @@ export class Place {
       await runLongCommand(["find", this.inodes, "-type", "f", "-links", "1", "-delete"]);
   }
 
-  /** The place must be settled. Returns the copy now at `directory`, even if an interrupted call has moved it. */
+  /** Renames the copy's files to `directory`, and returns its record. Call `settle` first. Safe to repeat. */
   async moveTo(directory: string): Promise<CopyRecord | undefined> {
     const record = await readRecord(this.#record);
     if (record !== undefined && (await exists(this.files))) {
@@ -117,16 +117,16 @@ export class Place {
     return record;
   }
 
-  /** A pass can be applied twice, but not after a later one. So each is durably deleted before the next begins. */
-  async #apply(pass: number, calls: FileCalls): Promise<void> {
+  /** Applies one pass and deletes it durably. A pass may be applied twice, but never after a later pass. */
+  async #applyAndDeletePass(pass: number, calls: FileCalls): Promise<void> {
     if (!(await exists(this.passFile(pass)))) return;
     await applyPass(this.passFile(pass), this, calls);
-    await this.#sync(calls);
+    await this.#syncFileSystem(calls);
     await unlink(this.passFile(pass));
     await syncDirectory(this.journal);
   }
 
-  async #sync(calls: FileCalls): Promise<void> {
+  async #syncFileSystem(calls: FileCalls): Promise<void> {
     await using directory = await open(this.directory);
     await calls.syncFileSystem(directory);
   }
@@ -138,13 +138,13 @@ export class Place {
       if (!used.has(name)) await unlink(join(this.listing, name));
   }
 
-  /** The record is removed last: without its files it describes no copy. */
+  /** Removes the copy's files, listing and record. A record left by an interruption describes no copy. */
   async #removeCopyFiles(): Promise<void> {
     for (const path of [this.files, this.inodes, this.listing, this.#record]) await removeTree(path);
   }
 }
 
-/** The files of a page with doubts may change while its digest stays. So its seals are valid for one copy only. */
+/** Names a page's seal files. `dated` is for pages with doubts, whose files may change under the same digest. */
 export function sealFileNames(
   digest: string,
   { time }: CopyRecord,

@@ -4,7 +4,7 @@ import type { Channel } from "../../../board/transfer/channel.ts";
 import type { Agree, CopyResult, PassChecks } from "../../../board/transfer/ports.ts";
 import { type Checker, checkCopyHealth } from "../check/check-copy.ts";
 import { Findings } from "../check/findings.ts";
-import { inspectCopy, quickCheck } from "../check/inspect-copy.ts";
+import { compareStatusChecksums, inspectCopy } from "../check/inspect-copy.ts";
 import { verifyContent } from "../check/read-through.ts";
 import { RepairListing } from "../check/repair-listing.ts";
 import { sealCopy, WrittenEntries } from "../check/seal-copy.ts";
@@ -15,7 +15,7 @@ import { receiveVolume } from "./receive-volume.ts";
 /** One copy compares about this many bytes of the entries without a sum. Each entry counts at least `entryBytes`. */
 const unsummed = { bytesMax: 256e6, entryBytes: 64e3 };
 
-/** Any earlier journal must have been applied or dropped (`Place.settle`). Leaves no journal behind. */
+/** Receives, checks and seals one pass, and leaves no journal. Call `Place.settle` first. */
 export async function receiveChecked(
   place: Place,
   channel: Channel,
@@ -34,7 +34,7 @@ export async function receiveChecked(
   const repair = prepared?.repair.isNeeded ? prepared.repair : undefined;
   // The pods have stopped, so this runs while the source lists its volume. The files change only after the commit.
   const isQuickCheckDue = before !== undefined && checks.isLast === true && checks.before === undefined;
-  const glancing = isQuickCheckDue ? quickCheck(before, signal).catch(() => undefined) : undefined;
+  const glancing = isQuickCheckDue ? compareStatusChecksums(before, signal).catch(() => undefined) : undefined;
   const result = await receiveVolume(place, channel, calls, { copy, repair, written, agree }).catch(
     async (thrown: unknown) => {
       // The first failure is the one to report. The next call tries again to drop the journal.
@@ -74,7 +74,7 @@ async function prepareRepair(
     await verifyContent(listing, { isWanted, source }, checker);
   } else if (source !== undefined)
     await verifyContent(listing, { isWanted: selectEntriesWithoutChecksum(), source }, checker);
-  if (!isFull && (await quickCheck(listing, checker.signal)).isAsSealed) return undefined;
+  if (!isFull && (await compareStatusChecksums(listing, checker.signal)).isAsSealed) return undefined;
   const scratchDirectory = await checker.scratchDirectory();
   const repair = stack.use(new RepairListing(scratchDirectory));
   return {

@@ -29,13 +29,13 @@ const expected = [
 
 export interface Receiving {
   readonly copy: CopyRecord | undefined;
-  /** Shown to the source in place of the copy's own listing. */
+  /** A listing that is sent instead of the copy's own, so that the source resends damaged entries. */
   readonly repair: RepairListing | undefined;
   readonly written: WrittenEntries;
   readonly agree?: Agree | undefined;
 }
 
-/** Call `Place.settle` before and after this: it leaves a journal, complete or not. */
+/** Receives one pass into a journal, which may stay incomplete. Call `Place.settle` before and after this. */
 export async function receiveVolume(
   place: Place,
   channel: Channel,
@@ -87,13 +87,13 @@ function summarizeCopy({ time, files, bytes, survey, pages }: CopyRecord) {
   return { time, files, bytes, survey, id: digestOf([time, ...pages].join()) };
 }
 
-/** The source detects a missing page in the same way as a damaged one. */
+/** Reads a page of the listing; undefined if it is missing, which the source treats as damage. */
 async function readPage(place: Place, digest: string): Promise<Buffer | undefined> {
   await using file = await openToRead(join(place.listing, digest)).catch(ignoreMissingPath);
   return await file?.readFile();
 }
 
-/** Hashes the file itself, so that a block that is corrupted on this disk is sent again. */
+/** Sends a file's block hashes, computed from the file itself, so that corrupted blocks are sent again. */
 async function sendBlockHashes(
   place: Place,
   { path, inode }: Content,
