@@ -3,7 +3,7 @@ import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
-import { collect, describeBlob } from "../../src/capabilities/images/board/bytes.ts";
+import { collectBytes, describeBlob } from "../../src/capabilities/images/board/bytes.ts";
 import { dockerArchive, type MadeImage, makeImage } from "../../src/capabilities/images/board/testing/made-image.ts";
 import { streamCommandOutput } from "../../src/capabilities/images/linux/unpack-with.ts";
 import { runLongCommand } from "../../src/platform/host/run-command.ts";
@@ -206,7 +206,9 @@ async function difference({ directory }: BenchRun) {
     mkdirSync(place);
     const flags = ["--omit=optional", "--ignore-scripts", "--no-audit", "--no-fund"];
     await runLongCommand(["npm", "install", "--prefix", place, ...flags, `node-red@${version}`]);
-    const layer = await collect(streamCommandOutput(["tar", "--create", "--sort=name", "--directory", place, "."]));
+    const layer = await collectBytes(
+      streamCommandOutput(["tar", "--create", "--sort=name", "--directory", place, "."]),
+    );
     const { config, ...rest }: MadeImage = await makeImage([[]]);
     const named = {
       ...JSON.parse(config.toString()),

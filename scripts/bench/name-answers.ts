@@ -4,7 +4,7 @@ import { createSocket, type Socket } from "node:dgram";
 import { join } from "node:path";
 import { encode, RECURSION_DESIRED } from "dns-packet";
 import { askNameServer } from "../../src/capabilities/names/linux/ask-name-server.ts";
-import { removeNames, startNames } from "../../src/capabilities/names/linux/start-names.ts";
+import { removeNameServers, startNameResolution } from "../../src/capabilities/names/linux/start-names.ts";
 import type { NameServerAddress } from "../../src/capabilities/names/linux/zone-primary.ts";
 import { partContext } from "../../src/lib/testing/part-context.ts";
 import { systemClock } from "../../src/platform/host/system-clock.ts";
@@ -22,7 +22,7 @@ const nameOf = (index: number) => `s${index % serviceCount}.default.svc.cluster.
 export async function nameAnswers({ quick, directory }: BenchRun) {
   const recordPath = join(directory, "name-server.json");
   let server: NameServerAddress | undefined;
-  const names = await startNames({
+  const names = await startNameResolution({
     prefixes: ["10.42.0.0/16", "10.43.0.0/16"],
     ...partContext(systemClock),
     onServer: (next) => {
@@ -33,7 +33,7 @@ export async function nameAnswers({ quick, directory }: BenchRun) {
   });
   const stop = async () => {
     await names.stop();
-    await removeNames(recordPath);
+    await removeNameServers(recordPath);
   };
   const stopped = leaves(stop);
   try {

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { rootCertificates } from "node:tls";
 import { expect, it, onTestFinished } from "vitest";
-import { connectionError } from "../capabilities/monitoring/linux/connect-options.ts";
+import { toConnectionError } from "../capabilities/monitoring/linux/connect-options.ts";
 
 /** A name server within the program. It says that it was asked, and answers when the test says so. */
 const nameServer = `
@@ -66,6 +66,6 @@ it("waits for a server that takes a second to accept the connection", async () =
 
 it("names the cause when all addresses of a name fail", () => {
   const errors = ["ENETUNREACH", "ETIMEDOUT"].map((code) => Object.assign(new Error(code), { code }));
-  const { message } = connectionError({ url: "https://far.test/alerts" }, new AggregateError(errors));
+  const { message } = toConnectionError({ url: "https://far.test/alerts" }, new AggregateError(errors));
   expect(message).toBe("far.test: it does not answer in time");
 });

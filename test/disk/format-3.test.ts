@@ -15,7 +15,7 @@ import { podResource } from "../../src/api/kinds/pod.ts";
 import type { ApiObject } from "../../src/api/meta/object-meta.ts";
 import { claimsOfPod } from "../../src/api/pod-claims.ts";
 import type { Resource } from "../../src/api/resource.ts";
-import { loadedImage } from "../../src/capabilities/images/board/choose-build.ts";
+import { findLoadedImage } from "../../src/capabilities/images/board/choose-build.ts";
 import { BlobStore } from "../../src/capabilities/images/board/store/blob-store.ts";
 import { Catalogue } from "../../src/capabilities/images/board/store/catalogue.ts";
 import { volumeRecordSchema } from "../../src/capabilities/volumes/board/copies/ports.ts";
@@ -86,7 +86,7 @@ it("the copy is complete, and its board knows that it keeps it", async () => {
 
 it("both boards have every blob of the loaded image", async () => {
   for (const dataDir of [b1, b2]) {
-    const [build] = loadedImage(await sliceOn(dataDir), "docker.io/library/idle:1")?.builds ?? [];
+    const [build] = findLoadedImage(await sliceOn(dataDir), "docker.io/library/idle:1")?.builds ?? [];
     const store = new BlobStore(join(dataDir, "image-blobs/blobs"));
     const catalogue = new Catalogue(join(dataDir, "image-blobs/catalogue.json"));
     await catalogue.load(log);

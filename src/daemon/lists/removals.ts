@@ -3,14 +3,14 @@
 import { ingressDirectory } from "../../capabilities/ingress/linux/ingress-part.ts";
 import { removeIngressProxy } from "../../capabilities/ingress/linux/ingress-proxy.ts";
 import { removeUplinkTable } from "../../capabilities/monitoring/linux/uplink-counters.ts";
-import { removeNames } from "../../capabilities/names/linux/start-names.ts";
+import { removeNameServers } from "../../capabilities/names/linux/start-names.ts";
 import { programDirectory } from "../../capabilities/upgrades/linux/program-directory.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 
 /** Each function stops a server that outlives bramble. They run before the pod network is removed. */
 export const serverRemovals: readonly (() => Promise<void>)[] = [
   () => removeIngressProxy(ingressDirectory),
-  () => removeNames(),
+  () => removeNameServers(),
   () => removeUplinkTable(runCommand),
 ];
 

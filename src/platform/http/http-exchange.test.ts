@@ -1,6 +1,6 @@
 import { createServer, type RequestListener } from "node:http";
 import { expect, it, onTestFinished } from "vitest";
-import { collect } from "../../capabilities/images/board/bytes.ts";
+import { collectBytes } from "../../capabilities/images/board/bytes.ts";
 import { listen } from "../../capabilities/images/board/testing/test-registry.ts";
 import { chooseProxy } from "../../capabilities/images/linux/engine-network.ts";
 import { bodyOf, exchange } from "./http-exchange.ts";
@@ -12,8 +12,8 @@ async function fetchFrom(answer: RequestListener, isBoard: boolean): Promise<Buf
   const options = { who: "shed", stallMs: 300, signal: new AbortController().signal };
   const url = new URL(`http://${await listen(server)}`);
   if (isBoard)
-    return collect(readSocket({ host: url.hostname, port: Number(url.port) }, "GET / HTTP/1.0\r\n\r\n", options));
-  return collect(bodyOf(await exchange(url, options), options));
+    return collectBytes(readSocket({ host: url.hostname, port: Number(url.port) }, "GET / HTTP/1.0\r\n\r\n", options));
+  return collectBytes(bodyOf(await exchange(url, options), options));
 }
 
 const trickle: RequestListener = (_, response) => {

@@ -12,7 +12,7 @@ import { annotationItems, copyAnnotation, fillAnnotation } from "../contract/ann
 import { copyFiles } from "./copy-files.ts";
 import { fillVolume } from "./fill-volume.ts";
 
-/** Call it after `mountsOf`, which creates the claims' directories. Throws `StepError`. */
+/** Fills the container's claims, whose directories must exist already. Throws `StepError`. */
 export async function addClaimContents(
   pod: Pod,
   container: Container,

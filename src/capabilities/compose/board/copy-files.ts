@@ -14,7 +14,7 @@ import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 
 /** A directory with one symlink per file, whose target is the digest last copied. Reading a link needs no `open`. */
 const recordsName = ".bramble-copied";
-/** Several pods may share the claim. */
+/** One lock per claim, because several pods may share a claim. */
 const claimLocks = new KeyedMutex();
 
 /** Never follows a link inside the claim, because containers may change it meanwhile. Throws `StepError`. */

@@ -11,7 +11,7 @@ import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
 
-/** Several pods may share the volume. */
+/** One lock per volume, because several pods may share a volume. */
 const volumeLocks = new KeyedMutex();
 
 /**
@@ -43,10 +43,10 @@ export function fillVolume(
       const { uid, gid, mode } = await lstat(complete);
       await chown(directory, uid, gid);
       await chmod(directory, mode);
-      await flush(directory);
+      await syncDirectory(directory);
       await rmdir(complete);
       // Otherwise a power cut could repeat the move, after the program has deleted files or changed the owner.
-      await flush(dirname(complete));
+      await syncDirectory(dirname(complete));
     } catch (thrown) {
       await rm(incoming, { recursive: true, force: true });
       if (!(thrown instanceof NoSuchPathError))
@@ -69,7 +69,7 @@ async function moveUnlessTargetExists(source: string, target: string, isDirector
   }
 }
 
-async function flush(directory: string): Promise<void> {
+async function syncDirectory(directory: string): Promise<void> {
   await using handle = await open(directory, "r");
   await handle.sync();
 }

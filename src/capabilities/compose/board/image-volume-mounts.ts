@@ -13,19 +13,19 @@ import type { Container } from "../../../api/kinds/container.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import {
-  cleanPath,
   imageVolumePrefix,
   imageVolumesAnnotation,
   imageVolumesMax,
   needsClaimsMessage,
   needsClaimsReason,
+  normalizePath,
   unmountedVolumePaths,
 } from "../contract/image-volumes.ts";
 import { fillVolume } from "./fill-volume.ts";
 
 /** Drops claim mounts at paths that are no longer VOLUMEs, as Docker Compose does. They would hide image files. */
 export function withoutFormerVolumes(container: Container, { volumes = [] }: EngineImage): Container {
-  const paths = new Set(volumes.map(cleanPath));
+  const paths = new Set(volumes.map(normalizePath));
   const volumeMounts = (container.volumeMounts ?? []).filter(
     ({ name, mountPath }) => !name.startsWith(imageVolumePrefix) || paths.has(mountPath),
   );
@@ -53,7 +53,7 @@ export async function imageVolumeMounts(
   const hostDirectoryForPath = (path: string) => join(podDirectory(uid, context), "volumes", volumeNameForPath(path));
   const hasRun =
     previous !== undefined || (await Promise.all(paths.map(hostDirectoryForPath).map(isThere))).includes(true);
-  // A stand-in is unknown to the leader.
+  // The leader does not know a fallback pod that the board started, so it cannot give that pod claims.
   const isStandIn = context.keptImage !== undefined;
   if (!hasRun && !isStandIn && annotations?.[imageVolumesAnnotation] === "claims")
     throw new StepError(needsClaimsReason, needsClaimsMessage(paths.slice(0, imageVolumesMax)), { isPassing: true });

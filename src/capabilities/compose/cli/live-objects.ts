@@ -21,7 +21,7 @@ export async function listClaimsAndWorkloads(session: ObjectSession, project: Co
   return lists.flatMap((items) => items ?? []);
 }
 
-/** For an account that may get claims but not list them. Without either right, their owners are unknown. */
+/** Gets the claims one by one, for an account that may get claims but not list them. */
 async function fetchClaimsByName(
   session: ObjectSession,
   { namespace, key, objects }: Converted,

@@ -20,7 +20,7 @@ export interface ProjectPaths {
 }
 
 interface Input {
-  /** In the order given. */
+  /** The manifests, in the order of the arguments. */
   readonly manifests: PlainObject[];
   readonly projects: readonly ProjectPaths[];
 }

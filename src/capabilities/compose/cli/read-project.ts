@@ -11,7 +11,7 @@ import { loadProject } from "../contract/load/load-project.ts";
 import { formatNote } from "../contract/notes.ts";
 import type { ProjectFiles } from "../contract/project-files.ts";
 import type { ComposeFlags } from "./compose-options.ts";
-import { projectPath, systemPath } from "./project-paths.ts";
+import { toProjectPath, toSystemPath } from "./project-paths.ts";
 import type { ProjectPaths } from "./read-input.ts";
 
 export interface ReadProject {
@@ -28,12 +28,12 @@ export async function readProject(
   const own = await actions.boardOfFleet(flags);
   const board = flags.board ?? own?.name;
   const isOnBoard = own !== undefined && board === (own.name ?? board);
-  const absolute = (path: string) => projectPath(resolve(path === "-" ? "standard input" : path));
+  const absolute = (path: string) => toProjectPath(resolve(path === "-" ? "standard input" : path));
   const load = () =>
     loadProject({
       files: filesOnDisk(absolute("-"), input),
       paths: [absolute(paths[0]), ...paths.slice(1).map(absolute)],
-      workingFolder: projectPath(cwd()),
+      workingFolder: toProjectPath(cwd()),
       // Ignore the shell's PWD, which may differ from the project's folder.
       environment: (name) => (name !== "PWD" && Object.hasOwn(env, name) ? env[name] : undefined),
       envFiles: flags.envFile?.map(absolute),
@@ -56,7 +56,7 @@ export async function readProject(
 
 /** Converts the paths of the Dockerfile and the build context to this system's form. */
 function withSystemPaths(build: Build): Build {
-  const args = build.args.map((word) => word.replace(/(?<=^|^--file=)\/.*/s, (path) => systemPath(path)));
+  const args = build.args.map((word) => word.replace(/(?<=^|^--file=)\/.*/s, (path) => toSystemPath(path)));
   return { ...build, args };
 }
 
@@ -68,10 +68,10 @@ function filesOnDisk(inputPath: string, input: Uint8Array | undefined): ProjectF
   return {
     stat(path) {
       if (path === inputPath && input !== undefined) return { type: "file", size: input.length };
-      const found = statSync(systemPath(path), { throwIfNoEntry: false });
+      const found = statSync(toSystemPath(path), { throwIfNoEntry: false });
       return found && { type: found.isFile() ? "file" : found.isDirectory() ? "folder" : "other", size: found.size };
     },
-    read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(systemPath(path))),
-    list: (path) => readdirSync(systemPath(path)),
+    read: (path) => (path === inputPath && input !== undefined ? input : readFileSync(toSystemPath(path))),
+    list: (path) => readdirSync(toSystemPath(path)),
   };
 }

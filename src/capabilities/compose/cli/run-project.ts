@@ -66,7 +66,7 @@ export async function prepareProject(
   };
 }
 
-/** Keeps the data, like `docker compose down`. */
+/** Lists the project's objects except claims and the namespace, so data stays as with `docker compose down`. */
 export async function objectsToDelete(
   paths: ProjectPaths,
   flags: ComposeFlags,

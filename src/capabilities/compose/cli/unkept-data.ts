@@ -12,7 +12,7 @@ import { appNameLabel } from "../contract/annotations.ts";
 import type { Converted } from "../contract/convert/convert-project.ts";
 import { imageVolumesKeptCondition, startedWithoutClaims } from "../contract/image-volumes.ts";
 import { ComposeError } from "../contract/notes.ts";
-import { type DataWorkload, workloadsAmong } from "../contract/workload-data.ts";
+import { type DataWorkload, parseWorkloads } from "../contract/workload-data.ts";
 import { ignoreForbidden } from "./live-objects.ts";
 
 const keepsVolumesSince = "0.7.0";
@@ -40,7 +40,7 @@ export async function refuseDataLoss(
     new ApiClient(session.api).list(podResource, { namespace, labelSelector: appNameLabel }),
   );
   for (const { object, at } of objects) {
-    const [workload] = workloadsAmong([object]);
+    const [workload] = parseWorkloads([object]);
     const [unkept] = (pods?.items ?? [])
       .filter((pod) => workload !== undefined && pod.metadata.labels?.[appNameLabel] === workload.service)
       .filter((pod) => !isPodFinished(pod) && !isTerminating(pod))

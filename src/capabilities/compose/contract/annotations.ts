@@ -15,7 +15,7 @@ export const projectLabel = "bramble.io/compose-project";
 export const composeClaimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100Mi" } } };
 
 /** The folder on each board that holds the volume `name` of a global service. */
-export function eachBoardFolder(namespace: string, name: string): string {
+export function perBoardFolder(namespace: string, name: string): string {
   return `/var/lib/bramble-compose/${namespace}/${name}`;
 }
 

@@ -35,11 +35,11 @@ export function readImageVolumeRecord(claim: AnnotatedObject): ImageVolumeRecord
   return imageVolumeRecord.read(claim).value;
 }
 
-/** An image with more VOLUMEs gets claims only for the first ones. */
+/** The maximum number of VOLUMEs per image that get claims. */
 export const imageVolumesMax = 16;
 
 /** Normalizes a path as an engine does: `data/` becomes `/data`. */
-export function cleanPath(path: string): string {
+export function normalizePath(path: string): string {
   const names: string[] = [];
   for (const name of path.split("/")) {
     if (name === "..") names.pop();
@@ -48,13 +48,13 @@ export function cleanPath(path: string): string {
   return `/${names.join("/")}`;
 }
 
-/** A mount above a VOLUME does not cover it: the engine would put a volume of its own on top. */
+/** Lists the VOLUME paths without an exact mount. Below a mounted parent, the engine still adds its own volume. */
 export function unmountedVolumePaths(
   { volumeMounts = [] }: Container,
   volumes: readonly string[] = [],
 ): readonly string[] {
-  const covered = new Set(["/", ...volumeMounts.map(({ mountPath }) => cleanPath(mountPath))]);
-  return [...new Set(volumes.map(cleanPath))].filter((path) => !covered.has(path)).sort();
+  const covered = new Set(["/", ...volumeMounts.map(({ mountPath }) => normalizePath(mountPath))]);
+  return [...new Set(volumes.map(normalizePath))].filter((path) => !covered.has(path)).sort();
 }
 
 const needsClaims =

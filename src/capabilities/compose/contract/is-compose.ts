@@ -1,7 +1,7 @@
 /** Distinguishes Compose files from manifests without loading the converter. */
 import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 
-/** In the order in which Docker Compose looks for them in a folder. */
+/** The default file names, in the order in which Docker Compose tries them. */
 export const composeFileNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
 /** The kinds of objects that a project may have, except its Namespace, with their versions. */
@@ -20,7 +20,7 @@ export function hasManifestKeys(bytes: Uint8Array): boolean {
   return ["apiVersion", "kind"].every((key) => new RegExp(`${start}["']?${key}["']? *:`, "m").test(text));
 }
 
-/** Decides by file name or top-level keys. Version 1 files count, so that they get a specific error. */
+/** Detects a Compose file by its name or top-level keys. Version 1 files match too, to get a specific error. */
 export function isComposeFile(path: string, bytes: Uint8Array): boolean {
   if (hasManifestKeys(bytes)) return false;
   const text = decodeLeniently(bytes);

@@ -1,12 +1,11 @@
 /** Finds data that a Compose project's services no longer mount after an apply. The data stays, but is unused. */
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { appNameLabel } from "./annotations.ts";
-import { cleanPath, readImageVolumeRecord } from "./image-volumes.ts";
-import { type DataWorkload, isClaimObject, readProjectLabel, workloadsAmong } from "./workload-data.ts";
+import { normalizePath, readImageVolumeRecord } from "./image-volumes.ts";
+import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel } from "./workload-data.ts";
 
 interface Change {
   readonly key: string;
-  /** The objects being applied. */
   readonly objects: readonly PlainObject[];
   /** Services that stay although they are not among the objects. */
   readonly inactive: readonly string[];
@@ -21,8 +20,8 @@ export function findAbandonedData({
   inactive,
   live,
 }: Change): readonly { service: string; text: string }[] {
-  const next = workloadsAmong(objects);
-  return workloadsAmong(live).flatMap((before) => {
+  const next = parseWorkloads(objects);
+  return parseWorkloads(live).flatMap((before) => {
     const { service } = before;
     const after = next.find((each) => each.service === service);
     if (after === undefined && (before.project !== key || inactive.includes(service))) return [];
@@ -38,7 +37,7 @@ function mountsByPath({ containers, volumes }: DataWorkload) {
       const { persistentVolumeClaim: claim, hostPath } = volumes.find((volume) => volume.name === name) ?? {};
       const whole = claim === undefined ? hostPath && `${hostPath.path} of its board` : `the claim ${claim.claimName}`;
       const place = whole && subPath ? `the folder ${subPath} in ${whole}` : whole;
-      return [`${cleanPath(mountPath)} of ${container}`, { place, isWritten: readOnly !== true }] as const;
+      return [`${normalizePath(mountPath)} of ${container}`, { place, isWritten: readOnly !== true }] as const;
     }),
   );
   return new Map<string, (typeof mounts)[number][1]>(mounts);

@@ -17,7 +17,7 @@ export function formatNote({ file, line, text }: Note): string {
   return oneLine(`${file}:${line}: ${text}`, 1_000);
 }
 
-/** The project cannot be converted. */
+/** Thrown when a project cannot be converted. */
 export class ComposeError extends UsageError {
   readonly note: Note;
 

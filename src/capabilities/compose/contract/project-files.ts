@@ -1,12 +1,11 @@
 /** The files of a project, as the command line, the dashboard and a ManifestSource each provide them. */
 import { isWithin } from "../../../lib/is-within.ts";
 
-/** Paths are absolute, with `/`, and without `.` and `..`. A method throws an `Error` for what it may not read. */
+/** Read access to files. Paths are absolute and normalized, with `/`. Methods throw if a path may not be read. */
 export interface ProjectFiles {
-  /** Undefined if nothing is there. `other` is a socket, a device or a pipe. */
+  /** Returns undefined if the path does not exist. The type `other` is a socket, a device or a pipe. */
   stat(path: string): { readonly type: "file" | "folder" | "other"; readonly size: number } | undefined;
   read(path: string): Uint8Array;
-  /** The names in a folder. */
   list(path: string): readonly string[];
 }
 
@@ -45,7 +44,7 @@ export function baseName(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
-/** `data/db`, `../shared`, or `.` for the folder itself. */
+/** Returns `path` relative to `folder`, such as `data/db`, `../shared` or `.`. */
 export function relativePath(folder: string, path: string): string {
   if (isWithin(path, folder)) return path.slice(folder.length).replace(/^\//, "") || ".";
   return `../${relativePath(parentFolder(folder), path)}`.replace(/\/\.$/, "");

@@ -5,8 +5,8 @@
 
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import { hashName } from "../../../lib/hash-name.ts";
-import { annotationItems, eachBoardFolder } from "./annotations.ts";
-import { type DataWorkload, isClaimObject, readProjectLabel, withVolumes, workloadsAmong } from "./workload-data.ts";
+import { annotationItems, perBoardFolder } from "./annotations.ts";
+import { type DataWorkload, isClaimObject, parseWorkloads, readProjectLabel, withVolumes } from "./workload-data.ts";
 
 /** On a renamed claim: the name that the converter gave it. */
 const convertedNameAnnotation = "bramble.io/compose-claim";
@@ -39,7 +39,7 @@ export interface Neighbours {
 }
 
 export interface Finding {
-  /** One of the project's objects, as it was given. */
+  /** The affected object, before any renaming. */
   readonly object: PlainObject;
   /** `borrows`: this project uses another project's data by accident. `lends`: the reverse. */
   readonly type: "note" | "borrows" | "lends";
@@ -54,7 +54,7 @@ export interface Separated {
   readonly findings: readonly Finding[];
 }
 
-/** Why the project must not be applied: its services would replace, or connect to, those of another project. */
+/** Finds a clash of names that would make this project replace, or connect to, another project's services. */
 export function findProjectConflict(project: ProjectObjects, { live, earlier, mayTakeOver }: Neighbours) {
   const kindAndName = ({ kind, metadata }: PlainObject) => `${kind} ${metadata.name}`;
   const taken = new Map(earlier.map((object) => [kindAndName(object), readProjectLabel(object)]));
@@ -73,8 +73,8 @@ export function findProjectConflict(project: ProjectObjects, { live, earlier, ma
         text: `the project ${projectNameFromKey(other)} has the ${kindAndName(object)}, too: ${remedy}`,
       };
   }
-  const staying = [...workloadsAmong(earlier), ...workloadsAmong(live).filter((each) => !mayTakeOver(each))];
-  for (const { object, service } of workloadsAmong(project.objects)) {
+  const staying = [...parseWorkloads(earlier), ...parseWorkloads(live).filter((each) => !mayTakeOver(each))];
+  for (const { object, service } of parseWorkloads(project.objects)) {
     const other = staying.find((each) => each.service === service && each.project !== project.key)?.project;
     if (other !== undefined)
       return { object, text: `the project ${projectNameFromKey(other)} has a service ${service}, too: ${remedy}` };
@@ -90,7 +90,7 @@ interface SeparationContext {
   readonly others: readonly DataWorkload[];
 }
 
-/** Call this only for a project for which `findProjectConflict` found nothing. */
+/** Chooses claims and folders that other projects do not use. Call `findProjectConflict` first. */
 export function separateProject(project: ProjectObjects, neighbours: Neighbours): Separated {
   const context = separationContext(project, neighbours);
   const objects = new Map(project.objects.map((object) => [object, object]));
@@ -101,7 +101,8 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
     const shared = project.shared.get(name);
     const found = findExistingClaim(name, context);
     const chosen = found?.metadata.name ?? chooseUnusedClaimName(name, context);
-    const finding = found === undefined ? renamingNote(name, chosen) : findAccidentalSharing(found, shared, context);
+    const finding =
+      found === undefined ? noteForRenamedClaim(name, chosen) : findAccidentalSharing(found, shared, context);
     if (finding !== undefined) findings.push({ object, ...finding });
     if (chosen !== name) renamed.set(name, chosen);
     const isForeign = found !== undefined && (readProjectLabel(found) ?? project.key) !== project.key;
@@ -109,7 +110,7 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
       objects.delete(object);
     else objects.set(object, claimWithName(object, chosen, shared));
   }
-  for (const workload of workloadsAmong(project.objects)) {
+  for (const workload of parseWorkloads(project.objects)) {
     const folders = chooseBoardFolders(workload, context);
     findings.push(...folders.flatMap(({ finding }) => (finding ? { object: workload.object, ...finding } : [])));
     const places = new Map([...renamed, ...folders.map(({ path, chosen }) => [path, chosen] as const)]);
@@ -119,16 +120,16 @@ export function separateProject(project: ProjectObjects, neighbours: Neighbours)
 }
 
 function separationContext(project: ProjectObjects, { live, earlier }: Neighbours): SeparationContext {
-  const services = new Set(workloadsAmong(project.objects).map(({ service }) => service));
-  const coming = workloadsAmong(earlier);
-  const running = workloadsAmong(live).filter(({ service }) => !coming.some((each) => each.service === service));
+  const services = new Set(parseWorkloads(project.objects).map(({ service }) => service));
+  const coming = parseWorkloads(earlier);
+  const running = parseWorkloads(live).filter(({ service }) => !coming.some((each) => each.service === service));
   const isOwn = (each: DataWorkload) => each.project === project.key || services.has(each.service);
   const claims = new Map([...live, ...earlier].filter(isClaimObject).map((claim) => [claim.metadata.name, claim]));
   const others = [...coming, ...running.filter((each) => !isOwn(each))];
   return { project, claims: [...claims.values()], own: running.filter(isOwn), others };
 }
 
-/** `place`: the name of a claim, or a path. */
+/** Lists the workloads that mount `place`, which is a claim name or a host path. */
 function workloadsUsing(place: string | undefined, workloads: readonly DataWorkload[]): readonly DataWorkload[] {
   return workloads.filter((workload) => claimsAndHostPaths(workload).some((each) => each === place));
 }
@@ -139,7 +140,7 @@ function claimsAndHostPaths({ volumes }: DataWorkload): readonly string[] {
   );
 }
 
-/** The claim that has the data of the converter's claim `name`, or that was made for it. */
+/** Finds the existing claim to use for the claim that the converter calls `name`. */
 function findExistingClaim(name: string, { project, claims, own, others }: SeparationContext): PlainObject | undefined {
   const shared = project.shared.get(name);
   // An external volume refers to the claim with exactly that name, not to the project's renamed claim.
@@ -184,7 +185,7 @@ export function possibleClaimNames(name: string, key: string): readonly [string,
   return [name, prefixed, `${prefixed}-${hashName(key)}`];
 }
 
-function renamingNote(name: string, chosen: string): Omit<Finding, "object"> | undefined {
+function noteForRenamedClaim(name: string, chosen: string): Omit<Finding, "object"> | undefined {
   if (chosen === name) return undefined;
   const text = `the claim ${name} is not this project's, so the project gets ${chosen}, which begins empty: to use ${name}, declare a volume of that name as external`;
   return { type: "note", text };
@@ -195,36 +196,36 @@ function findAccidentalSharing(claim: PlainObject, shared: SharedVolume | undefi
   const isOwn = (readProjectLabel(claim) ?? context.project.key) === context.project.key;
   if (shared !== undefined && (isOwn || shared.isExternal || annotations?.[sharedNameAnnotation] === shared.name))
     return undefined;
-  const [other] = isOwn ? accidentalUsers(name, context) : workloadsUsing(name, context.others);
+  const [other] = isOwn ? findWorkloadsSharingByAccident(name, context) : workloadsUsing(name, context.others);
   if (other === undefined) return undefined;
   const text = `this project and ${describeWorkloadOwner(other)} both keep their data in the claim ${name}. To part them, rename the folder or volume in one of them, and fill its new claim with \`bramble volume backup\` and \`bramble volume restore\`. To share it, declare it as external in one`;
   return { type: isOwn ? "lends" : "borrows", text } as const;
 }
 
-function accidentalUsers(place: string, { others }: SeparationContext): readonly DataWorkload[] {
+function findWorkloadsSharingByAccident(place: string, { others }: SeparationContext): readonly DataWorkload[] {
   return workloadsUsing(place, others).filter(
     ({ project, object }) =>
       project !== undefined && !annotationItems(object.metadata, externalAnnotation).includes(place),
   );
 }
 
-/** A global service has folders on each board instead of claims. */
+/** Chooses the host folders of a global service, which uses a folder on each board instead of a claim. */
 function chooseBoardFolders(workload: DataWorkload, context: SeparationContext) {
   const { project, own, others } = context;
-  const parent = eachBoardFolder(project.namespace, "");
+  const parent = perBoardFolder(project.namespace, "");
   const paths = claimsAndHostPaths(workload).filter((path) => path.startsWith(parent) && !isExternal(path, project));
   return paths.map((path) => {
     const apart = `${parent}${projectNameFromKey(project.key)}.${path.slice(parent.length)}`;
     const isUsed = workloadsUsing(path, own).length > 0;
     const isApart = workloadsUsing(apart, own).length > 0 || (!isUsed && workloadsUsing(path, others).length > 0);
-    const [other] = isApart ? [] : accidentalUsers(path, context);
+    const [other] = isApart ? [] : findWorkloadsSharingByAccident(path, context);
     const text = `this project and ${other && describeWorkloadOwner(other)} both keep their data in ${path} of each board: rename the folder or volume in one of them, and copy its files`;
     return { path, chosen: isApart ? apart : path, finding: other && ({ type: "borrows", text } as const) };
   });
 }
 
 function isExternal(place: string, { namespace, shared }: ProjectObjects): boolean {
-  return shared.get(place.replace(eachBoardFolder(namespace, ""), ""))?.isExternal === true;
+  return shared.get(place.replace(perBoardFolder(namespace, ""), ""))?.isExternal === true;
 }
 
 function claimWithName(claim: PlainObject, name: string, shared: SharedVolume | undefined): PlainObject {

@@ -1,7 +1,7 @@
 /** Sizes and durations as the Compose specification writes them. */
 import type { Value } from "./value.ts";
 
-/** `512m` and `1.5GB` count in powers of 1024. */
+/** Parses a size such as `512m` or `1.5GB` into bytes. Units are powers of 1024. */
 export function parseByteSize(value: Value, text = value.text()): number {
   const [, digits, unit = ""] = /^(-1|\d+(?:\.\d+)?) ?(?:([kmgtp])i?)?b?$/i.exec(text) ?? [];
   if (digits === undefined) throw value.error(`${value.key} is ${value.quoted()}: write a size such as 512m or 2g`);

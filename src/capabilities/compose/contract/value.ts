@@ -76,7 +76,7 @@ export class Value {
     );
   }
 
-  /** Undefined for a key that is absent or has no value. */
+  /** Returns the value at a path of keys and marks the keys as read; undefined if it is absent or null. */
   get(...keys: readonly string[]): Value | undefined {
     const [key, ...rest] = keys;
     if (key === undefined) return this;
@@ -143,7 +143,7 @@ export class Value {
     return this.isList ? this.items().map((item) => item.plain()) : this.data;
   }
 
-  /** The outermost keys that were not read, as `deploy.update_config`. Extensions (`x-…`) need no reader. */
+  /** Lists the outermost unread keys, such as `deploy.update_config`. Skips extension keys (`x-…`). */
   unread(path = ""): { readonly path: string; readonly value: Value }[] {
     if (this.isList) return this.items().flatMap((item) => item.unread(path));
     if (!this.isMap) return [];

@@ -30,7 +30,7 @@ export type DataVolume = z.infer<typeof volumeSchema>;
 
 export interface DataWorkload {
   readonly object: PlainObject;
-  /** Undefined for a workload that no Compose file has made. */
+  /** The workload's Compose project, or undefined if it does not come from a Compose file. */
   readonly project: string | undefined;
   /** The name of the workload's service. A Job's own name differs from it. */
   readonly service: string;
@@ -46,8 +46,7 @@ export function isClaimObject({ kind }: PlainObject): boolean {
   return kind === "PersistentVolumeClaim";
 }
 
-/** The workloads among the objects. */
-export function workloadsAmong(objects: readonly PlainObject[]): readonly DataWorkload[] {
+export function parseWorkloads(objects: readonly PlainObject[]): readonly DataWorkload[] {
   return objects.flatMap((object) => {
     const pod = workloadKinds.has(object.kind) ? workloadSchema.safeParse(object).data?.spec.template.spec : undefined;
     if (pod === undefined) return [];

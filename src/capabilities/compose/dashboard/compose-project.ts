@@ -27,7 +27,7 @@ const file = "compose.yaml";
 const toLineMessage = (note: Note) =>
   note.file === file ? { line: note.line, message: note.text } : { line: 1, message: formatNote(note) };
 
-/** `beside`: other files of its folder, such as `.env`, by their names. Throws `ManifestError`. */
+/** Converts a pasted Compose file. `beside` holds related files, such as `.env`. Throws `ManifestError`. */
 export async function convertPastedProject(
   api: KubeApi,
   text: string,
@@ -76,7 +76,7 @@ export async function convertPastedProject(
 
 const listSchema = z.object({ items: z.array(plainObjectSchema.partial({ apiVersion: true, kind: true })) });
 
-/** Skips the kinds that the user may not list. */
+/** Lists the namespace's objects of the given kinds, skipping kinds that the user may not list. */
 async function listObjects(
   api: KubeApi,
   versions: ReadonlyMap<string, string>,

@@ -3,12 +3,12 @@ import type { ControllerExtension } from "../../../controllers/controller-extens
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { ComposeServices } from "./image-volumes/compose-services.ts";
 import { imageVolumesController } from "./image-volumes/reconcile.ts";
-import { startsAfter } from "./starts-after.ts";
+import { startsAfterPlugin } from "./starts-after.ts";
 export function composeLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const services = new ComposeServices(context);
   return {
     controllers: [imageVolumesController(context, services)],
     hooks: { podCreator: services },
-    scheduling: startsAfter(context),
+    scheduling: startsAfterPlugin(context),
   };
 }

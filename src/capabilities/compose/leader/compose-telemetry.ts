@@ -16,7 +16,7 @@ export const composeTelemetry: TelemetryExtension = () => ({
   },
 });
 
-/** The problem names no workload, because it does not explain a workload's failure. */
+/** Reports a pod with data outside any claim. The report names no workload, because it explains no failure. */
 function findDataLossRisk(pod: Pod): Trouble | undefined {
   const condition = findCondition(pod.status.conditions, imageVolumesKeptCondition);
   if (condition?.reason !== startedWithoutClaims || isPodFinished(pod)) return undefined;

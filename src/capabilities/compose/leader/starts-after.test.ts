@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { makePod } from "../../../client/testing/objects.ts";
-import { whyPodWaits } from "./starts-after.ts";
+import { describeUnmetDependency } from "./starts-after.ts";
 
 const pod = (metadata: Partial<Pod["metadata"]>, status: Partial<Pod["status"]> = {}): Pod => {
   const made = makePod("a");
@@ -22,5 +22,5 @@ it.each([
   ["happy", [pod({}, ready)], true],
 ])("waiting for db=%s, case %#", (state, others, waits) => {
   const waiting = pod({ annotations: { "bramble.io/starts-after": `db=${state}` } });
-  expect(whyPodWaits(waiting, (app) => (app === "default/db" ? others : [])) !== undefined).toBe(waits);
+  expect(describeUnmetDependency(waiting, (app) => (app === "default/db" ? others : [])) !== undefined).toBe(waits);
 });

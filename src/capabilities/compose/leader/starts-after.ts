@@ -11,13 +11,13 @@ import { isPending } from "../../../scheduler/scheduler.ts";
 import type { SchedulerPlugin } from "../../../scheduler/scheduler-plugin.ts";
 import { annotationItems, appNameLabel, startsAfterAnnotation } from "../contract/annotations.ts";
 
-export function startsAfter({ informers }: ControllerContext): SchedulerPlugin {
+export function startsAfterPlugin({ informers }: ControllerContext): SchedulerPlugin {
   const pods = informers.for(podResource);
   const podsByApp = pods.cache.indexBy(appKeys);
   const waitingByApp = pods.cache.indexBy((pod) => (isPending(pod) ? dependencyKeys(pod) : []));
   const dependentPodKeys = (pod: Pod) => appKeys(pod).flatMap((app) => waitingByApp.get(app).map(objectKey));
   return {
-    whyWaits: (pod) => whyPodWaits(pod, (app) => podsByApp.get(app)),
+    whyWaits: (pod) => describeUnmetDependency(pod, (app) => podsByApp.get(app)),
     watches: [
       watch(pods, ({ type, object }) =>
         type === "deleted" || object.spec.nodeName !== undefined ? dependentPodKeys(object) : [],
@@ -45,11 +45,11 @@ function appKeys({ metadata }: Pod): readonly string[] {
 }
 
 /** Returns a message about the first unmet dependency, or undefined if all are met. */
-export function whyPodWaits(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
+export function describeUnmetDependency(pod: Pod, podsOfApp: (key: string) => readonly Pod[]): string | undefined {
   for (const { name, state, key } of parseDependencies(pod)) {
     const pods = podsOfApp(key).filter((other) => !isTerminating(other));
     const creationTime = (other: Pod) => other.metadata.creationTimestamp ?? "";
-    // An earlier run may have had another version.
+    // Only the newest pod counts as completed, because an older one may have run another version.
     const isLatest = (one: Pod) => pods.every((other) => creationTime(other) <= creationTime(one));
     const hasState = (other: Pod) => {
       const { phase, conditions } = other.status;

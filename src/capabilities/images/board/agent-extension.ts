@@ -10,7 +10,7 @@ import type { ImageBuild } from "../../../api/rules/images/image-build.ts";
 import { imageUsesOf } from "../../../api/rules/images/pod-images.ts";
 import { type ImageAnswer, type ImageQuestion, imageAnswerSchema } from "../../../protocol/board-link.ts";
 import { takesAnyArchitecture } from "../contract/architectures.ts";
-import { findBuildInSlice, loadedImage, shouldAskVoter } from "./choose-build.ts";
+import { findBuildInSlice, findLoadedImage, shouldAskVoter } from "./choose-build.ts";
 import { type Download, Downloads, type DownloadsOptions } from "./downloads.ts";
 import type { FetchImage, ImageRequest } from "./ports.ts";
 
@@ -39,7 +39,7 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
     isDownloading: (pod) => downloads.isUnderWay(pod),
     fingerprint: (pod, slice) =>
       imageUsesOf(pod)
-        .flatMap(({ image }) => loadedImage(slice, image)?.builds ?? [])
+        .flatMap(({ image }) => findLoadedImage(slice, image)?.builds ?? [])
         .flatMap(({ digest, holders }) => [digest, ...holders]),
     beginPull(pull) {
       const download = downloads.begin(pull.pod, pull.containerName, pull.use.image);
@@ -55,7 +55,7 @@ export function imagesExtension({ board, context }: ExtensionHost, options: Imag
 
 type BuildQuestions = VoterQuestions<ImageQuestion, ImageAnswer>;
 
-/** `named` is the engine's image with this name. */
+/** Chooses the build that the pod runs. `named` is the engine's current image with the requested name. */
 async function chooseBuild(
   { pod, use, isRestart, ahead }: PodPull,
   named: EngineImage | undefined,
@@ -95,6 +95,6 @@ function imageRequestFactory(
     },
     takesAnyArchitecture: takesAnyArchitecture(pod),
     holders: () =>
-      loadedImage(slice(), use.image)?.builds.find(({ digest }) => digest === build?.digest)?.holders ?? [],
+      findLoadedImage(slice(), use.image)?.builds.find(({ digest }) => digest === build?.digest)?.holders ?? [],
   });
 }

@@ -15,7 +15,6 @@ export function describeBlob(bytes: Uint8Array): Blob {
   return { digest: finishDigest(newHash().update(bytes)), size: bytes.length };
 }
 
-/** A part of a file. */
 export interface FileRange {
   readonly path: string;
   readonly start: number;
@@ -38,14 +37,14 @@ export async function* readRange({ path, start, size }: FileRange): AsyncGenerat
   }
 }
 
-export async function collect(chunks: Chunks): Promise<Buffer> {
+export async function collectBytes(chunks: Chunks): Promise<Buffer> {
   const parts: Buffer[] = [];
   for await (const chunk of chunks) parts.push(Buffer.from(chunk));
   return Buffer.concat(parts);
 }
 
 /** Writes a new file, and returns its content's digest and size. */
-export async function writeHashed(path: string, chunks: Chunks): Promise<Blob> {
+export async function writeAndHashFile(path: string, chunks: Chunks): Promise<Blob> {
   const file = await open(path, "w", 0o600);
   const hash = newHash();
   let size = 0;

@@ -13,13 +13,13 @@ export function loadedImages(slice: SliceView): readonly SliceImage[] {
   return slice.list(sliceImageSchema, "LoadedImage").map(({ spec }) => spec);
 }
 
-export function loadedImage(slice: SliceView, reference: string): SliceImage | undefined {
+export function findLoadedImage(slice: SliceView, reference: string): SliceImage | undefined {
   return loadedImages(slice).findLast(({ image }) => image === fullImageName(reference));
 }
 
 /** The build that the slice names: that of the pod's pin, or else the last one that was loaded. */
 export function findBuildInSlice(pod: Pod, use: ImageUse, slice: SliceView): ImageBuild | undefined {
-  const loaded = loadedImage(slice, use.image)?.builds[0];
+  const loaded = findLoadedImage(slice, use.image)?.builds[0];
   if (loaded === undefined && use.policy === "Never") return undefined;
   const pinName = imagePinName(pod, use, loaded ? "loaded" : "pulled");
   const pinned = slice.find(slicePinSchema, "ImagePin", pod.metadata.namespace ?? "", pinName)?.spec;
@@ -29,9 +29,9 @@ export function findBuildInSlice(pod: Pod, use: ImageUse, slice: SliceView): Ima
 export interface LocalFacts {
   /** The origin of the engine's image with this name: pulled from a registry, or added by the user. */
   readonly named: "pulled" | "other" | undefined;
-  /** The engine has the build that the slice names. */
+  /** Whether the engine has the build that the slice names. */
   readonly hasBuild: boolean;
-  /** The container has run in this pod before. */
+  /** Whether the container has run in this pod before. */
   readonly isRestart: boolean;
 }
 
@@ -43,7 +43,7 @@ export function shouldAskVoter(
   { named, hasBuild, isRestart }: LocalFacts,
 ): boolean {
   const kind = controllerOf(pod)?.kind ?? "Node";
-  const isLoaded = loadedImage(slice, use.image) !== undefined;
+  const isLoaded = findLoadedImage(slice, use.image) !== undefined;
   // A pod without a controller has no sibling pods that must run the same build.
   if (kind === "Node" || (use.policy === "Never" && !isLoaded)) return false;
   if (isRestart) return !hasBuild && named === undefined;

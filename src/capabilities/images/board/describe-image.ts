@@ -1,5 +1,5 @@
 /** Resolves a tag to a build and its architectures. Writes nothing to disk. */
-import { collect, describeBlob } from "./bytes.ts";
+import { collectBytes, describeBlob } from "./bytes.ts";
 import { documentBytesMax, linuxArchitectures, parseConfig, parseManifest } from "./manifests.ts";
 import type { Blob, Chunks, Repository } from "./ports.ts";
 
@@ -20,7 +20,7 @@ export async function describeImage(repository: Repository, version: string, sig
 
 async function readArchitectures(repository: Repository, root: Blob, signal: AbortSignal): Promise<string[]> {
   const read = async (blob: Blob) => {
-    const bytes = await collect(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
+    const bytes = await collectBytes(limitBytes(repository.read(blob, 0, signal), documentBytesMax));
     if (describeBlob(bytes).digest !== blob.digest) throw new Error("the content does not match its digest");
     return bytes;
   };

@@ -62,16 +62,16 @@ export class Downloads {
           );
         wasInterrupted ||= problem !== undefined;
         this.#current.set(download, { namespace, pod: name, image, ...progress });
-        this.#sendSoon();
+        this.#scheduleTelemetry();
       },
       [Symbol.dispose]: () => {
-        if (this.#current.delete(download)) this.#sendSoon();
+        if (this.#current.delete(download)) this.#scheduleTelemetry();
       },
     };
     return download;
   }
 
-  #sendSoon(): void {
+  #scheduleTelemetry(): void {
     const { clock, telemetry } = this.#options;
     if (this.#isDue || telemetry === undefined) return;
     this.#isDue = true;

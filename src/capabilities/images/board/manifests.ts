@@ -43,16 +43,16 @@ const indexSchema = z.object({ manifests: z.array(descriptorSchema).max(1_000) }
 const configSchema = platformSchema.extend({ rootfs: z.object({ diff_ids: z.array(digestSchema).max(layersMax) }) });
 export type ImageConfig = z.infer<typeof configSchema>;
 
-/** This function and `parseConfig` throw `FetchError`. */
+/** Parses a manifest or an index. Throws `FetchError`, as `parseConfig` does. */
 export function parseManifest(bytes: Uint8Array): Manifest | z.infer<typeof indexSchema> {
-  return parse(z.union([manifestSchema, indexSchema]), bytes, "manifest");
+  return parseDocument(z.union([manifestSchema, indexSchema]), bytes, "manifest");
 }
 
 export function parseConfig(bytes: Uint8Array): ImageConfig {
-  return parse(configSchema, bytes, "configuration");
+  return parseDocument(configSchema, bytes, "configuration");
 }
 
-function parse<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {
+function parseDocument<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {
   try {
     return schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
   } catch (cause) {
@@ -60,7 +60,7 @@ function parse<T>(schema: z.ZodType<T>, bytes: Uint8Array, what: string): T {
   }
 }
 
-/** Indexes also list signatures and attestations, as the platform `unknown`. */
+/** Whether the platform is Linux. Indexes also list signatures and attestations, with the platform `unknown`. */
 export function isForLinux(platform: Platform | undefined): platform is Platform {
   return platform?.os === "linux";
 }

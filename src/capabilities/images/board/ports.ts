@@ -8,26 +8,25 @@ export interface Blob {
   readonly digest: string;
   readonly size: number;
   readonly mediaType?: string | undefined;
-  /** Registries serve manifests and indexes at another path. */
+  /** Whether the blob is a manifest or an index, which registries serve at a different path. */
   readonly isManifest?: boolean | undefined;
 }
 
 /** A stream of bytes. A chunk's buffer may be reused as soon as the next chunk is requested. */
 export type Chunks = AsyncIterable<Uint8Array>;
 
-export function isFailure(thrown: unknown, failure: FetchFailure): thrown is FetchError {
+export function isFetchFailure(thrown: unknown, failure: FetchFailure): thrown is FetchError {
   return thrown instanceof FetchError && thrown.failure === failure;
 }
 
 /** One repository, at its mirrors and its registry. Both functions throw `FetchError`. */
 export interface Repository {
-  /** The manifest or index that a tag or digest stands for. Does not count as a pull. */
+  /** Resolves a tag or digest to its manifest or index. Registries do not count this as a pull. */
   resolve(version: string, signal: AbortSignal): Promise<Blob>;
   /** Reads the blob from offset `from`, without verifying it. The stream may end early. */
   read(blob: Blob, from: number, signal: AbortSignal): Chunks;
 }
 
-/** Another board. */
 export interface Peer {
   readonly name: string;
   /** The board's mesh address. WireGuard authenticates packets from it. */
@@ -53,7 +52,7 @@ export interface BlobQuestion {
 
 /** Client for the blob service of other boards. */
 export interface Neighbours {
-  /** Undefined if the board has no part of the blob, or does not share. Rejects if the board does not answer. */
+  /** Asks how much of a blob the peer offers: undefined for nothing. Rejects if the peer does not answer. */
   ask(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal): Promise<Offer | undefined>;
   /** Streams the blob, even while the peer is still downloading it. May end early. Throws `FetchError`. */
   read(peer: Peer, question: BlobQuestion, from: number, signal: AbortSignal): Chunks;
@@ -61,7 +60,7 @@ export interface Neighbours {
   reportWrongBytes(peer: Peer, question: BlobQuestion): Promise<void>;
 }
 
-/** Serves other boards, identified by address. Methods return undefined if the caller can get nothing. */
+/** Serves blobs to other boards, identified by address. Methods return undefined if a blob is absent or refused. */
 export interface BlobService {
   offer(address: string, question: BlobQuestion, isReserving: boolean): Promise<Offer | undefined>;
   read(address: string, question: BlobQuestion, from: number, signal: AbortSignal): Promise<Chunks | undefined>;
@@ -70,12 +69,11 @@ export interface BlobService {
 
 /** The image store of the board's engine. */
 export interface ImageStore {
-  /** The names of all images. */
   names(): Promise<readonly string[]>;
   /** For each image, the digests of its unpacked layers, the lowest first. */
   layerChains(): Promise<readonly (readonly string[])[]>;
   unpacksZstd(): Promise<boolean>;
-  /** Throws `ImageRefusedError`. */
+  /** Loads an image archive into the engine. Throws `ImageRefusedError`. */
   load(archive: Chunks, signal: AbortSignal): Promise<void>;
   /** Throws `ImageRefusedError` unless containers can be made from the image. Remove that name afterwards. */
   check(name: string): Promise<void>;
@@ -106,7 +104,7 @@ export interface FetchProgress {
 /** An image that a pod needs in the engine. */
 export interface ImageRequest {
   readonly reference: string;
-  /** If undefined, the registry resolves the tag. */
+  /** The exact build to fetch. If undefined, the registry resolves the tag. */
   readonly build: ImageBuild | undefined;
   /** For a loaded build, returns the boards that have it. */
   readonly holders: () => readonly string[];
@@ -118,5 +116,5 @@ export interface ImageRequest {
   readonly onProgress: (progress: FetchProgress) => void;
 }
 
-/** Throws `FetchError`, or the error of a disk or of the engine. */
+/** Gets an image into the engine. Throws `FetchError`, or an error of the disk or the engine. */
 export type FetchImage = (request: ImageRequest, signal: AbortSignal) => Promise<FetchedImage>;

@@ -4,7 +4,7 @@ import type { ImagePlatform } from "../contract/loaded-image.ts";
 
 /** Images that are ready to be sent. Disposing of them removes their temporary files. */
 export interface OpenedImages extends AsyncDisposable {
-  /** Full names. */
+  /** The images' full names, with registry and tag. */
   readonly names: readonly string[];
   /** Resolves when the board has the whole image. Throws `ApiError` and `UsageError`. */
   send(name: string, upload: ImageUpload): Promise<SentImage>;

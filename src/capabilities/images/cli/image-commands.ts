@@ -62,7 +62,10 @@ export function addImageCommands(program: Command, actions: CliActions & ImageAc
     .addOption(formatOption())
     .action(async (flags: AdministratorFiles & { readonly output: OutputFormat }) => {
       const client = await connectClient(flags);
-      const rows = imageRows((await client.list(loadedImageResource)).items, (await client.list(nodeResource)).items);
+      const rows = buildImageRows(
+        (await client.list(loadedImageResource)).items,
+        (await client.list(nodeResource)).items,
+      );
       io.out(flags.output === "json" ? `${JSON.stringify(rows, null, 2)}\n` : formatImageTables(rows));
     });
   command("remove", "remove loaded images from the fleet; pods that use them keep running")
@@ -99,7 +102,7 @@ interface ImageRow {
 }
 
 /** Loaded images, and then the other named ones that the Nodes list. */
-function imageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): readonly ImageRow[] {
+function buildImageRows(loaded: readonly LoadedImage[], nodes: readonly Node[]): readonly ImageRow[] {
   const rows = new Map<string, ImageRow>();
   for (const each of loaded.toSorted((one, other) => one.spec.image.localeCompare(other.spec.image))) {
     const { image, digest, platforms } = each.spec;

@@ -23,7 +23,7 @@ export function sharesImages(annotations: Annotations, isMetered: boolean): bool
 }
 
 export interface ImageSettings {
-  /** By registry: addresses to try before it, such as `https://mirror.home:5000`, perhaps with a path. */
+  /** The mirrors to try before each registry, such as `https://mirror.home:5000`, optionally with a path. */
   readonly mirrors: ReadonlyMap<string, readonly string[]>;
   /** Download limit for registries and other sites, in bytes per second; unlimited if absent. */
   readonly downloadRate?: number | undefined;
@@ -39,7 +39,7 @@ export interface ReadImageSettings {
 
 const mirrorsMax = 100;
 
-/** `data` is the ConfigMap's; `annotations` are those of a board's Node. */
+/** Parses the ConfigMap's `data`. A Node's `annotations` override the rates for that board. */
 export function readImageSettings(data: Annotations, annotations?: Annotations): ReadImageSettings {
   const faults = Object.keys(data ?? {})
     .filter((key) => key !== "mirrors" && !Object.hasOwn(rateAnnotations, key))

@@ -18,15 +18,15 @@ const byteCount = z.int().min(0).max(imageBytesMax);
 export const blobSchema = z.object({ digest: digestSchema, size: byteCount });
 
 export const uploadRequestSchema = z.discriminatedUnion("type", [
-  /** Answer: `heldAnswerSchema`. */
+  /** Asks how many bytes of a blob the board has. Answer: `heldAnswerSchema`. */
   z.object({ type: z.literal("held"), blob: blobSchema }),
   /** Sends the last `bytes` bytes of the blob. */
   z.object({ type: z.literal("blob"), blob: blobSchema, bytes: byteCount }),
   /** Unpacks a layer that the board has, as the base of a difference. Answer: `hashesAnswerSchema`, of its files. */
   z.object({ type: z.literal("base"), blob: blobSchema }),
-  /** Answer: `hashesAnswerSchema`, of the pieces of the base's files with these names. */
+  /** Asks for the piece hashes of the named files in the base layer. Answer: `hashesAnswerSchema`. */
   z.object({ type: z.literal("pieces"), names: z.array(z.uint32()) }),
-  /** A layer as its difference from the base. Answer: `blobSchema`, as the board has compressed it. */
+  /** Sends a layer as its difference from the base. Answer: the `blobSchema` of the board's compressed result. */
   z.object({ type: z.literal("difference"), diffID: digestSchema, size: byteCount, bytes: byteCount }),
   /** Completes the build from the boards in `holders`, which have the layers that were not sent. */
   z.object({ type: z.literal("complete"), blob: blobSchema, holders: z.array(z.string()) }),
@@ -35,6 +35,6 @@ export type UploadRequest = z.infer<typeof uploadRequestSchema>;
 
 /** How many of the blob's first bytes the board has. */
 export const heldAnswerSchema = z.object({ bytes: byteCount });
-/** In base64; see `images/delta`. */
+/** A list of hashes, concatenated and encoded in base64; see `board/delta`. */
 export const hashesAnswerSchema = z.object({ hashes: z.string() });
 export const uploadFailureSchema = z.object({ failure: z.string() });

@@ -145,7 +145,6 @@ function validateLoadedImage({ metadata, spec: { image, copies, size } }: Loaded
   return causes;
 }
 
-/** Whether the board is too old to take loaded images. */
 export function lacksLoadedImageSupport(node: Node): boolean {
   return runsReleaseBefore(node, "0.5.0");
 }

@@ -12,7 +12,7 @@ export function chooseReceiver(nodes: readonly Node[]): string {
   return planUpload("", [], nodes, undefined).board;
 }
 
-/** Prefers the board that has the previous build, because it needs only the differences. */
+/** Plans an upload. Prefers a receiver that has the previous build, because it needs only the differences. */
 export function planUpload(
   image: string,
   loaded: readonly LoadedImage[],
@@ -32,7 +32,7 @@ export function planUpload(
     )
     .toSorted(
       (one, other) =>
-        Number(other.spec.image === image) - Number(one.spec.image === image) || byNewestFirst(one, other),
+        Number(other.spec.image === image) - Number(one.spec.image === image) || compareNewestFirst(one, other),
     )[0];
   const isVoter = ({ metadata }: Node) => metadata.labels?.["node-role.kubernetes.io/voter"] !== undefined;
   const receiverScore = (node: Node) =>
@@ -61,7 +61,6 @@ export function planUpload(
   };
 }
 
-/** Sorts the newest image first. */
-function byNewestFirst({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
+function compareNewestFirst({ metadata: one }: LoadedImage, { metadata: other }: LoadedImage): number {
   return (other.creationTimestamp ?? "").localeCompare(one.creationTimestamp ?? "");
 }

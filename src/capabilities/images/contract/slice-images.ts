@@ -10,7 +10,7 @@ export type HeldBuild = z.infer<typeof heldBuildSchema>;
 export const sliceImageSchema = z.object({
   spec: z.object({
     image: z.string(),
-    /** Newest first. */
+    /** The image's builds, newest first. */
     builds: z.array(heldBuildSchema).min(1),
     keepers: z.array(z.string()),
   }),

@@ -16,7 +16,7 @@ export interface ImageAnswerOptions {
   readonly log: Logger;
 }
 
-/** Never rejects: a board that gets no build asks the registry itself, and reports the result. */
+/** Sends the pinned build to the board. Never rejects: a board that gets no build asks the registry itself. */
 export async function answerImageQuestion(
   { pinner, links, pods, log }: ImageAnswerOptions,
   board: string,

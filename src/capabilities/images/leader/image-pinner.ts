@@ -91,7 +91,7 @@ export class ImagePinner {
     return `${pod.metadata.namespace ?? ""}/${imagePinName(pod, use, origin)}`;
   }
 
-  /** If several voters decide at the same time, the first write wins. */
+  /** Chooses a build and writes its pin. If several voters do so at the same time, the first write wins. */
   async #writePin(key: string, pod: Pod, use: ImageUse, isAhead: boolean, signal: AbortSignal): Promise<ImagePin> {
     const { client } = this.#options;
     const { pins } = this.#informers;

@@ -31,15 +31,13 @@ function storingBoardsOf({ spec, status }: LoadedImage): readonly string[] {
   return [...(status.keepers ?? []), ...(isChosen ? [] : [spec.receivedBy])];
 }
 
-const imageForBoards = memoize((loaded: LoadedImage) => toSliceObject(loaded, storingBoardsOf(loaded)));
+const toSliceImage = memoize((loaded: LoadedImage) => toSliceObject(loaded, storingBoardsOf(loaded)));
 
-const pinForBoards = memoize(
-  ({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {
-    const { name, namespace } = metadata;
-    const spec = { origin, digest, size };
-    return { apiVersion, kind, metadata: { name, namespace, resourceVersion: contentVersion(spec) }, spec };
-  },
-);
+const toSlicePin = memoize(({ apiVersion, kind, metadata, spec: { origin, digest, size } }: ImagePin): SliceObject => {
+  const { name, namespace } = metadata;
+  const spec = { origin, digest, size };
+  return { apiVersion, kind, metadata: { name, namespace, resourceVersion: contentVersion(spec) }, spec };
+});
 
 const settingsKey = `${imageSettingsMap.namespace}/${imageSettingsMap.name}`;
 
@@ -72,7 +70,7 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
         : pods.flatMap(loadedImageNamesOfPod).flatMap((name) => images.cache.get(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
     const loaded = [...imagesByStoringBoard.get(board), ...named];
-    return [...(settings ? [whole(settings)] : []), ...loaded.map(imageForBoards), ...pinned.map(pinForBoards)];
+    return [...(settings ? [whole(settings)] : []), ...loaded.map(toSliceImage), ...pinned.map(toSlicePin)];
   };
   const pinner = new ImagePinner({ ...context, lookUpImage });
   const answering = { ...context, pinner, pods: allPods };

@@ -73,7 +73,7 @@ async function unmaskProxyUrl(shown: string, socketPath: string): Promise<string
   return shown;
 }
 
-export async function isInsecure({ insecure }: EngineNetwork, host: string): Promise<boolean> {
+export async function isInsecureRegistry({ insecure }: EngineNetwork, host: string): Promise<boolean> {
   if (insecure.includes(host)) return true;
   const name = host.replace(/:\d+$/, "");
   const ranges = insecure.flatMap((each) => parseNetwork(each) ?? []);
@@ -83,10 +83,10 @@ export async function isInsecure({ insecure }: EngineNetwork, host: string): Pro
   return addresses.some(({ address }) => ranges.some((range) => includesAddress(range, address)));
 }
 
-/** Idle connections close by themselves. */
+/** Keeps connections for reuse, and closes them after 5 idle seconds. */
 const pooling = { keepAlive: true, timeout: 5_000 };
 
-/** The certificates of `registry` apply, also after a redirect. Throws `FetchError`. */
+/** Creates an HTTP agent that uses the certificates of `registry`, even after a redirect. Throws `FetchError`. */
 export async function createHttpAgent(
   network: EngineNetwork,
   url: URL,

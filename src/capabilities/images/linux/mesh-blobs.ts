@@ -18,7 +18,7 @@ export const blobPort = 10_060;
 const proofsHeader = "bramble-proofs";
 const proofsMax = 16;
 const answerMs = 3_000;
-/** Longer than a board waits for a registry, so that the one that fetches gives up first. */
+/** The timeout for a stalled peer. It exceeds the registry timeout, so the downloading board gives up first. */
 const stallMs = 15_000;
 /** Timeout for a reader that has lost power. It is long, because rate-limited readers also pause. */
 const unreadMsMax = 60_000;
@@ -30,7 +30,7 @@ const offerSchema = z.object({
   isBusy: z.boolean(),
 });
 
-/** `ownAddress` returns this board's mesh address. */
+/** Creates the client for other boards' blob servers. `ownAddress` returns this board's mesh address. */
 export function meshNeighbours(ownAddress: () => string | undefined, port = blobPort): Neighbours {
   const send = async (peer: Peer, { digest, proofs }: BlobQuestion, rest: string, given: Sending) => {
     const headers = { [proofsHeader]: proofs.slice(0, proofsMax).join(" ") };
@@ -72,7 +72,7 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
   };
 }
 
-/** An HTTP/1.0 response has no chunked encoding, and ends when the connection closes. */
+/** Yields the body of an HTTP/1.0 response, which is not chunked and ends when the connection closes. */
 async function* readResponseBody(answer: Chunks, board: string): Chunks {
   let head: Buffer | undefined = Buffer.alloc(0);
   for await (const chunk of answer) {
@@ -96,7 +96,7 @@ interface Sending {
   readonly stallMs: number;
 }
 
-/** Rejects if it cannot listen. Disposing of it ends all transfers. */
+/** Starts the blob server, or rejects if it cannot listen. Disposing of the result ends all transfers. */
 export async function serveBlobs(service: BlobService, address: string, port = blobPort): Promise<Disposable> {
   const server = createServer({ headersTimeout: stallMs, requestTimeout: stallMs }, (request, response) => {
     handleBlobRequest(service, request, response).catch(() => response.destroy());

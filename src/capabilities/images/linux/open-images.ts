@@ -18,7 +18,7 @@ import type { ImageUpload, OpenedImages, SentImage } from "../cli/image-actions.
 import { streamCommandOutput, unpackWith } from "./unpack-with.ts";
 import { openUploadLink } from "./upload-socket.ts";
 
-/** Throws `UsageError`. */
+/** Reads the images of each source, and groups them by name. Throws `UsageError`. */
 export async function openImages(
   sources: readonly string[],
   name: string | undefined,
@@ -55,7 +55,7 @@ async function openArchiveSource(text: string): Promise<ArchiveSource & { readon
   });
   if (found?.isDirectory())
     throw new UsageError(`${text} is a directory: name the archives in it, or pack an OCI layout with tar`);
-  if (found !== undefined) return { name: text, chunks: fileChunks(text), path: found.isFile() ? text : undefined };
+  if (found !== undefined) return { name: text, chunks: readFileChunks(text), path: found.isFile() ? text : undefined };
   if (!isImageName(text) || /\.(tar|tgz|gz|zst|xz|bz2)$/i.test(text)) throw new UsageError(`there is no file ${text}`);
   const engine = localEngine();
   if (engine === undefined)
@@ -63,7 +63,7 @@ async function openArchiveSource(text: string): Promise<ArchiveSource & { readon
   return { name: text, chunks: saveFromEngine(engine, text), isOfEngine: true };
 }
 
-async function* fileChunks(path: string): AsyncIterable<Uint8Array> {
+async function* readFileChunks(path: string): AsyncIterable<Uint8Array> {
   try {
     yield* readLargeFile(path);
   } catch (cause) {
@@ -72,7 +72,7 @@ async function* fileChunks(path: string): AsyncIterable<Uint8Array> {
 }
 
 async function* saveFromEngine(engine: string, image: string): AsyncIterable<Uint8Array> {
-  // Without a tag, the engine saves all of them.
+  // Add the default tag, or the engine would save every tag of the image.
   const tagged = /[:@][^/]*$/.test(image) ? image : `${image}:latest`;
   try {
     yield* freeingBuffers(streamCommandOutput([engine, "save", tagged]));
@@ -94,7 +94,7 @@ function requireImageNames({ names }: ArchiveImage, given: string | undefined, s
   throw new UsageError(`${what}: give it one, as in --name myapp:1`);
 }
 
-/** Builds of one name for different architectures become one image. */
+/** Adds a build under its name. Builds for different architectures form one image. */
 function addImageBuild(byName: Map<string, ArchiveImage[]>, name: string, image: ArchiveImage): void {
   const known = byName.get(name) ?? [];
   const { architecture, variant } = image.platform;

@@ -6,7 +6,7 @@ import type { ApiClient } from "../../../client/api-client.ts";
 import { resolvedDataFields, resolveValues } from "../../rollouts/contract/values/resolve.ts";
 import { toBoard, variantOfLabel } from "../../rollouts/contract/values/variant.ts";
 
-/** Without a board, returns the Secret as stored. */
+/** Returns the Secret with the board's variants applied, or as stored if `board` is undefined. */
 export async function readBoardSecret(
   client: ApiClient,
   board: string | undefined,

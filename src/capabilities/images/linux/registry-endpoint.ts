@@ -10,12 +10,12 @@ import {
   followRedirects,
   textOf,
 } from "../../../platform/http/http-exchange.ts";
-import { createHttpAgent, type EngineNetwork, isInsecure } from "./engine-network.ts";
+import { createHttpAgent, type EngineNetwork, isInsecureRegistry } from "./engine-network.ts";
 
 export interface EndpointPlace {
-  /** `registry-1.docker.io`, `registry.home:5000` */
+  /** The host and optional port, such as `registry-1.docker.io` or `registry.home:5000`. */
   readonly host: string;
-  /** `library/nginx` */
+  /** The repository's path, such as `library/nginx`. */
   readonly path: string;
   /** The scheme of a mirror's URL. The default is HTTPS, and also HTTP for the engine's insecure registries. */
   readonly scheme?: string;
@@ -26,7 +26,7 @@ export interface EndpointPlace {
 
 export interface RegistryRequest {
   readonly method: "GET" | "HEAD";
-  /** `manifests/1.27` */
+  /** The path within the repository, such as `manifests/1.27`. */
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
@@ -88,10 +88,10 @@ export class RegistryEndpoint {
     throw new FetchError(failure, `${who} answers with status ${status}`);
   }
 
-  /** Tries the last token, then each credential, or none. */
+  /** Sends a request with the last token. If challenged, retries with each credential, or anonymously. */
   async #sendAuthenticated(request: RegistryRequest): Promise<IncomingMessage> {
     const { credentials } = this.#place;
-    let response = await this.#send(request, this.#authorization);
+    let response = await this.#sendRequest(request, this.#authorization);
     const challenge = response.statusCode === 401 ? (response.headers["www-authenticate"] ?? "") : undefined;
     for (const credential of credentials.length === 0 ? [undefined] : credentials) {
       if (challenge === undefined || ![401, 403].includes(response.statusCode ?? 0)) break;
@@ -99,19 +99,19 @@ export class RegistryEndpoint {
       const authorization = await this.#answerAuthChallenge(challenge, credential, request.signal);
       if (authorization === undefined) continue;
       this.#authorization = authorization;
-      response = await this.#send(request, authorization);
+      response = await this.#sendRequest(request, authorization);
     }
     return response;
   }
 
-  async #send(
+  async #sendRequest(
     { method, path, headers, signal }: RegistryRequest,
     authorization: string | undefined,
   ): Promise<IncomingMessage> {
     const { host, mirrorOf } = this.#place;
     const place = `${host}/v2/${this.#place.path}/${path}${mirrorOf === undefined ? "" : `?ns=${mirrorOf}`}`;
     const send = async (scheme: string) => {
-      const response = await this.#exchange(
+      const response = await this.#fetchUrl(
         new URL(`${scheme}//${place}`),
         method,
         { ...headers, ...(authorization && { authorization }) },
@@ -130,7 +130,7 @@ export class RegistryEndpoint {
     }
   }
 
-  /** The registry's token never goes to another host. */
+  /** Follows redirects, and sends the registry's token only to the registry's own origin. */
   async #followRedirects(
     first: IncomingMessage,
     { method, path, headers, signal }: RegistryRequest,
@@ -145,7 +145,7 @@ export class RegistryEndpoint {
         throw loginPageError(who);
       url = next;
       const authorization = url.origin === start.origin ? this.#authorization : undefined;
-      return this.#exchange(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
+      return this.#fetchUrl(url, method, { ...headers, ...(authorization && { authorization }) }, signal);
     });
     if (url.origin === start.origin || response.statusCode !== 403) return response;
     response.destroy();
@@ -164,7 +164,7 @@ export class RegistryEndpoint {
     const service = field("service");
     if (service !== undefined) url.searchParams.set("service", service);
     url.searchParams.set("scope", `repository:${this.#place.path}:pull`);
-    const response = await this.#exchange(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
+    const response = await this.#fetchUrl(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
     const body = await textOf(response, options, tokenBytesMax);
     const { statusCode: status = 0 } = response;
     if (status === 429) throw rateLimitError(options.who);
@@ -181,7 +181,7 @@ export class RegistryEndpoint {
     }
   }
 
-  async #exchange(url: URL, method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) {
+  async #fetchUrl(url: URL, method: string, headers: Readonly<Record<string, string>>, signal: AbortSignal) {
     const { host } = this.#place;
     const agent =
       this.#agents.get(url.origin) ??
@@ -194,7 +194,7 @@ export class RegistryEndpoint {
   }
 
   #isInsecureRegistry(): Promise<boolean> {
-    this.#isInsecure ??= isInsecure(this.#network, this.#place.host);
+    this.#isInsecure ??= isInsecureRegistry(this.#network, this.#place.host);
     return this.#isInsecure;
   }
 }

@@ -5,7 +5,7 @@ import { digestPattern, splitImageName } from "../../../api/rules/images/image-n
 import { bodyOf, textOf } from "../../../platform/http/http-exchange.ts";
 import { describeBlob } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
-import { type Blob, type Chunks, isFailure, type Repository } from "../board/ports.ts";
+import { type Blob, type Chunks, isFetchFailure, type Repository } from "../board/ports.ts";
 import type { ImageSettings } from "../contract/image-settings.ts";
 import type { EngineNetwork } from "./engine-network.ts";
 import { RegistryEndpoint } from "./registry-endpoint.ts";
@@ -58,14 +58,14 @@ export function registryRepository(
   }
 
   return {
-    resolve: (version, signal) => tryEndpoints((endpoint) => resolve(endpoint, version, signal)),
+    resolve: (version, signal) => tryEndpoints((endpoint) => resolveVersion(endpoint, version, signal)),
     async *read(blob, from, signal) {
-      yield* await tryEndpoints((endpoint) => read(endpoint, blob, from, signal));
+      yield* await tryEndpoints((endpoint) => readBlob(endpoint, blob, from, signal));
     },
   };
 }
 
-async function resolve(endpoint: RegistryEndpoint, version: string, signal: AbortSignal): Promise<Blob> {
+async function resolveVersion(endpoint: RegistryEndpoint, version: string, signal: AbortSignal): Promise<Blob> {
   const request = { path: `manifests/${version}`, headers: { accept }, signal };
   const isDigest = digestPattern.test(version);
   const { headers } = (await endpoint.request({ ...request, method: "HEAD" })).resume();
@@ -77,7 +77,7 @@ async function resolve(endpoint: RegistryEndpoint, version: string, signal: Abor
   return isDigest ? { ...found, digest } : found;
 }
 
-async function read(endpoint: RegistryEndpoint, blob: Blob, from: number, signal: AbortSignal): Promise<Chunks> {
+async function readBlob(endpoint: RegistryEndpoint, blob: Blob, from: number, signal: AbortSignal): Promise<Chunks> {
   const { digest, size, isManifest } = blob;
   const options = endpoint.exchangeOptions(signal);
   const response = await endpoint.request({
@@ -106,7 +106,7 @@ async function* skipBytes(chunks: Chunks, bytes: number): Chunks {
       left -= chunk.length;
     }
   } catch (thrown) {
-    if (left < 0 || !isFailure(thrown, "unreachable")) throw thrown;
+    if (left < 0 || !isFetchFailure(thrown, "unreachable")) throw thrown;
     const remedy =
       "it ignores ranges (HTTP Range requests), so each attempt starts from the beginning: use a mirror, or bramble image load";
     throw new FetchError("unreachable", `${thrown.message}; ${remedy}`, { cause: thrown });

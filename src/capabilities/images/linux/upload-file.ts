@@ -3,8 +3,8 @@ import { counted } from "../../../lib/counted.ts";
 import { administratorTransport } from "../../../platform/host/clients/administrator.ts";
 import { freeingBuffers } from "../../../platform/host/large-files.ts";
 import { explainFullScratch } from "../../../platform/host/scratch-directory.ts";
-import { gzipped } from "../board/archive/compression.ts";
-import { readRange, writeHashed } from "../board/bytes.ts";
+import { gzipChunks } from "../board/archive/compression.ts";
+import { readRange, writeAndHashFile } from "../board/bytes.ts";
 import { sendFile } from "../board/upload/send-file.ts";
 import { UploadClient } from "../board/upload/upload-client.ts";
 import type { FileUpload, SentFile } from "../contract/file-upload.ts";
@@ -27,5 +27,5 @@ async function compressFile({ file, onProgress }: FileUpload, path: string): Pro
   const chunks = counted(freeingBuffers(readRange({ ...file, start: 0 })), (bytes) =>
     onProgress("compressing", bytes, file.size),
   );
-  return { path, ...(await explainFullScratch(writeHashed(path, gzipped(chunks)))) };
+  return { path, ...(await explainFullScratch(writeAndHashFile(path, gzipChunks(chunks)))) };
 }

@@ -9,7 +9,7 @@ import { uploadsPath } from "../contract/image-upload.ts";
 /** Pings let the kernel detect a voter that has lost power, even while the client is idle. */
 const pingEveryMs = 10_000;
 
-/** Throws `ApiError` and `UsageError`. */
+/** Opens a WebSocket through a voter to the receiving board. Throws `ApiError` and `UsageError`. */
 export async function openUploadLink(
   user: KubeconfigUser,
   board: string,

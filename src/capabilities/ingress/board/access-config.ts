@@ -2,7 +2,7 @@
 import type { AccessSettings, SignInSettings } from "../contract/access-settings.ts";
 import { isIpv6Network } from "../contract/address-list.ts";
 import { isSystemHash, type Passwords } from "../contract/password-file.ts";
-import { hexEscaped } from "../contract/path-pattern.ts";
+import { escapeAsHex } from "../contract/path-pattern.ts";
 import type { ProxyPool } from "./proxy-plan.ts";
 
 /** Maximum length of a chain of trusted proxies. */
@@ -15,7 +15,7 @@ export function renderVisitorRules(trustedProxies: readonly string[]): readonly 
   return [
     "http-request set-var(txn.visitor) src",
     "http-request set-var(txn.scheme) ssl_fc,iif(https,http)",
-    ...(isTrusting ? trustProxyHeaders(trustedProxies) : []),
+    ...(isTrusting ? renderTrustedProxyRules(trustedProxies) : []),
     "http-request set-header X-Forwarded-For %[var(txn.visitor)]",
     "http-request set-header X-Real-IP %[var(txn.visitor)]",
     `http-request set-header X-Forwarded-Host %[req.hdr(host)]${unlessSent("x-forwarded-host")}`,
@@ -25,7 +25,7 @@ export function renderVisitorRules(trustedProxies: readonly string[]): readonly 
 }
 
 /** The visitor is the last address in the chain that is not a trusted proxy. Earlier entries may be forged. */
-function trustProxyHeaders(networks: readonly string[]): readonly string[] {
+function renderTrustedProxyRules(networks: readonly string[]): readonly string[] {
   const proto = "req.hdr(x-forwarded-proto,1)";
   return [
     ...networks.flatMap((network) => [`acl trusted src ${network}`, `acl relayed var(txn.visitor) -m ip ${network}`]),
@@ -75,14 +75,14 @@ function addressCondition(
   };
 }
 
-/** The scripts can only grant access, so a request is refused if a script fails. */
+/** Renders the password and sign-in checks. Scripts can only grant access, so a failed script denies it. */
 export function renderIdentityRules({ settings: { access }, passwordList, signInPool }: ProxyPool): readonly string[] {
   const { password, signIn, isOneEnough } = access;
   const lines = (signIn?.headers ?? [])
     .flatMap((header) => new Set([header, header.replaceAll("-", "_")]).values().toArray())
     .map((header) => `http-request del-header ${header}`);
   if (password !== undefined) {
-    const challenge = `hdr WWW-Authenticate ${hexEscaped(`Basic realm="${password.realm.replaceAll("%", "%%")}"`)}`;
+    const challenge = `hdr WWW-Authenticate ${escapeAsHex(`Basic realm="${password.realm.replaceAll("%", "%%")}"`)}`;
     const demand = `http-request return status 401 content-type text/plain string "This site needs a password.\\n" ${challenge} unless ${isAdmitted}`;
     lines.push(`http-request lua.password ${passwordList} unless ${isAdmitted}`);
     if (signIn === undefined || !isOneEnough) lines.push(demand);
@@ -98,7 +98,7 @@ function renderSignInRules(
 ): readonly string[] {
   const texts = [port === undefined ? host : `${host}:${port}`, target, page, headers.join(",") || "-"];
   return [
-    `http-request lua.sign_in ${pool} ${method} ${texts.map(hexEscaped).join(" ")} unless ${isAdmitted}`,
+    `http-request lua.sign_in ${pool} ${method} ${texts.map(escapeAsHex).join(" ")} unless ${isAdmitted}`,
     `http-request return status 503 content-type text/plain string "This site is closed, because its sign-in service does not answer.\\n" unless ${isAdmitted}`,
     "http-response lua.sign_in_cookies",
   ];
@@ -108,6 +108,6 @@ function renderSignInRules(
 export function renderUserLists(lists: ReadonlyMap<string, Passwords>): string {
   return Array.from(lists, ([name, passwords]) => {
     const users = Array.from(passwords).filter(([, hash]) => isSystemHash(hash));
-    return `\nuserlist ${name}\n${users.map(([user, hash]) => `  user ${hexEscaped(user)} password '${hash}'\n`).join("")}`;
+    return `\nuserlist ${name}\n${users.map(([user, hash]) => `  user ${escapeAsHex(user)} password '${hash}'\n`).join("")}`;
   }).join("");
 }

@@ -17,11 +17,11 @@ import type { SecretData } from "./proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "./proxy-plan.ts";
 
 export interface WantedProxy {
-  /** `<namespace>/<name>`, the oldest first. */
+  /** The `<namespace>/<name>` of each Ingress, oldest first. */
   readonly ingresses: readonly string[];
   /** Returns the proxy's plan without these Ingresses. */
   readonly planWithout: (leftOut: ReadonlySet<string>) => ProxyPlan;
-  /** By `<namespace>/<name>` of their Secrets. */
+  /** The certificates, keyed by the `<namespace>/<name>` of their Secrets. */
   readonly certificates: ReadonlyMap<string, SecretData>;
   /** Ports that the board forwards to pods, with their owners. The proxy would get no traffic on them. */
   readonly forwarded: ReadonlyMap<number, string>;
@@ -29,9 +29,8 @@ export interface WantedProxy {
 
 export class IngressView {
   readonly #node: string;
-  /** This board's address. */
   readonly #address: string;
-  /** By `sliceKey`. */
+  /** The Ingresses, keyed by `sliceKey`. */
   readonly #ingresses = new Map<string, Ingress>();
   readonly #classes = new Map<string, IngressClass>();
   readonly #services = new Map<string, BoardService>();
@@ -62,7 +61,6 @@ export class IngressView {
     this.#slice = objects;
   }
 
-  /** This board's Node. */
   get node(): Node | undefined {
     const own = this.#slice.find(({ kind, metadata }) => kind === "Node" && metadata.name === this.#node);
     return nodeSchema.safeParse(own).data;
@@ -91,11 +89,11 @@ export class IngressView {
       ingresses: served.map(ingressKey),
       planWithout: (leftOut) => planProxy(served, sources, leftOut),
       certificates: new Map(held.filter(([key]) => certified.has(key))),
-      forwarded: new Map([...this.#portsOfPods(), ...this.#portsOfServices()]),
+      forwarded: new Map([...this.#listPodHostPorts(), ...this.#listServicePorts()]),
     };
   }
 
-  #portsOfPods(): readonly [number, string][] {
+  #listPodHostPorts(): readonly [number, string][] {
     return this.#slice.flatMap((object) => {
       const pod = object.kind === "Pod" ? podSchema.safeParse(object).data : undefined;
       if (pod === undefined) return [];
@@ -106,7 +104,7 @@ export class IngressView {
     });
   }
 
-  #portsOfServices(): readonly [number, string][] {
+  #listServicePorts(): readonly [number, string][] {
     return Array.from(this.#services.values()).flatMap(({ namespace, name, ports, loadBalancerIPs, externalIPs }) =>
       [...loadBalancerIPs, ...externalIPs].includes(this.#address)
         ? ports.flatMap(({ protocol, port }): [number, string][] =>

@@ -3,7 +3,7 @@
 import { forbiddenTargets } from "../../../api/services/usable-endpoints.ts";
 import { parseAddress } from "../../../lib/ipv4.ts";
 import type { BackendProtocol, IngressSettings } from "../contract/ingress-settings.ts";
-import { hexEscaped } from "../contract/path-pattern.ts";
+import { escapeAsHex } from "../contract/path-pattern.ts";
 import type { ExternalServer } from "../contract/service-port.ts";
 import { renderAddressRules, renderIdentityRules, renderVisitorRules } from "./access-config.ts";
 import { type PoolCookie, type ProxyPool, type Rewrite, signInPrefix } from "./proxy-plan.ts";
@@ -37,7 +37,7 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
     ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
     ...(external === undefined
       ? servers
-      : [...routeToExternal(external), renderExternalServer(external, settings.protocol)]),
+      : [...renderExternalRouting(external), renderExternalServer(external, settings.protocol)]),
   ];
   return `\n${lines.join("\n  ")}\n`;
 }
@@ -60,9 +60,9 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
     ...(redirects && httpsPort !== undefined ? [toHttps] : []),
     ...(appRoot === undefined
       ? []
-      : [`http-request redirect location ${hexEscaped(appRoot.replaceAll("%", "%%"))} code 302 if { path / }`]),
+      : [`http-request redirect location ${escapeAsHex(appRoot.replaceAll("%", "%%"))} code 302 if { path / }`]),
     ...renderIdentityRules(pool),
-    ...(bodyBytesMax === undefined ? [] : limitBody(bodyBytesMax, settings.protocol)),
+    ...(bodyBytesMax === undefined ? [] : renderBodyLimit(bodyBytesMax, settings.protocol)),
     ...(upstreamHost === undefined ? [] : [`http-request set-header Host ${upstreamHost}`]),
     ...(rewrite === undefined ? [] : [renderRewrite(rewrite)]),
   ];
@@ -72,7 +72,7 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
  * Checks the address on every request, because the name may resolve differently at any time. Requests must never reach
  * this board's local-only services, or a metadata server.
  */
-function routeToExternal({ host }: ExternalServer): readonly string[] {
+function renderExternalRouting({ host }: ExternalServer): readonly string[] {
   const respond503 = (reason: string) =>
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
   return [
@@ -93,7 +93,7 @@ const serverOptions = {
   grpcs: " ssl verify none alpn h2",
 } as const;
 
-/** External servers often host several sites, and choose one by the TLS server name (SNI). */
+/** Renders an external server. TLS requests include its name (SNI), because it may host several sites. */
 function renderExternalServer({ host, port }: ExternalServer, protocol: BackendProtocol): string {
   const name = protocol === "https" || protocol === "grpcs" ? ` sni str(${host})` : "";
   return `server ${slotName(0)} 0.0.0.0:${port}${serverOptions[protocol]}${name}`;
@@ -102,8 +102,8 @@ function renderExternalServer({ host, port }: ExternalServer, protocol: BackendP
 /** A body of this size fits into the proxy's buffer, so the proxy can refuse it with a proper response. */
 const bufferedBytesMax = 32 << 10;
 
-/** A body without a declared length is counted in transit, except on HAProxy 2.4 and for endless gRPC streams. */
-function limitBody(bytesMax: number, protocol: BackendProtocol): readonly string[] {
+/** Limits the body size. A body of unknown length is counted as it passes, except on HAProxy 2.4 and for gRPC. */
+function renderBodyLimit(bytesMax: number, protocol: BackendProtocol): readonly string[] {
   const declared = `http-request deny deny_status 413 if { req.body_size gt ${bytesMax} }`;
   if (protocol.startsWith("grpc")) return [declared];
   const unlessDeclared = "unless { req.hdr(content-length) -m found }";
@@ -119,7 +119,7 @@ function limitBody(bytesMax: number, protocol: BackendProtocol): readonly string
   ];
 }
 
-/** The cookie is computed from the server's address, so that it means the same on every board and after a restart. */
+/** Renders the sticky cookie. Its value derives from the server's address, so it works on any board at any time. */
 function renderCookie({ name, key }: PoolCookie, settings: IngressSettings): readonly string[] {
   const { cookieSeconds, cookiePath, cookieSameSite } = settings;
   const attributes = [
@@ -133,7 +133,7 @@ function renderCookie({ name, key }: PoolCookie, settings: IngressSettings): rea
   ];
 }
 
-/** The prefix is skipped by counting path elements, so that none of its text appears in the configuration. */
+/** Renders a path rewrite. It skips a prefix by counting path elements, to keep its text out of the configuration. */
 function renderRewrite({ parts, elements, pattern }: Rewrite): string {
   const groups = { slash: "\\1", rest: "\\2", slashAndRest: "\\1\\2" } as const;
   const text = parts.map((part) => {

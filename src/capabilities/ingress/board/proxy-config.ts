@@ -21,9 +21,9 @@ export interface ProxySettings {
   readonly address?: string;
   /** The IPv6 address to listen on; undefined if the board cannot listen on IPv6. */
   readonly ipv6Address?: string | undefined;
-  /** `10.43.0.10:53`: the fleet's name server, which is asked for the addresses of ExternalName Services. */
+  /** The fleet's DNS server, such as `10.43.0.10:53`. It resolves ExternalName Services. */
   readonly nameServer: string;
-  /** Undefined if the board does not serve this protocol. */
+  /** The HTTP port, or undefined if the board does not serve HTTP. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
 }
@@ -52,7 +52,7 @@ export function renderProxy(
   return new Map([
     ["haproxy.cfg", renderConfig(plan, slots, Array.from(scripts.keys()), settings)],
     ...scripts,
-    ...(plan.patterns.size === 0 ? [] : [["patterns.map", mapLines(plan.patterns).join("")] as const]),
+    ...(plan.patterns.size === 0 ? [] : [["patterns.map", formatMapLines(plan.patterns).join("")] as const]),
     ["exact.map", renderMap(plan.exact)],
     ["prefixes.map", renderMap(plan.prefixes)],
     ["defaults.map", renderMap(plan.defaults)],
@@ -62,10 +62,10 @@ export function renderProxy(
 }
 
 function renderMap(entries: ReadonlyMap<string, string>): string {
-  return mapLines(entries).toSorted().join("");
+  return formatMapLines(entries).toSorted().join("");
 }
 
-function mapLines(entries: ReadonlyMap<string, string>): readonly string[] {
+function formatMapLines(entries: ReadonlyMap<string, string>): readonly string[] {
   return Array.from(entries, ([key, pool]) => `${key} ${pool}\n`);
 }
 
@@ -93,7 +93,7 @@ function renderCertificates(
   ].join("");
 }
 
-/** HAProxy refuses a line of this list beyond 64 kB or 2,048 words. */
+/** Splits hosts into groups of 100, because HAProxy refuses a `crt-list` line beyond 64 kB or 2,048 words. */
 function splitIntoLines(hosts: readonly string[]): readonly (readonly string[])[] {
   return Array.from(Map.groupBy(hosts, (_, index) => Math.floor(index / 100)).values());
 }
@@ -148,7 +148,6 @@ ${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(s
   .join("")}`;
 }
 
-/** Whether any site of the plan must be served over IPv6. */
 export function servesIpv6({ pools }: ProxyPlan): boolean {
   return pools.some(({ reach }) => reach.servesIpv6);
 }
@@ -174,20 +173,18 @@ frontend sign_in
 
 /** Buffer space for the headers that the proxy adds, such as a token of a sign-in service. */
 const addedBytesMax = 16 << 10;
-/** Each connection may need 100 KB, a slow reader twice as much, and a board may have only 512 MB. */
+/** The connection limit. Each may need 100 KB, twice that for a slow reader, and a board may have only 512 MB. */
 const connectionsMax = 2000;
-/** After a reload the old process stays for its WebSockets. Beyond this many, the oldest process is ended. */
+/** How many old workers may keep serving WebSockets after reloads. Beyond that, the oldest is ended. */
 const oldWorkersMax = 10;
 
 const hostKinds = ["host", "wildcard", "any"] as const;
 type HostKind = (typeof hostKinds)[number];
 
 /**
- * Finds the pool: by the exact host, then by a wildcard, then among the rules for every host. A host with a character that
- * no host has could pretend to be a part of the path, and a path with `..` to be another.
- *
- * Every request passes here. So a step that few requests need has a cheap condition, and one that no Ingress needs is left
- * out.
+ * Renders the rules that choose a pool: by exact host, then by wildcard, then by the rules for all hosts. They reject
+ * invalid characters in a host and `..` in a path, which could match the wrong route. These rules run for every
+ * request, so rare steps have cheap conditions, and steps that no Ingress needs are left out.
  */
 function renderRouting(directory: string, plan: ProxyPlan): string {
   const setVariable = (name: string, value: string, condition = "") =>

@@ -10,14 +10,14 @@ import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { findIngressClass } from "../contract/ingress-class.ts";
-import { certifiedHosts, type IngressRoute, ingressKey, ingressRoutes } from "../contract/ingress-routes.ts";
+import { certifiedHosts, computeIngressRoutes, type IngressRoute, ingressKey } from "../contract/ingress-routes.ts";
 import { defaultIngressSettings, type IngressSettings } from "../contract/ingress-settings.ts";
-import { orderedCertificates, thumbprintOf } from "../contract/ordered-certificates.ts";
+import { orderedCertificates, readClassThumbprint } from "../contract/ordered-certificates.ts";
 import type { Passwords } from "../contract/password-file.ts";
 import { readPasswords } from "../contract/password-file.ts";
 import type { Capture } from "../contract/route-path.ts";
 import { encodePath, type RoutePath } from "../contract/route-path.ts";
-import { type ExternalServer, externalServer, findServicePort } from "../contract/service-port.ts";
+import { type ExternalServer, findExternalServer, findServicePort } from "../contract/service-port.ts";
 import type { SignInService } from "../contract/sign-in-service.ts";
 import { findSignInService } from "../contract/sign-in-service.ts";
 import type { RouteMaps, RoutePlace } from "./route-maps.ts";
@@ -30,7 +30,7 @@ export interface ProxyServer {
 
 /** A group of servers that answer the same requests, with the settings for those requests. */
 export interface ProxyPool {
-  /** `default.web.80.bcdfghjklm` */
+  /** The backend's name in HAProxy, such as `default.web.80.bcdfghjklm`. */
   readonly name: string;
   readonly settings: IngressSettings;
   readonly isClosed: boolean;
@@ -67,7 +67,7 @@ export interface Rewrite {
 
 export interface ProxyPlan extends RouteMaps {
   readonly pools: readonly ProxyPool[];
-  /** By the name of the list. */
+  /** The users and password hashes, keyed by list name. */
   readonly passwords: ReadonlyMap<string, Passwords>;
   readonly certificates: readonly ProxyCertificate[];
   /** By host: the thumbprint of the account that orders its certificate, for answering ACME challenges. */
@@ -87,7 +87,7 @@ export interface ProxySources {
   readonly secrets?: ReadonlyMap<string, SecretData>;
 }
 
-/** `data` of a Secret: texts in base64. */
+/** A Secret's `data`, with values in base64. */
 export type SecretData = Readonly<Record<string, string>>;
 
 /** The name prefix of the pools that the proxy itself calls. No namespace can have such a name. */
@@ -120,7 +120,7 @@ export function planProxy(
   const kept = ingresses.filter((ingress) => !leftOut.has(ingressKey(ingress)));
   const serviceRestrictions = ({ metadata }: Ingress, name: string) =>
     serviceRestrictionKeys(services.get(`${metadata.namespace ?? ""}/${name}`)?.annotations);
-  const { routes } = ingressRoutes(ingresses, serviceRestrictions);
+  const { routes } = computeIngressRoutes(ingresses, serviceRestrictions);
   const pools = new Map<string, ProxyPool>();
   const passwords = new Map<string, Passwords>();
   const places = routes.map((route): RoutePlace => {
@@ -164,11 +164,11 @@ function resolveAuthentication(
   const asked = signIn && findSignInService(signIn.url, route, routes, (name) => services.has(name));
   return {
     ...(typeof users === "object" && { passwords: { name: hashName(canonicalJson(Array.from(users))), users } }),
-    ...(typeof asked === "object" && { signIn: signInPool(asked, services) }),
+    ...(typeof asked === "object" && { signIn: planSignInPool(asked, services) }),
   };
 }
 
-function signInPool(asked: SignInService, services: ProxySources["services"]): ProxyPool {
+function planSignInPool(asked: SignInService, services: ProxySources["services"]): ProxyPool {
   return {
     ...plainPool,
     name: `${signInPrefix}${hashName(canonicalJson(asked))}`,
@@ -213,12 +213,12 @@ function findBackendServers(
 ): Pick<ProxyPool, "servers" | "external"> {
   if (service === undefined) return { servers: [] };
   const port = findServicePort(service.ports, backend.port);
-  const external = externalServer(service.externalName, service.ports, backend.port);
+  const external = findExternalServer(service.externalName, service.ports, backend.port);
   const targets = port === undefined ? [] : usableTargets(service.endpoints, port);
   return { servers: targets.map(({ address, port }) => ({ address, port })), ...(external && { external }) };
 }
 
-/** An Ingress with several Services needs one cookie for each, or they would overwrite each other. */
+/** Plans the sticky cookie. Each Service of an Ingress gets its own name, so the cookies do not overwrite each other. */
 function planStickyCookie({ ingress, settings, service }: IngressRoute): PoolCookie {
   const { defaultBackend, rules = [] } = ingress.spec;
   const backends = [defaultBackend, ...rules.flatMap(({ http }) => http?.paths.map(({ backend }) => backend))];
@@ -244,7 +244,7 @@ function thumbprintsByHost(
 ): ReadonlyMap<string, string> {
   return new Map(
     ingresses.flatMap((ingress) => {
-      const thumbprint = thumbprintOf(findIngressClass(ingress, classes));
+      const thumbprint = readClassThumbprint(findIngressClass(ingress, classes));
       if (thumbprint === undefined) return [];
       return orderedCertificates(ingress).flatMap(({ hosts }) => hosts.map((host) => [host, thumbprint] as const));
     }),

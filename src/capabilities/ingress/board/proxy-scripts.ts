@@ -1,6 +1,6 @@
 /** The Lua scripts for what HAProxy cannot do by itself. A proxy loads only those that one of its Ingresses needs. */
 import type { Passwords } from "../contract/password-file.ts";
-import { hexEscaped } from "../contract/path-pattern.ts";
+import { escapeAsHex } from "../contract/path-pattern.ts";
 import type { ProxyPlan } from "./proxy-plan.ts";
 
 /** The header in which the script names the pool to call. */
@@ -41,7 +41,7 @@ core.register_filter("limit", Limit, function(class) return class end)
 
 function passwordScript(lists: ReadonlyMap<string, Passwords>): string {
   const users = (passwords: Passwords) =>
-    Array.from(passwords, ([user, hash]) => `["${hexEscaped(user)}"] = "${hexEscaped(hash)}"`).join(", ");
+    Array.from(passwords, ([user, hash]) => `["${escapeAsHex(user)}"] = "${escapeAsHex(hash)}"`).join(", ");
   return String.raw`-- Sets txn.admitted if the request has the password of a user in the list.
 local lists = {
 ${Array.from(lists, ([name, passwords]) => `  ["${name}"] = { ${users(passwords)} },`).join("\n")}

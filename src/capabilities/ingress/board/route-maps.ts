@@ -4,7 +4,7 @@ import type { RoutePath } from "../contract/route-path.ts";
 
 export interface RoutePlace {
   readonly host: string;
-  /** Undefined for requests that match no path. */
+  /** The path to match, or undefined for requests that match no other path. */
   readonly path: RoutePath | undefined;
   readonly pool: string;
 }
@@ -32,7 +32,7 @@ export function buildRouteMaps(places: readonly RoutePlace[]): RouteMaps {
   return { exact, prefixes, patterns: buildPatternMap(places), defaults };
 }
 
-/** As in ingress-nginx, the longest text comes first, whether it is a pattern or a prefix of the same host. */
+/** Builds the map of regular expressions. As in ingress-nginx, a host's longest pattern or prefix comes first. */
 function buildPatternMap(places: readonly RoutePlace[]): ReadonlyMap<string, string> {
   const hosts = new Set(places.flatMap(({ host, path }) => (path?.kind === "pattern" ? host : [])));
   const entries = places.flatMap(({ host, path, pool }) => {

@@ -4,13 +4,13 @@
  */
 import type { ProxyPool, ProxyServer } from "./proxy-plan.ts";
 
-/** By pool name; undefined marks a free slot. */
+/** Each pool's server slots, keyed by pool name. Undefined marks a free slot. */
 export type ServerSlots = ReadonlyMap<string, readonly (ProxyServer | undefined)[]>;
 
 /** Spare slots for a rollout, which starts new pods before it ends old ones. */
 const freeSlotsMin = 2;
 
-/** An existing server keeps its slot, and so its connections. */
+/** Assigns servers to slots. An existing server keeps its slot, so its connections stay open. */
 export function assignSlots(before: ServerSlots, pools: readonly ProxyPool[]): ServerSlots {
   return new Map(pools.map(({ name, servers }) => [name, assignPoolSlots(before.get(name) ?? [], servers)]));
 }

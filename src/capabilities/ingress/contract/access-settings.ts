@@ -24,7 +24,7 @@ export interface PasswordSettings {
   readonly realm: string;
 }
 
-/** A service decides on each request (forward authentication). */
+/** Settings for forward authentication, in which another service approves each request. */
 export interface SignInSettings {
   readonly url: AuthUrl;
   readonly method: string;
@@ -114,12 +114,12 @@ const readers: Readonly<Record<string, Reader>> = {
     usualSnippet.test(value) ? {} : "of snippets, only those that set X-Forwarded headers are understood",
 };
 
-/** A restriction that is switched off does not count as an access setting. */
+/** Whether the annotation is a supported access restriction that is switched on. */
 export function isAccessSetting(name: string, value: string): boolean {
   return Object.hasOwn(readers, name) && (name.endsWith("source-range") || !/^(false|off|none|)$/i.test(value));
 }
 
-/** `waived` lists the annotation keys that the user allows the site to be served without. */
+/** Parses the access annotations. `waived` lists the keys that the user allows Bramble to ignore. */
 export function readAccess(
   annotations: readonly AccessAnnotation[],
   namespace: string,

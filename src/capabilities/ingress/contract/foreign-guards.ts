@@ -101,11 +101,11 @@ function restrictsNothing(name: string, value: string): boolean {
   if (exceptions.test(name)) return true;
   if (/entry-?points$/.test(name) && publicEntryPoints.test(text)) return true;
   if (name === "scheme" && text === "internet-facing") return true;
-  // An empty allowlist admits nobody.
+  // An empty or false value restricts nothing, except for an allow setting, where it admits nobody.
   return /^(false|off|none|)$/.test(text) && !/allow|white|public/.test(name);
 }
 
-/** `Traefik.io/ipAllowList` has the owner `traefik-io` and the name `ip-allow-list`. Without a prefix, both are the key. */
+/** Splits a key: `Traefik.io/ipAllowList` gives `traefik-io` and `ip-allow-list`. Without a prefix, both are the key. */
 function splitAnnotationKey(key: string): { readonly owner: string; readonly name: string } {
   const [prefix = "", name = prefix] = key.split("/");
   const toKebabCase = (text: string) => text.toLowerCase().replace(/[^a-z0-9]+/g, "-");

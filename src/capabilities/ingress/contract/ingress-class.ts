@@ -45,7 +45,7 @@ function requestedClassName({ metadata, spec }: Ingress): string | undefined {
 }
 
 /** Explains that the Ingress's class does not exist, with remedies. Undefined if it has a class, or names none. */
-export function missingClassMessage(ingress: Ingress, classes: readonly IngressClass[]): string | undefined {
+export function explainMissingClass(ingress: Ingress, classes: readonly IngressClass[]): string | undefined {
   const name = requestedClassName(ingress);
   if (name === undefined || findIngressClass(ingress, classes) !== undefined) return undefined;
   // The older annotation may name a controller that has no IngressClass.
@@ -82,7 +82,7 @@ export function servedIngresses(
     .sort(compareOldestFirst);
 }
 
-/** Objects that were created in the same second are ordered by namespace and name. */
+/** Sorts by creation time, and within the same second by namespace and name. */
 export function compareOldestFirst(one: Ingress | IngressClass, other: Ingress | IngressClass): number {
   return ageSortKey(one) < ageSortKey(other) ? -1 : 1;
 }

@@ -13,7 +13,7 @@ export interface IngressRoute {
   readonly settings: IngressSettings;
   /** Whether all requests are refused, because the Ingress requests a restriction that cannot be enforced. */
   readonly isClosed: boolean;
-  /** `a.example.org`, `*.example.org` for one label more, or `anyHost`. */
+  /** A host such as `a.example.org`, a wildcard for one DNS label such as `*.example.org`, or `anyHost`. */
   readonly host: string;
   /** Undefined for the Ingress's default backend, which gets the requests that match no path. */
   readonly path: RoutePath | undefined;
@@ -37,7 +37,10 @@ export interface IngressRoutes {
 export type ServiceGuards = (ingress: Ingress, service: string) => readonly string[];
 
 /** `ingresses` must be sorted oldest first. A host and path belong to the first Ingress that names them. */
-export function ingressRoutes(ingresses: readonly Ingress[], serviceGuards: ServiceGuards = () => []): IngressRoutes {
+export function computeIngressRoutes(
+  ingresses: readonly Ingress[],
+  serviceGuards: ServiceGuards = () => [],
+): IngressRoutes {
   const problems: IngressProblem[] = [];
   const holders = new Map<string, IngressRoute>();
   for (const ingress of ingresses) {
@@ -110,7 +113,7 @@ function routesOfIngress(
       add(host, readRoutePath({ ...first, path: "/", pathType: "Exact" }, false), first.backend);
   }
   if (defaultBackend !== undefined) add(anyHost, undefined, defaultBackend);
-  const closure = closedSiteMessage(own, faults, ofServices, waived);
+  const closure = explainClosedSite(own, faults, ofServices, waived);
   if (closure !== undefined) addProblem("AccessNotRestricted", closure);
   return routes;
 }
@@ -120,7 +123,7 @@ function isRootRoute({ host, path }: IngressRoute, wanted: string): boolean {
 }
 
 /** Explains why requests are refused; undefined if `own` and `ofServices` hold no annotation keys. */
-function closedSiteMessage(
+function explainClosedSite(
   own: readonly string[],
   faults: ReadonlyMap<string, string>,
   ofServices: ReadonlyMap<string, readonly string[]>,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { defaultIngressClass, findIngressClass, servesClass } from "./ingress-class.ts";
-import { ingressRoutes } from "./ingress-routes.ts";
+import { computeIngressRoutes } from "./ingress-routes.ts";
 import { aClass, anIngress, aRule } from "./testing/ingresses.ts";
 
 const isDefault = { "ingressclass.kubernetes.io/is-default-class": "true" };
@@ -39,7 +39,7 @@ describe("two Ingresses", () => {
     const first = anIngress("first", { rules: [aRule("a.example.org", "web", "/shop/")] });
     const paths = [aRule("a.example.org", "api", "/shop"), aRule("a.example.org", "api", "/shop", "Exact")];
     const second = anIngress("second", { rules: paths });
-    const { routes, problems } = ingressRoutes([first, second]);
+    const { routes, problems } = computeIngressRoutes([first, second]);
     expect(routes.map(({ path, service }) => [path?.kind, service.name])).toEqual([
       ["prefix", "web"],
       ["exact", "api"],

@@ -27,13 +27,13 @@ import { pathLengthMax } from "./route-path.ts";
 const timeoutSecondsMax = 2_147_483;
 /** Some browsers count a cookie's life in 31 bits. */
 const cookieSecondsMax = 2 ** 31 - 1;
-/** Each request in progress may fill two buffers of this size. */
+/** The limit for `headerBytesMax`. Each request in progress may fill two buffers of this size. */
 const headerBytesLimit = 256 << 10;
 
 export interface IngressSettings {
   /** Whether HTTP requests are redirected to HTTPS: for hosts with a certificate, for all, or for none. */
   readonly redirect: "certified" | "always" | "never";
-  /** Undefined for no limit. */
+  /** The size limit of a request's body, or undefined for no limit. */
   readonly bodyBytesMax: number | undefined;
   readonly connectSeconds: number | undefined;
   /** Timeout for reading from the application. */
@@ -115,16 +115,19 @@ const readers: Readonly<Record<string, Reader>> = {
       : { headerBytesMax: Math.max(bytes, defaultIngressSettings.headerBytesMax) };
   },
   "app-root": (value) => (/^\/(?!\/)[!-~]+$/.test(value) && value.length <= pathLengthMax ? { appRoot: value } : aPath),
-  "proxy-connect-timeout": (value) => seconds(value, timeoutSecondsMax, (connectSeconds) => ({ connectSeconds })),
-  "proxy-read-timeout": (value) => seconds(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
+  "proxy-connect-timeout": (value) =>
+    parseSecondsSetting(value, timeoutSecondsMax, (connectSeconds) => ({ connectSeconds })),
+  "proxy-read-timeout": (value) => parseSecondsSetting(value, timeoutSecondsMax, (readSeconds) => ({ readSeconds })),
   "rewrite-target": (value) =>
     value.startsWith("/") && !/[?#\s]/.test(value) && value.length <= pathLengthMax ? { rewriteTarget: value } : aPath,
   "use-regex": (value) => parseBooleanSetting(value, (usesPatterns) => ({ usesPatterns })),
   affinity: (value) => (value === "cookie" ? { isSticky: true } : "cookie"),
   "session-cookie-name": (value) =>
     /^[\w-]{1,64}$/.test(value) ? { cookieName: value } : "letters, digits, - and _, at most 64",
-  "session-cookie-max-age": (value) => seconds(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
-  "session-cookie-expires": (value) => seconds(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
+  "session-cookie-max-age": (value) =>
+    parseSecondsSetting(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
+  "session-cookie-expires": (value) =>
+    parseSecondsSetting(value, cookieSecondsMax, (cookieSeconds) => ({ cookieSeconds })),
   "session-cookie-path": (value) =>
     /^\/[\w./~-]*$/.test(value) && value.length <= pathLengthMax ? { cookiePath: value } : aPath,
   "session-cookie-samesite": (value) =>
@@ -187,7 +190,7 @@ function prefixIndex(key: string): number {
   return readPrefixes.findIndex((prefix) => key.startsWith(prefix));
 }
 
-/** A fixed order makes `force-ssl-redirect` and `ssl-redirect` give the same result in any manifest. */
+/** Sorts annotations by key, so that `force-ssl-redirect` and `ssl-redirect` always apply in the same order. */
 function compareKeysDescending([one]: readonly [string, string], [other]: readonly [string, string]): number {
   return one < other ? 1 : -1;
 }
@@ -199,7 +202,11 @@ function parseBooleanSetting(
   return value === "true" || value === "false" ? use(value === "true") : "true or false";
 }
 
-function seconds(value: string, max: number, use: (seconds: number) => Partial<IngressSettings>): Read {
+function parseSecondsSetting(
+  value: string,
+  max: number,
+  use: (parseSecondsSetting: number) => Partial<IngressSettings>,
+): Read {
   const count = Number(/^(\d+)s?$/.exec(value)?.[1] ?? 0);
   if (count === 0) return "a number of seconds";
   return count > max ? { ...use(max), limit: `the maximum of ${max} seconds` } : use(count);

@@ -1,9 +1,12 @@
 import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
-import { ingressRoutes, type ServiceGuards } from "./ingress-routes.ts";
+import { computeIngressRoutes, type ServiceGuards } from "./ingress-routes.ts";
 import { readIngressSettings } from "./ingress-settings.ts";
 
 /** Warnings about the parts of an Ingress that the boards ignore, if they serve it. */
 export function ingressWarnings(ingress: Ingress, serviceGuards: ServiceGuards): readonly string[] {
   const { ignored } = readIngressSettings(ingress.metadata);
-  return [...ignored, ...new Set(ingressRoutes([ingress], serviceGuards).problems.map(({ message }) => message))];
+  return [
+    ...ignored,
+    ...new Set(computeIngressRoutes([ingress], serviceGuards).problems.map(({ message }) => message)),
+  ];
 }

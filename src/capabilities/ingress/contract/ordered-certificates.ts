@@ -16,7 +16,7 @@ export interface OrderedCertificate {
   readonly issuer: string;
   /** The name of the Secret that will hold the certificate. */
   readonly secretName: string;
-  /** `anyHost` for a rule without a host. */
+  /** The hosts that the certificate covers. A rule without a host appears as `anyHost`. */
   readonly hosts: readonly string[];
 }
 
@@ -30,7 +30,7 @@ export function orderedCertificates({ metadata, spec }: Ingress): readonly Order
 }
 
 /** Returns the class's thumbprint; undefined unless it is a SHA-256 hash in base64url (RFC 7638). */
-export function thumbprintOf(ingressClass: IngressClass | undefined): string | undefined {
+export function readClassThumbprint(ingressClass: IngressClass | undefined): string | undefined {
   const text = ownValue(ingressClass?.metadata.annotations, thumbprintAnnotation) ?? "";
   return /^[\w-]{43}$/.test(text) ? text : undefined;
 }

@@ -8,7 +8,7 @@ import type { PasswordSettings } from "./access-settings.ts";
 /** Hashes of passwords by user. */
 export type Passwords = ReadonlyMap<string, string>;
 
-/** Limited because the proxy computes a hash for each user when it loads. */
+/** The maximum number of users, because the proxy computes a hash for each one when it loads. */
 const usersMax = 500;
 /** A higher cost would block a small board's proxy for seconds. */
 const bcryptCostMax = 12;

@@ -24,7 +24,7 @@ export function readPathPattern(text: string): string | undefined {
     return undefined;
   }
   return source.replace(/\\?(["'#]|[^!-~])|\\./gu, (same, character?: string) =>
-    character === undefined ? same : hexEscaped(character),
+    character === undefined ? same : escapeAsHex(character),
   );
 }
 
@@ -34,6 +34,6 @@ export function pathKeyToPattern(key: string): string {
 }
 
 /** Writes each UTF-8 byte as an escape such as `\x41`. */
-export function hexEscaped(text: string): string {
+export function escapeAsHex(text: string): string {
   return Array.from(new TextEncoder().encode(text), (byte) => `\\x${byte.toString(16).padStart(2, "0")}`).join("");
 }

@@ -11,14 +11,14 @@ export interface RoutePath {
   readonly key: string;
   /** The number of path elements: `/shop/cart` has two. */
   readonly elements: number;
-  /** What `$1` and `$2` of a rewrite stand for, with the request `/api/x` for the path `/api`. */
+  /** The parts of a request's path that `$1` and `$2` stand for in a rewrite. */
   readonly captures: readonly Capture[];
 }
 
-/** `slash`: `/`, or nothing at the end; `rest`: `x`; `slashAndRest`: `/x`. */
+/** For the request `/api/x` and the path `/api`: `slash` is `/`, `rest` is `x`, and `slashAndRest` is `/x`. */
 export type Capture = "slash" | "rest" | "slashAndRest";
 
-/** Encoded, a path may be nine times as long, and HAProxy reads lines of 16 kB from its maps. */
+/** The longest path. Encoding may make it nine times as long, and HAProxy's map lines are limited to 16 kB. */
 export const pathLengthMax = 1024;
 
 /** Common endings of nginx path patterns, and their groups. A pattern with such an ending is treated as a prefix. */

@@ -19,10 +19,10 @@ export interface ExternalServer {
 }
 
 /**
- * Undefined for a Service of another type, or if the Ingress names a port that the Service does not have. A port's number
- * needs no port of the Service, since an ExternalName often has none.
+ * Returns the host and port of an ExternalName Service; undefined for other types or an unknown port name. A port
+ * number is accepted even if the Service does not list it, because such Services often list no ports.
  */
-export function externalServer(
+export function findExternalServer(
   externalName: string | undefined,
   ports: readonly { readonly name?: string | undefined; readonly port: number }[],
   wanted: NonNullable<IngressBackend["service"]>["port"],

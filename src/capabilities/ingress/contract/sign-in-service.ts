@@ -41,7 +41,7 @@ export function findSignInService(
   return { protocol: settings.protocol, namespace: ingress.metadata.namespace ?? "", service };
 }
 
-/** Searches only the paths of exactly this host. */
+/** Finds the exact or longest-prefix route for a path, among the routes of exactly this host. */
 function findBestRoute(routes: readonly IngressRoute[], host: string, path: string): IngressRoute | undefined {
   const key = encodePath(path);
   const matchScore = (route: IngressRoute) => {

@@ -3,7 +3,7 @@ import { dnsSubdomain } from "../../../api/validation/names.ts";
 
 export interface AuthUrl {
   readonly isHttps: boolean;
-  /** Undefined for the host of the request itself. */
+  /** The service's host, or undefined to use the host of the visitor's request. */
   readonly host: string | undefined;
   readonly port: number | undefined;
   /** Path and query, with variables. */

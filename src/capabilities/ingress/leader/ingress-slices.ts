@@ -37,8 +37,8 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
       return keys.flatMap((key) => secrets.cache.get(key) ?? []).map(whole);
     },
     shareKinds(share) {
-      share(ingressResource, ingressForBoards);
-      share(ingressClassResource, ingressClassForBoards);
+      share(ingressResource, toSliceIngress);
+      share(ingressClassResource, toSliceIngressClass);
     },
     serviceAnnotations: ({ metadata }) => serviceRestrictionKeys(metadata.annotations),
     hasProxy: ({ metadata }) => Boolean(metadata.annotations?.[ingressPortsAnnotation]),
@@ -51,11 +51,11 @@ const isIngressAnnotation: IsKept = (key, value) => key === olderClassAnnotation
 const classAnnotations =
   /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint|also-serves|ipv6|trusted-proxies))$/;
 
-function ingressForBoards({ metadata, spec }: Ingress): SliceObject {
+function toSliceIngress({ metadata, spec }: Ingress): SliceObject {
   return reduced("networking.k8s.io/v1", "Ingress", metadata, metadataWithAge(metadata, isIngressAnnotation), { spec });
 }
 
-function ingressClassForBoards({ metadata, spec }: IngressClass): SliceObject {
+function toSliceIngressClass({ metadata, spec }: IngressClass): SliceObject {
   const { controller } = spec;
   const kept = metadataWithAge(metadata, (key) => classAnnotations.test(key));
   return reduced("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });

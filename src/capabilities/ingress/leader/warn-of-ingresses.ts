@@ -9,24 +9,24 @@ import type { AnyResource } from "../../../api/resource.ts";
 import type { MutatingStep } from "../../../apiserver/admission/admission.ts";
 import { type ObjectStore, readCollection } from "../../../apiserver/storage/object-store.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
-import { findIngressClass, isOwnClass, missingClassMessage } from "../contract/ingress-class.ts";
+import { explainMissingClass, findIngressClass, isOwnClass } from "../contract/ingress-class.ts";
 import { ingressKey } from "../contract/ingress-routes.ts";
 import { ingressWarnings } from "../contract/ingress-warnings.ts";
 
-/** For an update, returns only the new warnings. */
+/** Admission step that warns of settings that the boards ignore. An update gets only the new warnings. */
 export const warnAboutIgnoredSettings: MutatingStep = (
   context,
   { subresource, namespace, object, oldObject, warn },
 ) => {
   const isGuarded = isService(object) && serviceRestrictionKeys(object.metadata.annotations).length > 0;
   if (subresource !== undefined || !(isIngress(object) || isGuarded)) return object;
-  return addedWarnings(context.fleet, namespace, object, oldObject).then((warnings) => {
+  return findNewWarnings(context.fleet, namespace, object, oldObject).then((warnings) => {
     for (const text of warnings) warn(text);
     return object;
   });
 };
 
-async function addedWarnings(
+async function findNewWarnings(
   fleet: ObjectStore,
   namespace: string | undefined,
   object: ApiObject,
@@ -40,7 +40,7 @@ async function addedWarnings(
     const serviceRestrictions = (_: Ingress, name: string) =>
       serviceRestrictionKeys(services.find(({ metadata }) => metadata.name === name)?.metadata.annotations);
     if (isOwnClass(findIngressClass(ingress, classes))) return ingressWarnings(ingress, serviceRestrictions);
-    return [missingClassMessage(ingress, classes) ?? []].flat();
+    return [explainMissingClass(ingress, classes) ?? []].flat();
   };
   const onlyNewWarnings = (now: readonly string[], before: readonly string[]) =>
     now.filter((text) => !before.includes(text));

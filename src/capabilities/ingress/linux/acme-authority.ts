@@ -25,7 +25,7 @@ import { toOrderError } from "./order-failure.ts";
 const program = "lego";
 const timeoutMs = 5 * 60_000;
 const outputLengthMax = 100_000;
-/** A board may have to reload its proxy first. The authority may reach a board that the leader cannot reach. */
+/** How long to wait for the proxies, which may need a reload. Then order anyway: the authority may still reach them. */
 const boardsAnswerWithinMs = 20_000;
 const askEveryMs = 500;
 
@@ -42,7 +42,7 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
       const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
       return privateKey.export({ type: "sec1", format: "pem" }).toString();
     },
-    thumbprintOf,
+    thumbprintOf: computeKeyThumbprint,
     textOf: (base64) => Buffer.from(base64, "base64").toString(),
     factsOf: ({ data = {} }) => {
       const read = readCertificate(data);
@@ -61,7 +61,7 @@ export function acmeAuthority({ directory, clock, log }: AcmeAuthorityOptions): 
   };
 }
 
-function thumbprintOf(accountKey: string): string | undefined {
+function computeKeyThumbprint(accountKey: string): string | undefined {
   try {
     const { crv, kty, x, y } = createPublicKey(createPrivateKey(accountKey)).export({ format: "jwk" });
     // RFC 7638, section 3: these members in this order.
@@ -91,7 +91,7 @@ async function orderWithLego(
   await mkdir(runDirectory, { recursive: true, mode: 0o700 });
   const place = await mkdtemp(join(runDirectory, "order-"));
   try {
-    // Where lego keeps the key of the account with this address at this authority.
+    // lego expects the account key at a path made from the authority's host and the email address.
     const server = new URL(directory).host.replaceAll(":", "_");
     const keyFile = join(place, "accounts", server, email, "keys", `${email}.key`);
     const web = join(place, "web");
@@ -133,7 +133,7 @@ async function waitForChallengeResponses(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<void> {
-  const expected = `bramble.${thumbprintOf(accountKey)}`;
+  const expected = `bramble.${computeKeyThumbprint(accountKey)}`;
   const deadlineMs = clock.monotonicMs() + boardsAnswerWithinMs;
   const [host = ""] = hosts;
   const fetchTestChallenge = (board: string) =>

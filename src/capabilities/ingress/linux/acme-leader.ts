@@ -3,10 +3,10 @@
 import type { ControllerExtension, LeaderContext } from "../../../controllers/controller-extension.ts";
 import { ingressLeader } from "../leader/ingress-leader.ts";
 import { acmeAuthority } from "./acme-authority.ts";
-import { certificateFault } from "./certificates.ts";
+import { findCertificateFault } from "./certificates.ts";
 
 export function acmeIngressLeader(context: LeaderContext): ControllerExtension {
   const { clock, log } = context;
   const authority = acmeAuthority({ clock, log, directory: "/run/bramble/acme" });
-  return ingressLeader(context, authority, ({ data = {} }, hosts) => certificateFault(data, hosts, clock.nowMs()));
+  return ingressLeader(context, authority, ({ data = {} }, hosts) => findCertificateFault(data, hosts, clock.nowMs()));
 }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { certificateFault } from "./certificates.ts";
+import { findCertificateFault } from "./certificates.ts";
 import { aCertificate } from "./testing/a-certificate.ts";
 
 const dayMs = 24 * 60 * 60_000;
@@ -25,5 +25,5 @@ it.each([
   ],
   ["its host, after its time", certificate, ["a.example.org"], 31, expect.stringMatching(/^it expired on 20/)],
 ])("a certificate for %s", (_, data, hosts, days, expected) => {
-  expect(certificateFault(data, hosts, Date.now() + days * dayMs)).toEqual(expected);
+  expect(findCertificateFault(data, hosts, Date.now() + days * dayMs)).toEqual(expected);
 });

@@ -29,8 +29,8 @@ export function readCertificate(data: SecretData): ReadCertificate {
   }
 }
 
-/** Why browsers do not trust the certificate for all of these hosts; undefined if they may. Hosts may have a wildcard. */
-export function certificateFault(data: SecretData, hosts: readonly string[], nowMs: number): string | undefined {
+/** Returns why browsers would distrust the certificate for these hosts, or undefined. Hosts may be wildcards. */
+export function findCertificateFault(data: SecretData, hosts: readonly string[], nowMs: number): string | undefined {
   const read = readCertificate(data);
   if (read.kind === "unusable") return read.reason;
   const certificate = new X509Certificate(read.pem);

@@ -32,9 +32,9 @@ import {
 } from "./proxy-process.ts";
 import { type ProxyRecord, readProxyRecord, writeProxyRecord } from "./proxy-record.ts";
 import { changeServers, queryWorkerPid } from "./proxy-socket.ts";
-import { refusedIngresses } from "./refused-ingresses.ts";
+import { bisectRefusedIngresses } from "./refused-ingresses.ts";
 
-/** Several Ingresses often change together, and every reload costs a process. */
+/** Batching delay: several Ingresses often change together, and every reload starts a process. */
 const gatherMs = 200;
 const problemCheckMs = 10_000;
 /** While the proxy answers, only every nth probe queries it; the others only check that the process exists. */
@@ -73,11 +73,10 @@ export interface IngressProxyOptions extends PartContext {
   readonly directory: string;
   /** The address to listen on; all of the board's by default. */
   readonly address?: string;
-  /** The IPv6 address to listen on. */
   readonly ipv6Address?: string;
-  /** See `ProxySettings`. */
+  /** The address and port of the DNS server that resolves ExternalName Services. */
   readonly nameServer: string;
-  /** Undefined if the board does not serve this protocol. */
+  /** The HTTP port, or undefined if the board does not serve HTTP. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
   readonly onState: (state: ProxyState) => void;
@@ -106,7 +105,7 @@ export class IngressProxy {
         name: "ingress",
         failure: proxyFailed,
         retryMsMax: 30_000,
-        // The first Ingress installs HAProxy.
+        // The timeout is long, because the first Ingress triggers the installation of HAProxy.
         reconcileMsMax: 3_600_000,
         reconcile: (damage) => this.#reconcile(damage),
         probe: { everyMs: pulseMs, isNeeded: () => this.#record !== undefined, run: () => this.#probe() },
@@ -121,7 +120,6 @@ export class IngressProxy {
     return new IngressProxy(options, record !== undefined && isRunning(record) ? record : undefined);
   }
 
-  /** The record of the running proxy. */
   get record(): ProxyRecord | undefined {
     return this.#record;
   }
@@ -180,7 +178,7 @@ export class IngressProxy {
     return {};
   }
 
-  async #install(): Promise<void> {
+  async #installHaproxy(): Promise<void> {
     const { clock, log } = this.#options;
     const { error: before, count = 0, againMs = 0 } = this.#installFailure ?? {};
     if (clock.monotonicMs() < againMs) throw before;
@@ -215,7 +213,7 @@ export class IngressProxy {
 
   async #serveIngresses({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
     const { directory, address, nameServer, httpPort, httpsPort } = this.#options;
-    if (!isInstalled("haproxy")) await this.#install();
+    if (!isInstalled("haproxy")) await this.#installHaproxy();
     const taken = await this.#findPortsInUse(forwarded);
     const portIfFree = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
     const ports = [portIfFree(httpPort), portIfFree(httpsPort)].flatMap((port) => port ?? []);
@@ -233,7 +231,7 @@ export class IngressProxy {
       const plan = planWithout(new Set(leftOut));
       return { plan, slots: assignSlots(slotsFromRecord(this.#record), plan.pools), certificates: usable, settings };
     };
-    if (ports.length > 0) await this.#applyAccepted(ingresses, contentWithout, ports);
+    if (ports.length > 0) await this.#applyAcceptedIngresses(ingresses, contentWithout, ports);
     else await this.#removeProxy();
     if (taken.size > 0) return portsInUseFault(taken);
     return ipv6.taken === undefined ? undefined : portsInUseFault(new Map([[ipv6.taken, "for IPv6, another program"]]));
@@ -251,7 +249,7 @@ export class IngressProxy {
   }
 
   /** Applies all Ingresses, or those that HAProxy accepts. */
-  async #applyAccepted(
+  async #applyAcceptedIngresses(
     names: readonly string[],
     contentWithout: ContentWithout,
     ports: readonly number[],
@@ -260,7 +258,10 @@ export class IngressProxy {
     if (this.#refused !== undefined && this.#refused.digest !== contentDigest(whole)) this.#refused = undefined;
     if (this.#refused === undefined) {
       if ((await this.#applyContent(whole, ports)) === undefined) return;
-      this.#refused = { digest: contentDigest(whole), ingresses: await this.#findRefused(names, contentWithout) };
+      this.#refused = {
+        digest: contentDigest(whole),
+        ingresses: await this.#findRefusedIngresses(names, contentWithout),
+      };
     }
     const fault = await this.#applyContent(contentWithout(this.#refused.ingresses.keys()), ports);
     if (fault === undefined) return;
@@ -268,14 +269,17 @@ export class IngressProxy {
     throw await createProxyError(`refuses the configuration (${fault})`);
   }
 
-  /** Rejects if HAProxy refuses even a configuration without any Ingress. */
-  async #findRefused(names: readonly string[], contentWithout: ContentWithout): Promise<ReadonlyMap<string, string>> {
+  /** Finds the Ingresses that HAProxy refuses. Rejects if it refuses even a configuration without any. */
+  async #findRefusedIngresses(
+    names: readonly string[],
+    contentWithout: ContentWithout,
+  ): Promise<ReadonlyMap<string, string>> {
     const faultWithout = async (leftOut: Iterable<string>) =>
       (await writeAndCheckFiles(this.#options.directory, this.#spareDirectory, contentWithout(leftOut))).fault;
     const fault = await faultWithout(names);
     if (fault !== undefined) throw await createProxyError(`refuses the configuration (${fault})`);
     const version = await proxyVersion();
-    const refused = await refusedIngresses(names, faultWithout);
+    const refused = await bisectRefusedIngresses(names, faultWithout);
     return new Map(Array.from(refused, ([name, reason]) => [name, `${version}: ${reason}`]));
   }
 

@@ -12,7 +12,7 @@ const accountRequiredMessage =
   "it issues certificates only to registered customers: set eab-key-id and eab-hmac-key of the issuer";
 const detailLengthMax = 300;
 
-/** `output` is all that lego printed, `directory` is the authority's URL, and `hosts` are the ordered hosts. */
+/** Builds an error from lego's `output` for a failed order of `hosts` at the authority's URL `directory`. */
 export function toOrderError(output: string, directory: string, hosts: readonly string[]): OrderError {
   // A stale nonce is not the cause, because lego retries after it.
   const problems = parseAcmeProblems(output, hosts).filter(({ type }) => type !== "badNonce");

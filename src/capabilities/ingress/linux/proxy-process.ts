@@ -15,7 +15,7 @@ import { CommandError, runCommand } from "../../../platform/host/run-command.ts"
 import { queryWorkerPid } from "./proxy-socket.ts";
 
 const program = "haproxy";
-/** Needs the 2.4 updates that added `option idle-close-on-response`. */
+/** The oldest supported HAProxy. It needs the 2.4 updates that added `option idle-close-on-response`. */
 const oldestVersion = "2.4";
 const loadsWithinMs = 20_000;
 const pauseMs = 20;
@@ -38,7 +38,7 @@ export async function findConfigurationError(path: string): Promise<string | und
   }
 }
 
-/** Returns a text such as `haproxy 2.6.12`. */
+/** Returns the program's name and version, such as `haproxy 2.6.12`. */
 export function proxyVersion(): Promise<string> {
   return programVersion([program, "-v"]);
 }
@@ -113,7 +113,7 @@ export async function endFrozenProxy(proxy: LastingProcess, clock: Clock): Promi
   for (const each of [proxy, ...workers]) await waitForExit(each, clock);
 }
 
-/** Also kills the workers, which would otherwise keep the ports. */
+/** Kills the proxy and its workers, which would otherwise keep the ports open. */
 function killProxy(proxy: LastingProcess): void {
   if (isRunning(proxy)) process.kill(-proxy.pid, "SIGKILL");
 }
@@ -128,7 +128,7 @@ async function readStateBeforeLoad(directory: string): Promise<StateBefore> {
   return { logBytes: size, worker: await queryWorkerPid(join(directory, proxyPaths.socket)) };
 }
 
-/** The configuration is loaded when a new worker answers. */
+/** Waits until a new worker answers, which shows that the configuration is loaded. */
 async function waitUntilLoaded(
   proxy: LastingProcess,
   directory: string,

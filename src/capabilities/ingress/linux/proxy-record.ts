@@ -10,7 +10,6 @@ const recordSchema = z.object({
   startedAt: z.string(),
   /** The ports on which the proxy listens. */
   ports: z.array(z.int()),
-  /** Whether the proxy also listens on IPv6. */
   hasIpv6: z.boolean().optional(),
   /** The digest of its configuration without the servers. */
   digest: z.string(),

@@ -25,7 +25,7 @@ export async function changeServers(socket: string, commands: readonly string[],
   }
 }
 
-/** Addresses by `<pool>/<slot>`. The listing names its columns in a line that begins with `#`. */
+/** Parses HAProxy's server listing into addresses by `<pool>/<slot>`. Its `#` line names the columns. */
 function parseActiveServers(listing: string): ReadonlyMap<string, string> {
   const rows = listing.split("\n").map((line) => line.trim().split(/\s+/));
   const columns = rows.find(([first]) => first === "#")?.slice(1) ?? [];

@@ -3,7 +3,7 @@
  * HAProxy refuses the configuration without these Ingresses, or undefined if it is valid. The configuration without any
  * Ingress must be valid. If two are refused only together, the later one in `names` is returned.
  */
-export async function refusedIngresses(
+export async function bisectRefusedIngresses(
   names: readonly string[],
   faultWithout: (leftOut: ReadonlySet<string>) => Promise<string | undefined>,
 ): Promise<ReadonlyMap<string, string>> {

@@ -19,7 +19,7 @@ export interface CredentialFlags {
   readonly caFile?: string;
 }
 
-/** Longer than any delivery attempt by the leader. */
+/** How long to wait for the leader's result. This is longer than any delivery attempt. */
 const answerMsMax = 30_000;
 const askEveryMs = 250;
 const fileBytesMax = 256 * 1024;

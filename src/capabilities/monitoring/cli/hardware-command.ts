@@ -20,7 +20,7 @@ export function addHardwareCommand(program: Command, actions: CliActions & Monit
     });
 }
 
-/** Throws `ApiError`. */
+/** Asks a board for its hardware through the API. Throws `ApiError`. */
 export async function fetchBoardHardware({ api }: FleetConnection, board: string): Promise<BoardHardware> {
   const path = `/api/v1/nodes/${encodeURIComponent(board)}/proxy/hardware`;
   return boardHardwareSchema.parse(successBody(await api.request({ method: "GET", path })));

@@ -35,7 +35,9 @@ export function addPublishCommands(telemetry: Command, actions: CliActions, io: 
     .argument("<url>", "as in mqtt://192.168.1.5 or mqtts://broker.example:8883")
     .addOption(nameOption())
     .option("--no-home-assistant", "publish no discovery messages for Home Assistant")
-    .action(async (url: string, flags: PublishFlags) => publish(await actions.connect(flags), url, flags, io));
+    .action(async (url: string, flags: PublishFlags) =>
+      createTelemetryExport(await actions.connect(flags), url, flags, io),
+    );
   administratorOptions(
     telemetry
       .command("unpublish")
@@ -48,7 +50,7 @@ export function addPublishCommands(telemetry: Command, actions: CliActions, io: 
     });
 }
 
-async function publish(
+async function createTelemetryExport(
   { api, fleet }: FleetConnection,
   url: string,
   flags: PublishFlags,

@@ -32,7 +32,7 @@ import { createSecretRedactor } from "./without-secrets.ts";
 /** The functions that read the report's files, by file name. */
 type Parts = Readonly<Record<string, () => unknown>>;
 
-/** Limited because each board starts a process to read its hardware. */
+/** How many boards are asked for their hardware. Each starts a process to read it. */
 const hardwareBoardsMax = 20;
 const partsAtOnce = 4;
 
@@ -121,7 +121,7 @@ async function fleetReportParts(
     "fleet/pods.json": async () =>
       (await client.list(podResource, own)).items.map(({ metadata: { namespace, name }, spec, status }) => {
         const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-        // A container's last message may be the end of its log.
+        // Leave out a container's termination message, which may contain the end of its log.
         const states = containers.map(({ name, image, restartCount, state, lastState }) => {
           const { reason, exitCode } = state.terminated ?? lastState.terminated ?? {};
           return { name, image, restartCount, waiting: state.waiting, lastEnd: reason && { reason, exitCode } };
@@ -154,7 +154,7 @@ async function fleetReportParts(
   return { parts, secrets: values.map(([, value]) => Buffer.from(value, "base64").toString()) };
 }
 
-/** The name of a Wi-Fi network can reveal where its owner lives. */
+/** Removes Wi-Fi network names, which can reveal where the owner lives. */
 function withoutNetworkNames(hardware: BoardHardware): BoardHardware {
   return { ...hardware, wifi: hardware.wifi.map((connection) => ({ ...connection, network: "" })) };
 }

@@ -1,7 +1,7 @@
 /** Removes credentials from the texts of a report. */
 
 const hidden = "[hidden]";
-/** Redacting a shorter value, such as `admin` or `80`, would hide ordinary words. */
+/** The shortest value that is redacted. Shorter ones, such as `admin` or `80`, would hide ordinary words. */
 const valueLengthMin = 6;
 
 const patterns: readonly (readonly [RegExp, string])[] = [

@@ -26,7 +26,7 @@ const prefix = definitionPrefix.bramble;
 export const receiverTypes = ["ntfy", "webhook", "alertmanager", "mqtt", "heartbeat"] as const;
 export type ReceiverType = (typeof receiverTypes)[number];
 
-/** The subjects of `attention` entries. */
+/** The categories of problems by which a receiver can filter its alerts. */
 export const alertSubjects = ["boards", "applications", "storage", "monitoring"] as const;
 export type AlertSubject = (typeof alertSubjects)[number];
 

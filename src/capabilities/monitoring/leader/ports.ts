@@ -50,7 +50,7 @@ export interface BrokerSession {
  * attempt or the session.
  */
 export interface Carrier {
-  /** Follows no redirect, and does not read the answer's body. */
+  /** Sends an HTTP request. Does not follow redirects or read the response body. */
   request(destination: Destination, request: WebRequest, signal: AbortSignal): Promise<WebAnswer>;
   connect(destination: Destination, options: BrokerSessionOptions, signal: AbortSignal): Promise<BrokerSession>;
 }

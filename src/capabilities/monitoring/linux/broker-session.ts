@@ -7,13 +7,13 @@ import { messageOf } from "../../../lib/errors.ts";
 import { systemClock } from "../../../platform/host/system-clock.ts";
 import { createPingTimer } from "../../../platform/mqtt/ping-timer.ts";
 import type { BrokerSession, BrokerSessionOptions, Destination } from "../leader/ports.ts";
-import { connectionError, socketOptionsFor } from "./connect-options.ts";
+import { socketOptionsFor, toConnectionError } from "./connect-options.ts";
 
 /** The broker publishes the last will after 1.5 times this interval. */
 const keepAliveSeconds = 10;
 /** The limit for unsent data. All topics of a large fleet together are smaller. */
 const unsentBytesMax = 8 * 1024 * 1024;
-/** Retained messages follow a subscription at once; nothing marks their end. */
+/** Retained messages have no end marker, so a pause of this length counts as their end. */
 const quietMs = 500;
 const retainedMsMax = 5_000;
 const retainedTopicsMax = 100_000;
@@ -55,7 +55,7 @@ class Session implements BrokerSession {
     this.#socket.once(isSecure ? "secureConnect" : "connect", () => {
       this.mayBeOlder = true;
     });
-    this.#socket.on("error", (error) => this.#fail(error));
+    this.#socket.on("error", (error) => this.#closeWithError(error));
     this.#client = new MqttClient(() => this.#socket, {
       clientId,
       protocolVersion: version,
@@ -66,45 +66,47 @@ class Session implements BrokerSession {
       queueQoSZero: false,
       resubscribe: false,
       timerVariant: createPingTimer(systemClock),
-      // MQTT 3.1.1 has no password without a user.
+      // Supply a default user, because MQTT 3.1.1 does not allow a password without one.
       ...((username ?? password) !== undefined && { username: username ?? "bramble" }),
       ...(password !== undefined && { password }),
       ...(will !== undefined && {
         will: { topic: will.topic, payload: Buffer.from(will.payload), qos: 1, retain: true },
       }),
     });
-    this.#client.on("error", (error) => this.#fail(error));
+    this.#client.on("error", (error) => this.#closeWithError(error));
     this.#client.on("disconnect", ({ reasonCode }) =>
-      this.#fail(
+      this.#closeWithError(
         new Error(reasonCode === 0x8e ? "another fleet with this name publishes there" : "it has ended the connection"),
       ),
     );
-    const stop = () => this.#fail(signal.reason);
+    const stop = () => this.#closeWithError(signal.reason);
     signal.addEventListener("abort", stop, { once: true });
     this.ended = new Promise((resolve) =>
       this.#socket.once("close", () => {
         signal.removeEventListener("abort", stop);
         this.#client.end(true);
-        resolve(connectionError(destination, this.#error ?? new Error("it has closed the connection")).message);
+        resolve(toConnectionError(destination, this.#error ?? new Error("it has closed the connection")).message);
       }),
     );
-    this.opened = this.#unlessEnded(new Promise((resolve) => this.#client.once("connect", () => resolve(this))));
+    this.opened = this.#rejectIfSessionEnds(
+      new Promise((resolve) => this.#client.once("connect", () => resolve(this))),
+    );
   }
 
   async deliver(topic: string, payload: string, retain: boolean): Promise<void> {
     const published = this.#client.publishAsync(topic, payload, { qos: 1, retain }).catch((thrown: unknown) => {
-      throw connectionError(
+      throw toConnectionError(
         this.#destination,
         isRefusal(thrown) ? new Error(`this user may not publish on ${topic}`) : (this.#error ?? thrown),
       );
     });
-    await this.#unlessEnded(published);
+    await this.#rejectIfSessionEnds(published);
   }
 
   send(topic: string, payload: Uint8Array, retain: boolean): void {
-    if (this.#socket.writableLength > unsentBytesMax) this.#fail(new Error("it accepts messages too slowly"));
+    if (this.#socket.writableLength > unsentBytesMax) this.#closeWithError(new Error("it accepts messages too slowly"));
     if (this.#socket.destroyed) return;
-    // Without a callback, which would wait for the socket's next "drain" with a listener of its own.
+    // Pass no callback: each one would add its own listener for the socket's next "drain" event.
     this.#client.publish(topic, Buffer.from(payload.buffer, payload.byteOffset, payload.byteLength), {
       qos: 0,
       retain,
@@ -136,7 +138,7 @@ class Session implements BrokerSession {
     setTimeout(() => this.#socket.destroy(), quietMs).unref();
   }
 
-  #fail(thrown: unknown): void {
+  #closeWithError(thrown: unknown): void {
     const isRefused = isRefusal(thrown);
     if (isRefused) this.mayBeOlder = false;
     const error = thrown instanceof Error ? thrown : new Error(messageOf(thrown));
@@ -144,7 +146,7 @@ class Session implements BrokerSession {
     this.#socket.destroy();
   }
 
-  #unlessEnded<T>(work: Promise<T>): Promise<T> {
+  #rejectIfSessionEnds<T>(work: Promise<T>): Promise<T> {
     return Promise.race([work, this.ended.then((cause) => Promise.reject(new Error(cause)))]);
   }
 }

@@ -36,8 +36,8 @@ const causes: Readonly<Record<string, string>> = {
 };
 const unknownAuthority = /SELF_SIGNED|UNABLE_TO_(VERIFY|GET_ISSUER)/;
 
-/** The same cause always gives the same text, because each new text is written to the fleet's state. */
-export function connectionError({ url }: Destination, thrown: unknown): Error {
+/** Describes a failed connection. One cause always gives the same text, because each new text causes a write. */
+export function toConnectionError({ url }: Destination, thrown: unknown): Error {
   const error = mostSpecificError(thrown);
   const code = error instanceof Error && "code" in error ? String(error.code) : "";
   const cause = unknownAuthority.test(code)

@@ -1,14 +1,14 @@
 /** Carries alerts and topics to servers that an administrator has named, over HTTP and MQTT. */
-import { request as httpRequest } from "node:http";
-import { request as httpsRequest } from "node:https";
+import { sendHttpRequest as httpRequest } from "node:http";
+import { sendHttpRequest as httpsRequest } from "node:https";
 import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";
-import { connectionError, socketOptionsFor } from "./connect-options.ts";
+import { socketOptionsFor, toConnectionError } from "./connect-options.ts";
 
-export const outsideCarrier: Carrier = { request, connect: connectBroker };
+export const outsideCarrier: Carrier = { request: sendHttpRequest, connect: connectBroker };
 
-function request(
+function sendHttpRequest(
   destination: Destination,
   { method, headers, body }: WebRequest,
   signal: AbortSignal,
@@ -22,7 +22,7 @@ function request(
       signal,
       path: pathname + search,
       agent: false,
-      headers: { host, "user-agent": "bramble", ...headers, ...authorization(destination) },
+      headers: { host, "user-agent": "bramble", ...headers, ...buildAuthorizationHeader(destination) },
     });
     sent.on("error", reject).once("response", (response) => {
       resolve({
@@ -36,11 +36,11 @@ function request(
     sent.once("close", () => reject(new Error("it has closed the connection")));
     sent.end(body);
   }).catch((thrown: unknown) => {
-    throw connectionError(destination, thrown);
+    throw toConnectionError(destination, thrown);
   });
 }
 
-function authorization({ token, username, password = "" }: Destination): Record<string, string> {
+function buildAuthorizationHeader({ token, username, password = "" }: Destination): Record<string, string> {
   if (token !== undefined) return { authorization: `Bearer ${token}` };
   return username === undefined ? {} : { authorization: basicAuthorization(username, password) };
 }

@@ -19,7 +19,7 @@ export async function readJournal(): Promise<string> {
   ]);
 }
 
-/** Throws `UsageError`. */
+/** Writes the files into a new tar.gz that only its owner can read. Throws `UsageError`. */
 export async function writeArchive(path: string, files: ReadonlyMap<string, string>): Promise<void> {
   const archive = pack();
   for (const [name, text] of files) archive.entry({ name, mode: 0o644 }, text);

@@ -9,7 +9,7 @@ const table = `ip ${name}`;
 
 export interface Uplink {
   readonly link: string;
-  /** `192.168.1.0/24` */
+  /** The board's local networks, such as `192.168.1.0/24`. */
   readonly lans: readonly string[];
   readonly meshPort: number;
   readonly controlPorts: readonly number[];

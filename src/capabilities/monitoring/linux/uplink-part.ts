@@ -28,7 +28,7 @@ import {
 } from "../board/uplink/plan.ts";
 import { renderUplinkTable, takeUplinkCounts } from "./uplink-counters.ts";
 
-/** The route may appear a while after the start, so it is checked more often than the counters. */
+/** How often the default route is checked. It may appear late, so this is more often than the counters are read. */
 const routeCheckMs = 15 * pulseMs;
 const countMs = 225 * pulseMs;
 /** The most bytes that a power cut can lose from the count. An idle board needs days to reach this. */
@@ -81,7 +81,7 @@ async function startUplink(context: Context) {
     dueAtMs = clock.monotonicMs() + countMs;
   }
 
-  async function save(): Promise<void> {
+  async function saveUsage(): Promise<void> {
     await writeDurably(path, JSON.stringify(use));
     unsavedBytes = 0;
   }
@@ -90,7 +90,7 @@ async function startUplink(context: Context) {
     const table = desiredCounterTable(context);
     if (table !== applied || clock.monotonicMs() >= dueAtMs || payload.registry > unsavedBytesMax)
       await collectCounters(table);
-    if (unsavedBytes > unsavedBytesMax) await save();
+    if (unsavedBytes > unsavedBytesMax) await saveUsage();
     return { againMs: untilNext(clock, routeCheckMs) };
   };
   const loop = startLoop({ name: "uplink", failure: notSaved, reconcile }, context);
@@ -113,12 +113,12 @@ async function startUplink(context: Context) {
       // The kernel's counters are lost in a reboot.
       await collectCounters(applied);
       if (unsavedBytes > 0)
-        await save().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));
+        await saveUsage().catch((thrown: unknown) => context.log.warn(notSaved.message, { error: messageOf(thrown) }));
     },
   };
 }
 
-/** If the file cannot be read, the count restarts at zero. */
+/** Reads the saved monthly usage, or starts at zero if the file is unreadable. */
 async function readSavedUsage(path: string): Promise<UplinkUse> {
   return jsonAs(uplinkUseSchema, await readFile(path, "utf8").catch(() => "")) ?? { month: "", bytes: noBytes };
 }

@@ -6,7 +6,7 @@ import { defaultServiceRange } from "../../../api/services/service-range.ts";
  * The Service `<namespace>/<name>` that has the name server's address although it is not `kube-dns`. A fleet from an
  * earlier release may have assigned the address. `known` is the result before the change.
  */
-export function conflictingService(
+export function findConflictingService(
   { upserts, removes }: BoardServiceChange,
   known: string | undefined,
   address = defaultServiceRange.dnsAddress,

@@ -3,7 +3,7 @@ import type { ZoneRecord } from "./service-records.ts";
 import type { Zone } from "./zone.ts";
 
 export interface DnsQuery {
-  /** In upper or lower case, without the final dot. */
+  /** The queried name, in any letter case and without the final dot. */
   readonly name: string;
   readonly type: string;
   /** For an incremental transfer, the serial number that the requesting server has. */
@@ -18,7 +18,7 @@ export interface DnsAnswer {
 
 /** How long programs may cache a name of the fleet. The name server itself caches none. */
 const nameTtlSeconds = 5;
-/** A name that contains its address never changes. */
+/** The TTL of a name that contains its own address. It is long, because such a record never changes. */
 const podNameTtlSeconds = 86_400;
 
 export function answerQuery(question: DnsQuery, zones: readonly Zone[], domain: string): DnsAnswer {

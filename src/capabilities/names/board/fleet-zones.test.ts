@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
-import { conflictingService } from "./address-claim.ts";
+import { findConflictingService } from "./address-claim.ts";
 import { answerQuery } from "./answer-query.ts";
 import { FleetZones, reverseZones } from "./fleet-zones.ts";
-import { forwardersOf } from "./forwarders.ts";
+import { chooseForwarders } from "./forwarders.ts";
 import { anEndpoint, aService } from "./testing/services.ts";
 
 const domain = "cluster.local";
@@ -69,18 +69,18 @@ it("reverse zones end at a label", () => {
 it("forwarders are the board's resolvers, stubs on loopback too, but never the name server itself", () => {
   const text =
     "# nameserver 1.1.1.1\nnameserver 127.0.0.53\nnameserver 10.43.0.10\nnameserver fe80::1%eth0\noptions edns0\n";
-  expect(forwardersOf(text, ["10.43.0.10"], new Map([["eth0", 2]]))).toEqual(["127.0.0.53", "fe80::1%2"]);
-  expect(forwardersOf(text, ["10.43.0.10"], new Map())).toEqual(["127.0.0.53"]);
-  expect(forwardersOf("", [], new Map())).toEqual([]);
+  expect(chooseForwarders(text, ["10.43.0.10"], new Map([["eth0", 2]]))).toEqual(["127.0.0.53", "fe80::1%2"]);
+  expect(chooseForwarders(text, ["10.43.0.10"], new Map())).toEqual(["127.0.0.53"]);
+  expect(chooseForwarders("", [], new Map())).toEqual([]);
 });
 
 it("the name server's address is free again when its other holder is gone", () => {
   const rival = aService({ name: "rival", clusterIP: "10.43.0.10" });
   const own = aService({ namespace: "kube-system", name: "kube-dns", clusterIP: "10.43.0.10" });
-  expect(conflictingService({ upserts: [own], removes: [] }, undefined)).toBeUndefined();
-  expect(conflictingService({ upserts: [rival], removes: [] }, undefined)).toBe("default/rival");
+  expect(findConflictingService({ upserts: [own], removes: [] }, undefined)).toBeUndefined();
+  expect(findConflictingService({ upserts: [rival], removes: [] }, undefined)).toBe("default/rival");
   expect(
-    conflictingService({ upserts: [{ ...rival, clusterIP: "10.43.0.9" }], removes: [] }, "default/rival"),
+    findConflictingService({ upserts: [{ ...rival, clusterIP: "10.43.0.9" }], removes: [] }, "default/rival"),
   ).toBeUndefined();
-  expect(conflictingService({ upserts: [own], removes: ["default/rival"] }, "default/rival")).toBeUndefined();
+  expect(findConflictingService({ upserts: [own], removes: ["default/rival"] }, "default/rival")).toBeUndefined();
 });

@@ -9,7 +9,7 @@ import { Zone } from "./zone.ts";
 const schemaVersion = "1.1.0";
 
 export interface FleetZonesOptions {
-  /** `cluster.local` */
+  /** The cluster domain, such as `cluster.local`. */
   readonly domain: string;
   /** The name server's address for pods, `10.43.0.10`. */
   readonly address: string;
@@ -27,10 +27,10 @@ export class FleetZones {
     const nameServer = `ns.dns.${domain}.`;
     this.#domain = domain;
     this.zones = [`${domain}.`, ...reverseZones(prefixes)].map((name) => new Zone(name, nameServer));
-    this.#change([], [`${nameServer} A ${address}`, `dns-version.${domain}. TXT ${schemaVersion}`]);
+    this.#changeRecords([], [`${nameServer} A ${address}`, `dns-version.${domain}. TXT ${schemaVersion}`]);
   }
 
-  /** Returns the zones that have changed. */
+  /** Updates the records of the changed Services, and returns the zones that have changed. */
   update({ upserts, removes }: BoardServiceChange): readonly Zone[] {
     const gone: ZoneRecord[] = [];
     const come: ZoneRecord[] = [];
@@ -45,10 +45,10 @@ export class FleetZones {
       come.push(...records);
       this.#recordsOf.set(key, records);
     }
-    return this.#change(gone, come);
+    return this.#changeRecords(gone, come);
   }
 
-  /** Pods find `b2` as `b2.cluster.local`, by their search list. Returns the zones that have changed. */
+  /** Sets the boards' records, such as `b2.cluster.local`. Returns the zones that have changed. */
   setBoards(boards: readonly { readonly node: string; readonly address: string }[]): readonly Zone[] {
     const before = this.#boardRecords;
     this.#boardRecords = boards
@@ -57,11 +57,11 @@ export class FleetZones {
           isDomainName(node) && !/(^|\.)(svc|pod|dns)$/.test(node) && parseAddress(address) !== undefined,
       )
       .map(({ node, address }) => `${node}.${this.#domain}. A ${address}`);
-    return this.#change(before, this.#boardRecords);
+    return this.#changeRecords(before, this.#boardRecords);
   }
 
-  /** Leaves out records outside every zone, such as the reverse name of an address that is not the fleet's. */
-  #change(gone: readonly ZoneRecord[], come: readonly ZoneRecord[]): readonly Zone[] {
+  /** Removes and adds records, and returns the changed zones. Records outside every zone are ignored. */
+  #changeRecords(gone: readonly ZoneRecord[], come: readonly ZoneRecord[]): readonly Zone[] {
     return this.zones.filter((zone) => {
       const isInside = (record: ZoneRecord) => record.slice(0, record.indexOf(" ")).endsWith(`.${zone.name}`);
       return zone.change(gone.filter(isInside), come.filter(isInside));

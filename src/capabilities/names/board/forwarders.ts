@@ -9,7 +9,7 @@ const serversMax = 3;
  * `interfaces`: the indexes of the board's interfaces by name. A link-local address gets the index in place of the name,
  * which older versions of unbound do not read, and is left out if the board has no such interface.
  */
-export function forwardersOf(
+export function chooseForwarders(
   resolvConf: string,
   own: readonly string[],
   interfaces: ReadonlyMap<string, number>,

@@ -24,7 +24,7 @@ export interface ServerConfig {
 export const newerSettings = ["infra-cache-max-rtt", "outbound-msg-retry", "discard-timeout"] as const;
 export type NewerSetting = (typeof newerSettings)[number];
 
-/** The same as in Kubernetes' own name server. It also limits the TTL that pods get. */
+/** The longest cache time, as in Kubernetes' own name server. It also limits the TTL that pods get. */
 const cacheSecondsMax = 30;
 
 /**
@@ -38,7 +38,7 @@ const cacheSecondsMax = 30;
  *   within the 5 s for which musl waits.
  * - Without a maximum, only `infra-host-ttl` keeps queries from a dead resolver. It also delays the end of an outage.
  */
-function resolverTiming(resolvers: number, known: readonly NewerSetting[]): string {
+function renderResolverTimeouts(resolvers: number, known: readonly NewerSetting[]): string {
   const isAlone = resolvers <= 1;
   const newer: Record<NewerSetting, number> = {
     "infra-cache-max-rtt": isAlone ? 12_500 : 4_400,
@@ -52,7 +52,7 @@ function resolverTiming(resolvers: number, known: readonly NewerSetting[]): stri
   ].join("");
 }
 
-/** `known`: the newer settings that this version of unbound supports. */
+/** Renders unbound's configuration. `known` lists the newer settings that the installed version supports. */
 export function renderServerConfig(config: ServerConfig, known: readonly NewerSetting[]): string {
   const { address, port, clients, zones, computedZone, primaryPort, forwarders, own } = config;
   const stubs = Array.from(own?.stubs ?? []).filter(([domain]) => !zones.includes(`${domain}.`));
@@ -88,7 +88,7 @@ export function renderServerConfig(config: ServerConfig, known: readonly NewerSe
   cache-max-negative-ttl: ${cacheSecondsMax}
   outgoing-range: 128
   num-queries-per-thread: 64
-${resolverTiming(forwarders.length, known)}${own === undefined ? "" : renderHosts(own)}remote-control:
+${renderResolverTimeouts(forwarders.length, known)}${own === undefined ? "" : renderHosts(own)}remote-control:
   control-enable: no
 ${zones.map((zone) => renderZone(zone, primary, address)).join("")}stub-zone:
   name: "${computedZone}"
@@ -100,7 +100,7 @@ function renderForward(domain: string, servers: readonly string[]): string {
   return `forward-zone:\n  name: "${domain}"\n${servers.map((server) => `  forward-addr: ${server}\n`).join("")}`;
 }
 
-/** Each name and stub domain has a zone of its own, so that a wildcard above it does not answer for it. */
+/** Renders the custom host names. Each name and stub domain gets its own zone, so a wildcard cannot hide it. */
 function renderHosts({ hosts, stubs }: FleetNames): string {
   const zones = new Map(Array.from(stubs.keys(), (domain) => [domain, "transparent"]));
   const records: string[] = [];
@@ -117,8 +117,8 @@ function renderHosts({ hosts, stubs }: FleetNames): string {
 }
 
 /**
- * The stub keeps queries for the zone from the board's resolvers, and its answers out of the cache. The zone's own data
- * answers them.
+ * Renders a zone that unbound copies by zone transfer and answers itself. The stub zone keeps its queries away from the
+ * board's resolvers, and its answers out of the cache.
  */
 function renderZone(zone: string, primary: string, address: string): string {
   return `stub-zone:

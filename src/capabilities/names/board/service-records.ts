@@ -2,17 +2,17 @@
 import type { BoardService, BoardServiceEndpoint } from "../../../api/services/board-service.ts";
 import { aliasesAnnotation, annotationItems } from "../../compose/contract/annotations.ts";
 
-/** In the format of a zone file, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
+/** A DNS record in zone file format, without TTL and class: `web.default.svc.cluster.local. A 10.43.0.7`. */
 export type ZoneRecord = string;
 
 const labelLengthMax = 63;
 const nameLengthMax = 253;
 
-/** Limited, because each alias repeats all of the Service's addresses. */
+/** The maximum number of aliases, because each one repeats all of the Service's addresses. */
 const aliasesMax = 32;
 
 export function serviceRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
-  const own = ownRecords(service, domain);
+  const own = recordsWithoutAliases(service, domain);
   const suffix = `${service.namespace}.svc.${domain}`;
   const start = `${service.name}.${suffix}. A `;
   const aliases = annotationItems(service, aliasesAnnotation)
@@ -23,7 +23,7 @@ export function serviceRecords(service: BoardService, domain: string): readonly 
   return [...own, ...aliases.filter(isDomainName).flatMap(addresses)];
 }
 
-function ownRecords(service: BoardService, domain: string): readonly ZoneRecord[] {
+function recordsWithoutAliases(service: BoardService, domain: string): readonly ZoneRecord[] {
   const name = `${service.name}.${service.namespace}.svc.${domain}.`;
   const { type, clusterIP, externalName = "", ports } = service;
   if (type === "ExternalName") {
@@ -33,7 +33,7 @@ function ownRecords(service: BoardService, domain: string): readonly ZoneRecord[
   if (clusterIP === undefined) return headlessRecords(service, name);
   return [
     `${name} A ${clusterIP}`,
-    ...ports.flatMap((port) => serverRecord(port, name, name)),
+    ...ports.flatMap((port) => buildSrvRecord(port, name, name)),
     `${reverseName(clusterIP)} PTR ${name}`,
     ...namedEndpointRecords(service, name),
   ];
@@ -51,7 +51,7 @@ function namedEndpointRecords({ endpoints }: BoardService, name: string): readon
   });
 }
 
-/** Empty without a ready endpoint: then the name does not exist. */
+/** Builds the records of a headless Service. Without a ready endpoint there are none, so the name does not exist. */
 function headlessRecords({ endpoints }: BoardService, name: string): readonly ZoneRecord[] {
   return endpoints
     .filter(({ ready }) => ready)
@@ -61,14 +61,14 @@ function headlessRecords({ endpoints }: BoardService, name: string): readonly Zo
       return [
         `${name} A ${address}`,
         `${own} A ${address}`,
-        ...ports.flatMap((port) => serverRecord(port, name, own)),
+        ...ports.flatMap((port) => buildSrvRecord(port, name, own)),
         `${reverseName(address)} PTR ${own}`,
       ];
     });
 }
 
-/** Ports without a name have no SRV record. */
-function serverRecord(
+/** Builds the SRV record of a port. Unnamed ports get none. */
+function buildSrvRecord(
   port: { readonly name: string; readonly protocol: string; readonly port: number },
   name: string,
   target: string,
@@ -86,7 +86,7 @@ function reverseName(address: string): string {
   return `${address.split(".").reverse().join(".")}.in-addr.arpa.`;
 }
 
-/** `name` has no final dot. Users can write anything as `externalName`, and that must not break the zone. */
+/** Whether a name without its final dot is valid in a zone. Users can write anything as `externalName`. */
 export function isDomainName(name: string): boolean {
   const labels = name.split(".");
   return (

@@ -11,7 +11,7 @@ interface Change {
   readonly adds: readonly ZoneRecord[];
 }
 
-/** Name servers with an older version get the whole zone. */
+/** How many changes are kept for incremental transfers. A name server that is further behind gets the whole zone. */
 const changesMax = 100;
 const refreshSeconds = 86_400;
 const retrySeconds = 60;
@@ -21,7 +21,7 @@ const expireSeconds = 2 ** 31 - 1;
 const missingTtlSeconds = 5;
 
 export class Zone {
-  /** `cluster.local.` */
+  /** The zone's name with its final dot, such as `cluster.local.` */
   readonly name: string;
   readonly #nameServer: string;
   /** The number of Services with the same record: two Services may have the same endpoint. */
@@ -42,7 +42,7 @@ export class Zone {
     return this.#counts.keys();
   }
 
-  /** Returns false if the zone does not change. */
+  /** Removes and adds records. Returns whether the zone has changed. */
   change(removes: readonly ZoneRecord[], adds: readonly ZoneRecord[]): boolean {
     const before = new Map<ZoneRecord, boolean>();
     const count = (record: ZoneRecord, step: 1 | -1) => {
@@ -65,7 +65,7 @@ export class Zone {
     return true;
   }
 
-  /** Exceeds the `serial` that a name server has from an earlier process, which forces a full zone transfer. */
+  /** Raises the serial number above the one that a name server got from an earlier process, to force a full transfer. */
   raiseSerialAbove(serial: number): void {
     this.#changes = [];
     this.#serial = Math.max(serial, this.#serial) + 1;

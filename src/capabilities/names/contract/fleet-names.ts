@@ -12,18 +12,18 @@ export interface FleetNames {
 }
 
 export interface ReadFleetNames {
-  /** Leaves out invalid lines. */
+  /** The names from all valid lines. */
   readonly names: FleetNames;
   readonly faults: readonly { readonly key: string; readonly why: string }[];
 }
 
-/** The name server's configuration is one argument of a command, which may have 128 kB. */
+/** The longest text per key. The name server's whole configuration must fit into one command argument of 128 kB. */
 const lengthMax = 16_000;
 const entriesMax = 500;
 /** The ports of the boards' name servers. */
 const ownPorts = /@1005[3-6]$/;
 
-/** `ownAddresses`: the addresses of the fleet's own name server. */
+/** Parses the ConfigMap's `hosts` and `forward` keys. Forwarding to `ownAddresses` is refused, to avoid a loop. */
 export function readFleetNames(
   data: Readonly<Record<string, string>> = {},
   ownAddresses: readonly string[],
@@ -57,7 +57,7 @@ export function readFleetNames(
   readLines("hosts", ([address = "", ...names]) => {
     if (!isIpAddress(address) || names.length === 0)
       return "write an address and its names: 192.168.1.5 nas.example.org";
-    return names.map(hostFault).find((why) => why) ?? add(hosts, names, [address]);
+    return names.map(findHostProblem).find((why) => why) ?? add(hosts, names, [address]);
   });
   readLines("forward", ([domain = "", ...written]) => {
     const servers = written.map((server) =>
@@ -65,20 +65,20 @@ export function readFleetNames(
     );
     if (servers.length === 0) return "write a domain and its name servers: example.org 192.168.1.2";
     return (
-      nameFault(domain) ??
-      servers.map((server) => serverFault(server, ownAddresses)).find((why) => why) ??
+      findNameProblem(domain) ??
+      servers.map((server) => findServerProblem(server, ownAddresses)).find((why) => why) ??
       add(stubs, [domain], servers)
     );
   });
   return { names: { hosts, stubs }, faults };
 }
 
-function hostFault(name: string): string | undefined {
+function findHostProblem(name: string): string | undefined {
   const domain = name.replace(/^\*\./, "");
-  return nameFault(domain !== name && `.${clusterDomain}`.endsWith(`.${domain}`) ? clusterDomain : domain);
+  return findNameProblem(domain !== name && `.${clusterDomain}`.endsWith(`.${domain}`) ? clusterDomain : domain);
 }
 
-function nameFault(name: string): string | undefined {
+function findNameProblem(name: string): string | undefined {
   if (name.length > 253 || !/^[\w-]{1,63}(\.[\w-]{1,63})*$/.test(name))
     return `${JSON.stringify(name.slice(0, 64))} is not a name`;
   return `.${name}`.endsWith(`.${clusterDomain}`)
@@ -86,7 +86,7 @@ function nameFault(name: string): string | undefined {
     : undefined;
 }
 
-function serverFault(server: string, ownAddresses: readonly string[]): string | undefined {
+function findServerProblem(server: string, ownAddresses: readonly string[]): string | undefined {
   const [, address = "", port = "53"] = /^([^@]*)(?:@([1-9]\d{0,4}))?$/.exec(server) ?? [];
   if (!isIpAddress(address) || Number(port) > 65_535)
     return `${JSON.stringify(server.slice(0, 64))} is not an address such as 192.168.1.2 or 192.168.1.2:5353`;

@@ -8,7 +8,7 @@ export type ClusterDnsPlan =
   /** A fleet from an earlier release may have given the address to another Service, which keeps it. */
   | { readonly kind: "complain"; readonly holder: Service };
 
-/** `address` is the name server's. */
+/** Decides whether to create the Service `kube-dns` at the name server's `address`. */
 export function planClusterDns(services: Iterable<Service>, address: string): ClusterDnsPlan {
   let holder: Service | undefined;
   for (const service of services) {

@@ -8,7 +8,7 @@ import { EventRecorder } from "../../../client/event-recorder.ts";
 import { planClusterDns } from "./plan.ts";
 
 const key = `${clusterDnsNamespace}/${clusterDnsName}`;
-const adviceFor = (address: string) =>
+const addressTakenMessage = (address: string) =>
   `Pods cannot resolve Service names, because this Service has the name server's address ${address}: ` +
   "delete this Service and create it again without spec.clusterIP";
 
@@ -20,7 +20,11 @@ export function clusterDnsController(context: ControllerContext, address: string
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const plan = planClusterDns(services.cache.values(), address);
     if (plan.kind === "complain")
-      recorder.record(plan.holder, { type: "Warning", reason: "NameServerAddressTaken", message: adviceFor(address) });
+      recorder.record(plan.holder, {
+        type: "Warning",
+        reason: "NameServerAddressTaken",
+        message: addressTakenMessage(address),
+      });
     if (plan.kind === "create") await client.create(serviceResource, plan.service, signal);
     return done;
   }

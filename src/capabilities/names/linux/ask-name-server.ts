@@ -3,7 +3,7 @@ import { createSocket } from "node:dgram";
 import { type DecodedPacket, encode, RECURSION_DESIRED, type RecordType } from "dns-packet";
 import { type NameServerAddress, readPacket } from "./zone-primary.ts";
 
-/** Undefined if no answer comes within `timeoutMs`. */
+/** Sends a DNS query and returns the answer; undefined after an error or `timeoutMs`. */
 export function askNameServer(
   { address, port }: NameServerAddress,
   name: string,
@@ -20,7 +20,7 @@ export function askNameServer(
     const timer = setTimeout(settle, timeoutMs, undefined);
     socket.once("error", () => settle(undefined));
     socket.once("message", (bytes) => settle(readPacket(bytes)));
-    // Connected, so that no other host can answer, and so that a closed port is an error.
+    // Connect the socket, so that no other host can answer and a closed port gives an error.
     socket.connect(port, address, (error?: Error) => {
       // An unreachable address, such as that of a bridge that is not up yet, causes no `error` event.
       if (error !== undefined) return settle(undefined);

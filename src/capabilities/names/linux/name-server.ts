@@ -12,7 +12,7 @@ import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts
 import { kernelNames } from "../../../platform/host/measurements/kernel-text.ts";
 import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
 import { askNameServer } from "./ask-name-server.ts";
-import { knownSettings, startServer } from "./server-process.ts";
+import { detectSupportedSettings, startServer } from "./server-process.ts";
 import { type RecordedServer, writeServerRecord } from "./server-record.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
@@ -23,7 +23,7 @@ const askMs = 500;
 const pauseMs = 20;
 /** The old server runs this much longer, for queries that were routed to it before the rules changed. */
 const drainMs = 10_000;
-/** Most probes only check that the process exists. */
+/** Only every nth probe sends a DNS query. The others just check that the process exists. */
 const probesPerQuery = 6;
 const probeAnswerMs = 2_000;
 /** After this many failures in a row, pods should use the board's own resolver. */
@@ -56,7 +56,7 @@ export class NameServer {
   /** The active server comes first; the others are stopping or starting. */
   #servers: readonly RecordedServer[];
   #wanted: IdentifiedServer | undefined;
-  #farewellAtMs = 0;
+  #drainEndsAtMs = 0;
   #failures = 0;
   readonly #loop: PartLoop;
   readonly #silence = new FreezeDetector();
@@ -64,7 +64,7 @@ export class NameServer {
   /** The fewest files that the current server has had open. */
   #filesMin = Number.POSITIVE_INFINITY;
 
-  /** `servers`: the servers that an earlier process has started. */
+  /** Takes over the `servers` that an earlier bramble process started. */
   constructor(servers: readonly RecordedServer[], options: NameServerOptions) {
     this.#servers = servers;
     this.#options = options;
@@ -80,13 +80,13 @@ export class NameServer {
   }
 
   want(wanted: WantedServer): void {
-    const digest = digestOf(wanted);
+    const digest = hashServerConfig(wanted);
     if (digest === this.#wanted?.digest) return;
     this.#wanted = { ...wanted, digest };
     this.#loop.wake();
   }
 
-  /** Whether the server waits for a resolver's answer now: it has a socket for each such query. */
+  /** Whether unbound is waiting for a resolver. Each such query holds a socket, so this counts open files. */
   isWaiting(): boolean {
     const [current] = this.#servers;
     const files = current === undefined ? 0 : kernelNames(`/proc/${current.pid}/fd`).length;
@@ -94,7 +94,7 @@ export class NameServer {
     return files > this.#filesMin;
   }
 
-  /** Leaves the server running: pods need it while this process is down. */
+  /** Stops supervising the name server but leaves it running, because pods need it while bramble is down. */
   stop(): Promise<void> {
     return this.#loop.stop();
   }
@@ -118,11 +118,11 @@ export class NameServer {
     const [current] = this.#servers;
     if (wanted === undefined) return {};
     if (damage === undefined && current?.config === wanted.digest && isRunning(current)) {
-      await this.#endOthers(current, wanted.primaryPort);
-      return { againMs: this.#servers.length > 1 ? this.#farewellAtMs - clock.monotonicMs() : undefined };
+      await this.#stopOldServers(current, wanted.primaryPort);
+      return { againMs: this.#servers.length > 1 ? this.#drainEndsAtMs - clock.monotonicMs() : undefined };
     }
     try {
-      await this.#replace(wanted, signal);
+      await this.#replaceServer(wanted, signal);
     } catch (error) {
       this.#failures += 1;
       if (!signal.aborted && (this.#failures === failuresMax || error instanceof UsageError)) onTrust(false);
@@ -134,40 +134,40 @@ export class NameServer {
     return { againMs: drainMs };
   }
 
-  async #replace(wanted: IdentifiedServer, signal: AbortSignal): Promise<void> {
+  async #replaceServer(wanted: IdentifiedServer, signal: AbortSignal): Promise<void> {
     const { log, onAnswering, clock } = this.#options;
     const others = this.#servers.filter(isRunning);
-    // Another program may have the port.
+    // Try a different port after each failure, because another program may hold one.
     const free = ports.filter((port) => !others.some((other) => other.port === port));
     const port = free[this.#failures % free.length] ?? ports[0];
     const { address } = wanted;
     const { explain, ...started } = await startServer(
-      renderServerConfig({ ...wanted, port }, await knownSettings()),
+      renderServerConfig({ ...wanted, port }, await detectSupportedSettings()),
       log,
     );
     const next: RecordedServer = { ...started, address, port, config: wanted.digest };
-    await this.#record([...others, next], wanted.primaryPort);
+    await this.#saveServerRecord([...others, next], wanted.primaryPort);
     try {
-      await this.#untilAnswering(next, wanted.zones, signal);
+      await this.#waitUntilAnswering(next, wanted.zones, signal);
     } catch (error) {
       endProcess(next, "SIGKILL");
-      await this.#record(others, wanted.primaryPort);
+      await this.#saveServerRecord(others, wanted.primaryPort);
       throw new Error(await explain(messageOf(error)), { cause: error });
     }
-    await this.#record([next, ...others], wanted.primaryPort);
+    await this.#saveServerRecord([next, ...others], wanted.primaryPort);
     log.info("the name server of this board is ready", { address, port });
-    // Measured before pods send queries.
+    // Count the idle server's open files now, before pods send queries.
     this.#filesMin = Number.POSITIVE_INFINITY;
     this.isWaiting();
     onAnswering({ address, port });
-    this.#farewellAtMs = clock.monotonicMs() + drainMs;
+    this.#drainEndsAtMs = clock.monotonicMs() + drainMs;
   }
 
-  async #untilAnswering(server: RecordedServer, zones: readonly string[], signal: AbortSignal): Promise<void> {
+  async #waitUntilAnswering(server: RecordedServer, zones: readonly string[], signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + answersWithinMs;
     for (const zone of zones) {
-      while ((await serialOf(server, zone)) === undefined) {
+      while ((await queryZoneSerial(server, zone)) === undefined) {
         if (!isRunning(server)) throw new Error("ended before it answered");
         if (clock.monotonicMs() > deadlineMs) throw new Error(`does not answer for ${zone}`);
         await delay(clock, pauseMs, signal);
@@ -175,27 +175,27 @@ export class NameServer {
     }
   }
 
-  async #endOthers(current: RecordedServer, primaryPort: number): Promise<void> {
+  async #stopOldServers(current: RecordedServer, primaryPort: number): Promise<void> {
     const others = this.#servers.slice(1);
-    if (others.length === 0 || this.#options.clock.monotonicMs() < this.#farewellAtMs) return;
+    if (others.length === 0 || this.#options.clock.monotonicMs() < this.#drainEndsAtMs) return;
     for (const server of others) endProcess(server, "SIGKILL");
-    await this.#record([current], primaryPort);
+    await this.#saveServerRecord([current], primaryPort);
   }
 
-  async #record(servers: readonly RecordedServer[], primaryPort: number): Promise<void> {
+  async #saveServerRecord(servers: readonly RecordedServer[], primaryPort: number): Promise<void> {
     this.#servers = servers;
     await writeServerRecord(this.#options.recordPath, { primaryPort, servers: [...servers] });
   }
 }
 
 /** The zone's serial number on the server; undefined while the server does not have the zone. */
-export async function serialOf(server: NameServerAddress, zone: string): Promise<number | undefined> {
+export async function queryZoneSerial(server: NameServerAddress, zone: string): Promise<number | undefined> {
   const answer = await askNameServer(server, zone.slice(0, -1), "SOA", askMs);
   const [record] = answer?.answers ?? [];
   return record?.type === "SOA" ? record.data.serial : undefined;
 }
 
-function digestOf(wanted: WantedServer): string {
+function hashServerConfig(wanted: WantedServer): string {
   return createHash("sha256")
     .update(renderServerConfig({ ...wanted, port: 0 }, []))
     .digest("hex")

@@ -16,11 +16,11 @@ import {
 } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
-import { conflictingService } from "../board/address-claim.ts";
-import { forwardersOf } from "../board/forwarders.ts";
+import { findConflictingService } from "../board/address-claim.ts";
+import { chooseForwarders } from "../board/forwarders.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";
 import { resolversPart } from "./resolvers-part.ts";
-import { type Names, startNames } from "./start-names.ts";
+import { type Names, startNameResolution } from "./start-names.ts";
 
 interface NamesState {
   readonly resolvers: BoardResolvers;
@@ -53,11 +53,11 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
   const change = (changes: Partial<NamesState>) => {
     const before = state;
     state = { ...state, ...changes };
-    if (!sameJson(state, before)) apply(state, dnsAddress, names, services);
+    if (!sameJson(state, before)) applyNamesState(state, dnsAddress, names, services);
   };
   services.awaitsNames.send(true);
-  apply(state, dnsAddress, names, services);
-  const started = await startNames({
+  applyNamesState(state, dnsAddress, names, services);
+  const started = await startNameResolution({
     ...context,
     prefixes: [board.identity.podCidr, cidr],
     address: dnsAddress,
@@ -78,8 +78,8 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
     change({ podCidr: view.node(node)?.spec.podCIDR, ownNames });
   });
   desired.services.subscribe((services) => {
-    change({ holder: conflictingService(services, state.holder, dnsAddress) });
-    health.set("name-address", state.holder === undefined ? [] : [addressTaken(state.holder, dnsAddress)]);
+    change({ holder: findConflictingService(services, state.holder, dnsAddress) });
+    health.set("name-address", state.holder === undefined ? [] : [addressTakenFault(state.holder, dnsAddress)]);
     started.update(services);
   });
   const resolvers = resolversPart({
@@ -91,7 +91,12 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
   return together(started, startLoop(resolvers, context));
 }
 
-function apply(state: NamesState, dnsAddress: string, names: Names | undefined, services: Context["services"]): void {
+function applyNamesState(
+  state: NamesState,
+  dnsAddress: string,
+  names: Names | undefined,
+  services: Context["services"],
+): void {
   const { resolvers, podCidr, ownNames, isTrusted, holder } = state;
   const resolution = {
     clusterDns: isTrusted && holder === undefined ? dnsAddress : undefined,
@@ -101,12 +106,12 @@ function apply(state: NamesState, dnsAddress: string, names: Names | undefined, 
   if (holder !== undefined) services.awaitsNames.send(false);
   if (podCidr === undefined || holder !== undefined) return;
   const { address } = gatewayOf(podCidr);
-  const forwarders = forwardersOf(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
+  const forwarders = chooseForwarders(resolvers.own, [dnsAddress, address], new Map(resolvers.interfaces));
   const own = ownNames && readFleetNames(ownNames, [dnsAddress]).names;
   names?.setSettings({ address, clients: podCidr, forwarders, own });
 }
 
-function addressTaken(holder: string, address: string): Fault {
+function addressTakenFault(holder: string, address: string): Fault {
   return {
     reason: "NameServerAddressTaken",
     message: `pods cannot resolve the names of Services: the Service ${holder} has the name server's address ${address}`,

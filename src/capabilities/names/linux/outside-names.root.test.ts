@@ -10,12 +10,12 @@ import { silentLogger } from "../../../lib/logger.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
 import { renderServerConfig } from "../board/server-config.ts";
 import { askNameServer } from "./ask-name-server.ts";
-import { knownSettings, startServer } from "./server-process.ts";
+import { detectSupportedSettings, startServer } from "./server-process.ts";
 
 /** A pod with musl waits so long, and one with glibc before it asks again. */
 const podWaitsMs = 5_000;
 const timeout = 60_000;
-const known = await knownSettings();
+const known = await detectSupportedSettings();
 let nextPort = 10_053;
 
 /** Answers `slow…` after `slowMs`, `lost…` never, `missing…` with NXDOMAIN and other names at once, all for an hour. */

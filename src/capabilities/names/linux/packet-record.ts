@@ -2,7 +2,7 @@ import type { Answer } from "dns-packet";
 import type { ZoneRecord } from "../board/service-records.ts";
 
 /** Converts a record for the packet library. Throws for a type that the fleet's zones do not use. */
-export function packetRecord(record: ZoneRecord, ttl: number): Answer {
+export function toPacketRecord(record: ZoneRecord, ttl: number): Answer {
   const [dotted = "", type, ...data] = record.split(" ");
   const name = dotted.slice(0, -1);
   const text = data[0] ?? "";

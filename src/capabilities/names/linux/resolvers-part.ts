@@ -10,7 +10,7 @@ import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/
 import { askNameServer } from "./ask-name-server.ts";
 import type { Names } from "./start-names.ts";
 
-/** A DHCP lease may come long after the board has started, and its link may move to another network. */
+/** How often the board's resolvers are read again. A DHCP lease may come late, or the network may change. */
 const checkMs = 3 * pulseMs;
 const answerMsMax = 3_500;
 /** The time from an answer to the next probe. */
@@ -40,14 +40,15 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
     // A site may have no resolver at all.
     if (forwarders.length === 0) return hadSome ? [lost] : [];
     if (nowMs >= neededUntilMs || nowMs < nextMs) return [];
-    if (!(await Promise.all(forwarders.map(isAnswering))).includes(true)) return [silent(forwarders)];
+    if (!(await Promise.all(forwarders.map(isResolverAnswering))).includes(true))
+      return [resolverSilentFault(forwarders)];
     neededUntilMs = 0;
     nextMs = nowMs + askAgainMs;
     return [];
   };
   return {
     name: "resolvers",
-    failure: silent(["of the board"]),
+    failure: resolverSilentFault(["of the board"]),
     async reconcile() {
       const now = readBoardResolvers(root);
       // An empty file is about to be rewritten, and has no servers to pass on.
@@ -61,8 +62,8 @@ export function resolversPart({ clock, known, names, onChange, root }: Resolvers
   };
 }
 
-/** Any answer counts, even a refusal. `forwarder` is an address, with `@port` if that is not 53. */
-async function isAnswering(forwarder: string): Promise<boolean> {
+/** Whether a resolver (`address` or `address@port`) answers at all, even with a refusal. */
+async function isResolverAnswering(forwarder: string): Promise<boolean> {
   const [address = "", port = "53"] = forwarder.split("@");
   return (await askNameServer({ address, port: Number(port) }, ".", "SOA", answerMsMax)) !== undefined;
 }
@@ -75,7 +76,7 @@ const lost: Fault = {
   condition: "Degraded",
 };
 
-function silent(forwarders: readonly string[]): Fault {
+function resolverSilentFault(forwarders: readonly string[]): Fault {
   return {
     reason: "ResolverSilent",
     message: `pods cannot resolve names outside the fleet: the resolver ${forwarders.join(", ")} does not answer`,

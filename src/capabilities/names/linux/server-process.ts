@@ -15,7 +15,7 @@ export function hasServerProgram(): boolean {
 }
 
 /** The newer settings that this unbound accepts; none if `unbound-checkconf` is missing. */
-export async function knownSettings(): Promise<readonly NewerSetting[]> {
+export async function detectSupportedSettings(): Promise<readonly NewerSetting[]> {
   const answers = newerSettings.map((setting) =>
     runCommand([`${program}-checkconf`, "-o", setting, "/dev/null"]).then(
       () => true,
@@ -53,7 +53,7 @@ export async function startServer(config: string, log: Logger): Promise<StartedS
   const started = pid === undefined ? undefined : identifyProcess(pid);
   const explain = async (what: string) => {
     const version = await programVersion([program, "-V"]);
-    // Without times and process ids, so that the same failure reads the same.
+    // Remove times and process IDs, so that the same failure always gives the same text.
     const lines = output.trim().replace(/^.*unbound\[[\d:]+\] /gm, "");
     const said = lines === "" ? "" : ` (${lines.replaceAll("\n", "; ")})`;
     return `${version} ${what}${said}. Bramble needs ${program} ${oldestVersion} or newer: if it is older or damaged, run apt-get install --reinstall ${program}`;

@@ -14,7 +14,7 @@ const serverSchema = z.object({
 export type RecordedServer = z.infer<typeof serverSchema>;
 
 /** Marks a server for replacement, by giving it a digest that no configuration has. */
-export function asOutdated(server: RecordedServer): RecordedServer {
+export function markServerOutdated(server: RecordedServer): RecordedServer {
   return { ...server, config: "outdated" };
 }
 

@@ -15,7 +15,7 @@ import { anEndpoint, aService } from "../board/testing/services.ts";
 import { readFleetNames } from "../contract/fleet-names.ts";
 import { askNameServer } from "./ask-name-server.ts";
 import { readServerRecord } from "./server-record.ts";
-import { type Names, removeNames, startNames } from "./start-names.ts";
+import { type Names, removeNameServers, startNameResolution } from "./start-names.ts";
 import type { NameServerAddress } from "./zone-primary.ts";
 
 const address = `${loopbackNetwork}.0.1`;
@@ -48,7 +48,7 @@ let names: Names;
 
 const settings = (forwarders: readonly string[]) => ({ address, clients: "127.0.0.0/8", forwarders });
 const start = () =>
-  startNames({
+  startNameResolution({
     prefixes: ["10.42.0.0/16", "10.43.0.0/16"],
     ...partContext(systemClock),
     onServer: (next) => {
@@ -90,7 +90,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await names.stop();
-  await removeNames(recordPath);
+  await removeNameServers(recordPath);
   upstream.close();
   await rm(directory, { recursive: true });
 });

@@ -7,9 +7,9 @@ import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts
 import { podZone } from "../board/answer-query.ts";
 import { FleetZones } from "../board/fleet-zones.ts";
 import type { Zone } from "../board/zone.ts";
-import { NameServer, serialOf, type WantedServer } from "./name-server.ts";
+import { NameServer, queryZoneSerial, type WantedServer } from "./name-server.ts";
 import { hasServerProgram } from "./server-process.ts";
-import { asOutdated, readServerRecord, removeServerRecord } from "./server-record.ts";
+import { markServerOutdated, readServerRecord, removeServerRecord } from "./server-record.ts";
 import { type NameServerAddress, ZonePrimary, type ZonePrimaryOptions } from "./zone-primary.ts";
 
 const defaultRecordPath = "/run/bramble/name-server.json";
@@ -32,7 +32,7 @@ export interface NamesOptions extends PartContext {
 export type NamesSettings = Pick<WantedServer, "address" | "clients" | "forwarders" | "own">;
 
 export interface Names {
-  /** The first change must have all Services. Until it comes, the server of an earlier process keeps answering. */
+  /** Applies a change of Services; the first must list them all. Until then, an earlier process's server answers. */
   update(change: BoardServiceChange): void;
   setBoards(boards: Parameters<FleetZones["setBoards"]>[0]): void;
   setSettings(settings: NamesSettings): void;
@@ -40,12 +40,12 @@ export interface Names {
   readonly forwarders: readonly string[];
   /** Whether a query of a pod is waiting for one of those resolvers. */
   isWaiting(): boolean;
-  /** Leaves the name server running. */
+  /** Stops serving zone transfers, but leaves the name server running. */
   stop(): Promise<void>;
 }
 
-/** Rejects if no loopback port is free to serve the zones. */
-export async function startNames(options: NamesOptions): Promise<Names> {
+/** Starts name resolution on this board. Rejects if no loopback port is free to serve the zones. */
+export async function startNameResolution(options: NamesOptions): Promise<Names> {
   const {
     prefixes,
     address = defaultServiceRange.dnsAddress,
@@ -58,7 +58,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
   let isComplete = false;
   const record = await readServerRecord(recordPath);
   const zones = () => (isComplete ? book.zones : []);
-  const primary = await openPrimary(record?.primaryPort, { zones, domain: clusterDomain, clock });
+  const primary = await openZonePrimary(record?.primaryPort, { zones, domain: clusterDomain, clock });
   let answering: NameServerAddress | undefined;
   const routeTo = (server: NameServerAddress) => {
     answering = server;
@@ -72,7 +72,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
     else {
       // unbound ignores zones with a serial number below its own. Pods use this server until its replacement answers.
       options.log.info("the name server does not report which names it serves, replacing it");
-      servers = servers.map(asOutdated);
+      servers = servers.map(markServerOutdated);
       onServer(adopted);
     }
   }
@@ -115,7 +115,7 @@ export async function startNames(options: NamesOptions): Promise<Names> {
 }
 
 /** Ends the name servers of a board on which bramble does not run any more. */
-export async function removeNames(recordPath = defaultRecordPath): Promise<void> {
+export async function removeNameServers(recordPath = defaultRecordPath): Promise<void> {
   for (const server of (await readServerRecord(recordPath))?.servers ?? []) endProcess(server, "SIGKILL");
   await removeServerRecord(recordPath);
 }
@@ -123,15 +123,15 @@ export async function removeNames(recordPath = defaultRecordPath): Promise<void>
 /** Raises each zone's serial number above the server's. False if the server does not answer for one of the zones. */
 async function raiseSerials(server: NameServerAddress, zones: readonly Zone[]): Promise<boolean> {
   for (const zone of zones) {
-    const serial = await serialOf(server, zone.name);
+    const serial = await queryZoneSerial(server, zone.name);
     if (serial === undefined) return false;
     zone.raiseSerialAbove(serial);
   }
   return true;
 }
 
-/** Prefers the port that a running server uses, because another port needs a new server. */
-async function openPrimary(known: number | undefined, options: ZonePrimaryOptions): Promise<ZonePrimary> {
+/** Starts the zone transfer server, preferably on the previous port: a new port requires restarting unbound. */
+async function openZonePrimary(known: number | undefined, options: ZonePrimaryOptions): Promise<ZonePrimary> {
   const candidates = new Set([...(known === undefined ? [] : [known]), ...primaryPorts]);
   let failure: unknown;
   for (const port of candidates) {

@@ -6,8 +6,8 @@ import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
 import { endProcess } from "../../../platform/host/lasting-process.ts";
 import { renderServerConfig } from "../board/server-config.ts";
 import { Zone } from "../board/zone.ts";
-import { serialOf } from "./name-server.ts";
-import { knownSettings, startServer } from "./server-process.ts";
+import { queryZoneSerial } from "./name-server.ts";
+import { detectSupportedSettings, startServer } from "./server-process.ts";
 import { ZonePrimary } from "./zone-primary.ts";
 
 it("notifies a real unbound until it has the zone, also if it had the zone before the first notice", async () => {
@@ -18,13 +18,13 @@ it("notifies a real unbound until it has the zone, also if it had the zone befor
   const place = { address: `${loopbackNetwork}.0.3`, port: 10_053 };
   const zones = { zones: [zone.name], computedZone: "pod.", primaryPort: primary.port };
   const config = { ...place, ...zones, clients: "127.0.0.0/8", forwarders: [] };
-  const server = await startServer(renderServerConfig(config, await knownSettings()), silentLogger);
+  const server = await startServer(renderServerConfig(config, await detectSupportedSettings()), silentLogger);
   onTestFinished(() => endProcess(server));
   const retriesLeft = () => {
     clock.advance(10_000);
     return clock.pending;
   };
-  await expect.poll(() => serialOf(place, zone.name)).toBe(1);
+  await expect.poll(() => queryZoneSerial(place, zone.name)).toBe(1);
   primary.notify(place);
   await expect.poll(retriesLeft).toBe(0);
 
@@ -32,5 +32,5 @@ it("notifies a real unbound until it has the zone, also if it had the zone befor
   primary.notify(place);
   expect(retriesLeft()).toBe(1);
   await expect.poll(retriesLeft).toBe(0);
-  await expect.poll(() => serialOf(place, zone.name)).toBe(2);
+  await expect.poll(() => queryZoneSerial(place, zone.name)).toBe(2);
 });

@@ -15,18 +15,18 @@ import type { Clock } from "../../../lib/clock.ts";
 import { answerQuery, type DnsAnswer } from "../board/answer-query.ts";
 import type { ZoneRecord } from "../board/service-records.ts";
 import type { Zone } from "../board/zone.ts";
-import { packetRecord } from "./packet-record.ts";
+import { toPacketRecord } from "./packet-record.ts";
 
 export interface NameServerAddress {
-  /** IPv4. */
+  /** The name server's IPv4 address. */
   readonly address: string;
   readonly port: number;
 }
 
 export interface ZonePrimaryOptions {
-  /** Empty until the zones' content is known, so that a running server keeps its zones. */
+  /** Returns the zones, or none until their content is known, so that a running name server keeps its old zones. */
   readonly zones: () => readonly Zone[];
-  /** `cluster.local` */
+  /** The cluster domain, such as `cluster.local`. */
   readonly domain: string;
   readonly clock: Clock;
 }
@@ -51,7 +51,7 @@ export class ZonePrimary {
   #server: NameServerAddress | undefined;
   #cancelRetry = () => {};
 
-  /** Rejects if the port is taken. */
+  /** Listens on a loopback port for UDP and TCP. Rejects if the port is taken. */
   static async open(port: number, options: ZonePrimaryOptions): Promise<ZonePrimary> {
     const datagrams = createSocket("udp4");
     const streams = createServer();
@@ -74,12 +74,13 @@ export class ZonePrimary {
     this.#streams = streams;
     datagrams.on("message", (bytes, { address, port }) => {
       const packet = readPacket(bytes);
-      if (packet?.type === "query") datagrams.send(encode(reply(packet, this.#answer(packet))), port, address);
-      else if (packet !== undefined && port === this.#server?.port) this.#noteSerial(packet);
+      if (packet?.type === "query")
+        datagrams.send(encode(buildReplyPacket(packet, this.#answerPacket(packet))), port, address);
+      else if (packet !== undefined && port === this.#server?.port) this.#recordConfirmedSerial(packet);
     });
     // A lost datagram is harmless: queries and notifications are retried.
     datagrams.on("error", () => {});
-    streams.on("connection", (stream) => this.#serve(stream));
+    streams.on("connection", (stream) => this.#serveTcpConnection(stream));
   }
 
   /** Notifies `server` of each changed zone, until the server answers with its current serial number. */
@@ -107,7 +108,7 @@ export class ZonePrimary {
       const questions: Packet["questions"] = [{ name: zone.name.slice(0, -1), type: "SOA" }];
       const send = (rest: Packet) =>
         this.#datagrams.send(encode({ type: "query", id: zone.serial % 65_536, questions, ...rest }), port, address);
-      send({ flags: notifyFlags, answers: [packetRecord(zone.startOfAuthority(), 0)] });
+      send({ flags: notifyFlags, answers: [toPacketRecord(zone.startOfAuthority(), 0)] });
       // Each retry also asks for the server's serial number, the only proof that a transfer has succeeded.
       if (waitMs > firstRetryMs) send({ flags: RECURSION_DESIRED });
     }
@@ -115,13 +116,13 @@ export class ZonePrimary {
     this.#cancelRetry = this.#options.clock.after(waitMs, () => this.#notifyUntilCurrent(nextMs));
   }
 
-  #noteSerial({ answers: [record] = [] }: DecodedPacket): void {
+  #recordConfirmedSerial({ answers: [record] = [] }: DecodedPacket): void {
     if (record?.type !== "SOA") return;
     const zone = this.#options.zones().find(({ name }) => name === `${record.name}.`);
     if (zone !== undefined && zone.serial === record.data.serial) this.#confirmed.set(zone, zone.serial);
   }
 
-  #answer(packet: DecodedPacket): DnsAnswer {
+  #answerPacket(packet: DecodedPacket): DnsAnswer {
     const zones = this.#options.zones();
     const [question] = packet.questions ?? [];
     const [known] = packet.authorities ?? [];
@@ -130,7 +131,7 @@ export class ZonePrimary {
     return answerQuery({ name, type: question?.type ?? "", serial }, zones, this.#options.domain);
   }
 
-  #serve(stream: Stream): void {
+  #serveTcpConnection(stream: Stream): void {
     let received = Buffer.alloc(0);
     this.#open.add(stream);
     stream.setTimeout(streamIdleMs, () => stream.destroy());
@@ -144,22 +145,22 @@ export class ZonePrimary {
         const asked = readPacket(received.subarray(2, 2 + length));
         received = received.subarray(2 + length);
         if (asked === undefined) stream.destroy();
-        else this.#transfer(asked, stream);
+        else this.#sendAnswerOverTcp(asked, stream);
       }
     });
   }
 
-  #transfer(asked: DecodedPacket, stream: Stream): void {
-    const answer = this.#answer(asked);
+  #sendAnswerOverTcp(asked: DecodedPacket, stream: Stream): void {
+    const answer = this.#answerPacket(asked);
     for (let at = 0; at === 0 || at < answer.records.length; at += recordsPerMessage) {
       const records = answer.records.slice(at, at + recordsPerMessage);
-      stream.write(streamEncode(reply(asked, { ...answer, records })));
+      stream.write(streamEncode(buildReplyPacket(asked, { ...answer, records })));
     }
   }
 }
 
-function reply({ id, questions }: DecodedPacket, { status, records, ttlSeconds }: DnsAnswer): Packet {
-  const answers = records.map((record: ZoneRecord) => packetRecord(record, ttlSeconds));
+function buildReplyPacket({ id, questions }: DecodedPacket, { status, records, ttlSeconds }: DnsAnswer): Packet {
+  const answers = records.map((record: ZoneRecord) => toPacketRecord(record, ttlSeconds));
   const flags = AUTHORITATIVE_ANSWER | codes[status];
   return {
     type: "response",
@@ -170,7 +171,7 @@ function reply({ id, questions }: DecodedPacket, { status, records, ttlSeconds }
   };
 }
 
-/** Undefined if the bytes are not a DNS message. */
+/** Decodes a DNS message; undefined if the bytes are not one. */
 export function readPacket(bytes: Buffer): DecodedPacket | undefined {
   try {
     return decode(bytes);

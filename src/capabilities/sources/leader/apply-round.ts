@@ -22,7 +22,7 @@ export interface RoundOptions {
   /** Whether the revision has been applied before, so that a change is a repair. */
   readonly isRepair: boolean;
   readonly record: (event: EventDetails) => void;
-  /** Lets the leader do its other work. */
+  /** Yields to the event loop, so that the leader can do other work. */
   readonly pause: () => Promise<void>;
 }
 
@@ -35,7 +35,7 @@ interface Progress {
 
 const attemptsMax = 5;
 
-/** `known` lists the failures that were found earlier. */
+/** Applies the manifests and prunes removed objects. `known` lists earlier failures, which also prevent pruning. */
 export async function applyRound(
   options: RoundOptions,
   manifests: readonly PlacedObject[],
@@ -62,7 +62,7 @@ export async function applyRound(
   for (const path of settled.keys()) if (!places.has(path)) settled.delete(path);
   const earlier = (source.status.objects ?? []).filter((ref) => !progress.kept.has(appliedObjectKey(ref)));
   // Prune nothing after a failure: a refused object may be the replacement of a removed one.
-  const remaining = progress.failures.length > 0 ? earlier : await prune(options, earlier, progress);
+  const remaining = progress.failures.length > 0 ? earlier : await pruneRemovedObjects(options, earlier, progress);
   const objects = [...progress.kept.values(), ...remaining].sort((one, other) =>
     appliedObjectKey(one) < appliedObjectKey(other) ? -1 : 1,
   );
@@ -121,7 +121,7 @@ async function applyIfChanged(
   return object;
 }
 
-/** Two sources would overwrite each other in every interval. */
+/** Throws if another source manages the object, because the two would keep overwriting each other. */
 function refuseIfOwnedByOtherSource(
   { source, sourceAt }: RoundOptions,
   ref: AppliedObject,
@@ -133,8 +133,8 @@ function refuseIfOwnedByOtherSource(
     throw new UsageError(`the source ${owner} already manages it: remove it from one of the two sources`);
 }
 
-/** Returns the objects that could not be read or deleted, to retry in the next round. */
-async function prune(options: RoundOptions, earlier: readonly AppliedObject[], progress: Progress) {
+/** Prunes objects that have left the manifests. Returns those that failed, to retry in the next round. */
+async function pruneRemovedObjects(options: RoundOptions, earlier: readonly AppliedObject[], progress: Progress) {
   const { source, objects, record } = options;
   const remaining: AppliedObject[] = [];
   const attempt = async (ref: AppliedObject, action: () => Promise<void>) => {

@@ -35,7 +35,7 @@ export function withoutApproval(source: ManifestSource, revision: string): Manif
 }
 
 /** Why a user must approve this revision first; undefined if it may be applied. */
-export function whyApprovalNeeded(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
+export function findApprovalError(snapshot: Snapshot, source: ManifestSource): SourceError | undefined {
   const { metadata, spec, status } = source;
   const { revision, origin, objects, isRewritten, changedMs } = snapshot;
   if (revision === status.revision && (objects.length > 0 || status.objects === undefined)) return undefined;
@@ -110,9 +110,9 @@ export function rollbackReason(configuration: PlainObject, live: PlainObject | u
 /** The result of applying one revision. */
 export interface Round {
   readonly objects: readonly AppliedObject[];
-  /** Each with its place, cause and remedy. */
+  /** Error messages, each with its location, cause and remedy. */
   readonly failures: readonly string[];
-  /** Workloads that stay on the version that the fleet went back to. */
+  /** The workloads that stay on a previous version after an automatic rollback. */
   readonly undone: readonly string[];
   /** Notes on the revision's Compose files, each with file and line. */
   readonly notes?: readonly string[];
@@ -145,7 +145,7 @@ export function roundToCondition(shown: string, { objects, failures, undone, not
   return { status: "True", reason: "Synced", message: `${shown} is applied: ${count}${noted}` };
 }
 
-/** The status omits the time of the last check, so that an unchanged source causes no write. */
+/** Builds the status. It omits the time of the last check, so that an unchanged source causes no write. */
 export function buildSourceStatus(
   { metadata, status }: ManifestSource,
   verdict: SyncCondition,

@@ -13,7 +13,7 @@ interface RequiredRight extends Pick<ResourceAttributes, "verb" | "group" | "res
 
 const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource, object);
 
-/** Checks every change: a new URL would receive the Secret, and a new path would use the account's rights. */
+/** Checks the author's rights on every spec change, because a new URL or path would use the Secret and account. */
 export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {
   const { identity, resource, name, namespace = "", oldObject } = request;
   if (

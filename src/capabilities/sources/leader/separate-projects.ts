@@ -10,7 +10,7 @@ import {
   separateProject,
   withClaimNames,
 } from "../../compose/contract/separate-project.ts";
-import { type DataWorkload, workloadsAmong } from "../../compose/contract/workload-data.ts";
+import { type DataWorkload, parseWorkloads } from "../../compose/contract/workload-data.ts";
 import type { Snapshot, SourceProject } from "./ports.ts";
 
 export interface Separation {
@@ -38,14 +38,14 @@ export function separateProjects({ objects: all, projects = [] }: Snapshot, name
   const beside = manifests
     .map(({ object }) => object)
     .filter(({ metadata }) => (metadata.namespace ?? namespace.name) === namespace.name);
-  const plain = workloadsAmong(beside).map(({ object }) => object);
+  const plain = parseWorkloads(beside).map(({ object }) => object);
   const serviceNames = ({ objects }: SourceProject) =>
-    workloadsAmong(objects.map(({ object }) => object)).map(({ service }) => service);
+    parseWorkloads(objects.map(({ object }) => object)).map(({ service }) => service);
   // A workload is taken over if its project was renamed, or its service has moved to another project.
   const mayTakeOver = ({ object, project, service }: DataWorkload) =>
     namespace.isOwnSource(object.metadata.annotations?.[sourceAnnotation] ?? "") &&
     !projects.some((each) => each.key === project && serviceNames(each).includes(service));
-  const running = new Set(workloadsAmong(live).map(({ service }) => service));
+  const running = new Set(parseWorkloads(live).map(({ service }) => service));
   const isNew = (project: SourceProject) => !serviceNames(project).some((service) => running.has(service));
   const objects: PlacedObject[] = [];
   const failures: string[] = [];

@@ -14,7 +14,7 @@ export interface Located {
   readonly path: string;
 }
 
-/** Used for one round. Each method throws `ApiError` if the request is refused. */
+/** API access for one round of applying. Each method throws `ApiError` if its request is refused. */
 export class SourceObjects {
   readonly #client: ApiClient;
   readonly #signal: AbortSignal;
@@ -25,7 +25,7 @@ export class SourceObjects {
     this.#signal = signal;
   }
 
-  /** Undefined if the fleet does not serve the kind. The namespace is dropped for kinds that have none. */
+  /** Finds an object's API path; undefined if its kind is not served. Cluster-scoped kinds ignore the namespace. */
   async locate({ apiVersion, kind, namespace, name }: AppliedObject): Promise<Located | undefined> {
     const key = `${apiVersion} ${kind}`;
     const served = this.#kinds.get(key) ?? (await findKind(this.#client, apiVersion, kind, this.#signal));
@@ -40,7 +40,7 @@ export class SourceObjects {
     return reply.status === 404 ? undefined : parseReplyObject(reply);
   }
 
-  /** Fails with a conflict if a workload no longer equals `live`: the fleet may have rolled it back meanwhile. */
+  /** Applies an object. Fails with a conflict if a workload has changed since `live`, as after a rollback. */
   async apply(
     { path }: Located,
     configuration: PlainObject,
@@ -64,7 +64,7 @@ export class SourceObjects {
     if (reply.status !== 404) successBody(reply);
   }
 
-  /** Returns the object's version afterwards. */
+  /** Takes ownership of pod template fields that others wrote. Returns the resulting `resourceVersion`. */
   async #takeOverFields(path: string, live: PlainObject): Promise<string | undefined> {
     const { resourceVersion } = live.metadata;
     const managedFields = managersAfterTakeOver(live);

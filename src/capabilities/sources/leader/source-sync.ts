@@ -21,11 +21,11 @@ import { formatSourceLocation } from "../contract/manifest-source-spec.ts";
 import { applyRound } from "./apply-round.ts";
 import {
   buildSourceStatus,
+  findApprovalError,
   type Round,
   revisionName,
   roundToCondition,
   type SyncCondition,
-  whyApprovalNeeded,
   withoutApproval,
 } from "./plan.ts";
 import { type Snapshot, SourceError, type SourcePorts, type SourceReader } from "./ports.ts";
@@ -58,7 +58,7 @@ export class SourceSync {
     this.#events = new EventRecorder(context, "manifest-source");
   }
 
-  /** The returned object closes itself when `signal` aborts. */
+  /** Creates the sync for a source. It closes itself when `signal` aborts. */
   static async open(context: ControllerContext, ports: SourcePorts, source: ManifestSource, signal: AbortSignal) {
     const { uid = "", namespace = "" } = source.metadata;
     const sync = new SourceSync(context, ports, uid, await ports.openReader(uid, namespace));
@@ -86,7 +86,7 @@ export class SourceSync {
     // A fetch may take minutes. A source that was deleted, suspended or changed meanwhile is already in the queue again.
     const current = this.#cachedSource(source);
     if (current === undefined || !sameJson(current.spec, source.spec)) return done;
-    const round = await this.#apply(source, snapshot, signal);
+    const round = await this.#applySnapshot(source, snapshot, signal);
     const verdict = roundToCondition(revisionName(source, snapshot.revision), round);
     return this.#writeStatus(source, verdict, { snapshot, round }, signal);
   }
@@ -96,7 +96,7 @@ export class SourceSync {
     return current?.metadata.uid === this.uid ? current : undefined;
   }
 
-  /** Throws `SourceError`. */
+  /** Reads the source's manifests. Throws `SourceError` if that fails, or the revision needs approval. */
   async #readSnapshot(source: ManifestSource, signal: AbortSignal): Promise<Snapshot> {
     const { client } = this.#context;
     const { spec, status } = source;
@@ -115,12 +115,12 @@ export class SourceSync {
     const snapshot = await (git === undefined
       ? this.#reader.readFolder(folder, signal)
       : this.#reader.readRepository({ git, secret: secret?.data ?? {}, after }, signal));
-    const objection = whyApprovalNeeded(snapshot, source);
+    const objection = findApprovalError(snapshot, source);
     if (objection !== undefined) throw objection;
     return snapshot;
   }
 
-  #apply(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
+  #applySnapshot(source: ManifestSource, snapshot: Snapshot, signal: AbortSignal): Promise<Round> {
     const { clock, informers } = this.#context;
     const { namespace = "" } = source.metadata;
     let pausedMs = clock.monotonicMs();
@@ -148,7 +148,7 @@ export class SourceSync {
     });
   }
 
-  /** Uses the leader's rights: the source's account may lack the right to list. Bypasses the cache, which may lag. */
+  /** Lists claims and workloads with the leader's rights, which the source may lack. Skips the cache, which may lag. */
   async #listClaimsAndWorkloads(namespace: string, signal: AbortSignal): Promise<readonly PlainObject[]> {
     const { client } = this.#context;
     const lists = await Promise.all([

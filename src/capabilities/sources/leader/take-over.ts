@@ -9,13 +9,13 @@ import { undoneAnnotation } from "../../rollouts/contract/annotations.ts";
 export const sourceManager = "bramble-source";
 
 type Managers = NonNullable<PlainObject["metadata"]["managedFields"]>;
-/** `fieldsV1`: a tree whose leaves are empty. */
+/** A `fieldsV1` tree of managed fields, whose leaves are empty objects. */
 type Fields = Readonly<Record<string, unknown>>;
 
 /** The managers to take over from: users, and the leader's rollbacks. Fields that other programs add are kept. */
 const overruled = /^(kubectl(-.*)?|bramble(-controller|-rollback)?)$/;
 const template = ["f:spec", "f:template"];
-/** Not taken over: removing this annotation would restart the pods a second time. */
+/** The restart annotation is not taken over, because removing it would restart the pods again. */
 const restartMark = [...template, "f:metadata", "f:annotations", "f:kubectl.kubernetes.io/restartedAt"];
 /** This annotation must be removed with the next template, even if that equals the rolled-back template. */
 const undoneMark = ["f:metadata", "f:annotations", `f:${undoneAnnotation}`];
@@ -75,7 +75,7 @@ function subtractFields(fields: Fields, removed: Fields): Fields {
   );
 }
 
-/** A leaf that gains child fields stays owned itself, which the key `.` marks. */
+/** Merges two field trees. A leaf that gains children gets the key `.`, so that it stays owned. */
 function mergeFields(one: Fields, other: Fields): Fields {
   const merged = Object.keys(other).map((key) => {
     const first = childFields(one, key);

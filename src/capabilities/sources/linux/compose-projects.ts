@@ -10,7 +10,7 @@ import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
 import { SourceError, type SourceProject } from "../leader/ports.ts";
 import {
-  checkSizes,
+  checkFileSizes,
   type FileTree,
   limits,
   type Resolved,
@@ -78,7 +78,7 @@ class LazyFiles {
     this.#contents = new Map(known.map(({ path, bytes }) => [path, bytes]));
   }
 
-  /** Throws `SourceError`. */
+  /** Repeats `convert`, loading the files that it asked for, until none is missing. Throws `SourceError`. */
   async complete(convert: (files: ProjectFiles) => Converted): Promise<Converted> {
     for (let round = 0; round < roundsMax; round += 1) {
       const missedEntries = new Set<string>();
@@ -109,12 +109,12 @@ class LazyFiles {
         if (!(thrown instanceof ComposeError)) throw thrown;
         if (isComplete()) throw new SourceError("InvalidManifest", thrown.message);
       }
-      await this.#load([...missedEntries], [...missedContents]);
+      await this.#loadMissingFiles([...missedEntries], [...missedContents]);
     }
     throw tooLargeError("a Compose file names files that are nested too deep");
   }
 
-  async #load(paths: readonly string[], contents: readonly string[]): Promise<void> {
+  async #loadMissingFiles(paths: readonly string[], contents: readonly string[]): Promise<void> {
     const found = new Map<string, Resolved | undefined>();
     const find = (path: string) => resolveInTree(this.#tree, ".", posix.relative(root, path));
     for (const path of paths) found.set(path, await find(path));
@@ -129,7 +129,7 @@ class LazyFiles {
     const small = files.filter((path, index) => (sizes[index] ?? 0) <= smallBytes && !this.#contents.has(path));
     for (const { path, bytes } of await this.#tree.read([...new Set([...contents, ...small])]))
       this.#contents.set(path, bytes);
-    checkSizes([...this.#contents].map(([path, { length }]) => ({ path, size: length })));
+    checkFileSizes([...this.#contents].map(([path, { length }]) => ({ path, size: length })));
   }
 }
 

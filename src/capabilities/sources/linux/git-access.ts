@@ -12,11 +12,11 @@ export interface GitAccess {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** The credentials reach the shell only as environment variables. */
+/** A git credential helper that reads environment variables, so that no credential appears in shell code. */
 const credentialHelper = String.raw`!f() { test "$1" != get || printf 'username=%s\npassword=%s\n' "$SOURCE_USER" "$SOURCE_PASSWORD"; }; f`;
 
-/** The files go into `directory`. Throws `SourceError` if the Secret cannot be used. */
-export function gitAccess({ git, secret }: RepositoryRequest, directory: string): GitAccess {
+/** Builds git's settings and credential files for `directory`. Throws `SourceError` if the Secret is unusable. */
+export function buildGitAccess({ git, secret }: RepositoryRequest, directory: string): GitAccess {
   const secretError = (why: string) => new SourceError("AccessDenied", `the Secret ${git.secretName} ${why}`);
   const readSecretKey = (key: string) => {
     try {
@@ -49,7 +49,7 @@ export function gitAccess({ git, secret }: RepositoryRequest, directory: string)
   const caFile = join(directory, "ca.crt");
   return {
     config: {
-      // For this server only, so that a redirection to another one does not get the password.
+      // Limit the helper to this server, so that a redirect to another one does not get the password.
       ...(password !== undefined && { [`credential.${new URL(git.url).origin}.helper`]: credentialHelper }),
       ...(ca !== undefined && { "http.sslCAInfo": caFile }),
     },

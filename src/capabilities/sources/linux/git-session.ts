@@ -11,9 +11,9 @@ import { installProgram } from "../../../platform/host/install-program.ts";
 import { isInstalled } from "../../../platform/host/run-command.ts";
 import { fullRefName, isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
-import { type GitAccess, gitAccess } from "./git-access.ts";
+import { buildGitAccess, type GitAccess } from "./git-access.ts";
 import { explainGitFailure, unreachableError } from "./git-failure.ts";
-import { checkSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
+import { checkFileSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
 import { gitUser, runGit } from "./run-git.ts";
 import { readSourceContent } from "./source-content.ts";
 
@@ -29,7 +29,7 @@ const entryTypes: Readonly<Record<string, EntryType>> = {
 };
 const localRef = "refs/source";
 
-/** All methods throw `SourceError`. */
+/** Runs git commands for one source's repository. All methods throw `SourceError`. */
 export class GitSession {
   readonly #directory: string;
   readonly #request: RepositoryRequest;
@@ -39,11 +39,11 @@ export class GitSession {
   private constructor(directory: string, request: RepositoryRequest, signal: AbortSignal) {
     this.#directory = directory;
     this.#request = request;
-    this.#access = gitAccess(request, directory);
+    this.#access = buildGitAccess(request, directory);
     this.#signal = signal;
   }
 
-  /** The Secret's files exist only while `use` runs. */
+  /** Runs `use` with a new session. The Secret's files exist on disk only during that call. */
   static async during<T>(
     directory: string,
     request: RepositoryRequest,
@@ -135,23 +135,23 @@ export class GitSession {
   }
 
   async #fetchCommits(depth: number): Promise<void> {
-    await this.#fetch([`--depth=${depth}`, "origin", `+${fullRefName(this.#request.git)}:${localRef}`]);
+    await this.#runGitFetch([`--depth=${depth}`, "origin", `+${fullRefName(this.#request.git)}:${localRef}`]);
   }
 
-  /** A server that does not support the filter sends all files of the commit. */
-  async #fetch(args: readonly string[], input?: string): Promise<void> {
+  /** Fetches without file contents. A server that does not support this filter sends all files of the commit. */
+  async #runGitFetch(args: readonly string[], input?: string): Promise<void> {
     const options = ["--quiet", "--no-tags", "--no-recurse-submodules", "--no-write-fetch-head", "--filter=blob:none"];
     // Otherwise the server would conclude from our commits that we have their files.
     const negotiation = input === undefined ? [] : ["-c", "fetch.negotiationAlgorithm=noop"];
-    await this.#run([...negotiation, "fetch", ...options, ...args], input, fetchTimeoutMs);
+    await this.#runGit([...negotiation, "fetch", ...options, ...args], input, fetchTimeoutMs);
     if ((await this.#packedBytes()) > 2 * limits.downloadBytes) throw this.#tooLargeError();
   }
 
-  /** `missing` has `?ID` for each file that has not been fetched. */
+  /** Returns the files' sizes, after fetching those that `missing` lists as `?ID`. */
   async #fetchFileSizes(files: readonly Blob[], missing: Set<string>): Promise<readonly number[]> {
     const wanted = files.filter(({ id }) => missing.delete(`?${id}`));
-    if (wanted.length > 0) await this.#fetch(["--stdin", "origin"], formatIdLines(wanted));
-    const sizes = (await this.#run(["cat-file", "--batch-check=%(objectsize)"], formatIdLines(files)))
+    if (wanted.length > 0) await this.#runGitFetch(["--stdin", "origin"], formatIdLines(wanted));
+    const sizes = (await this.#runGit(["cat-file", "--batch-check=%(objectsize)"], formatIdLines(files)))
       .toString()
       .split("\n");
     return files.map((_, index) => Number(sizes[index]));
@@ -160,9 +160,9 @@ export class GitSession {
   async #readFiles(files: readonly Blob[], missing: Set<string>): Promise<ManifestFile[]> {
     const sizes = await this.#fetchFileSizes(files, missing);
     const sized = files.map(({ path }, index) => ({ path, size: sizes[index] ?? 0 }));
-    checkSizes(sized);
-    // Each file comes between two line ends.
-    const output = await this.#run(["cat-file", "--batch="], formatIdLines(files));
+    checkFileSizes(sized);
+    // In the output, each file's content has a newline before and after it.
+    const output = await this.#runGit(["cat-file", "--batch="], formatIdLines(files));
     let end = -1;
     return sized.map(({ path, size }) => {
       const start = end + 2;
@@ -172,10 +172,10 @@ export class GitSession {
   }
 
   async #runForText(args: readonly string[]): Promise<string> {
-    return (await this.#run(args)).toString();
+    return (await this.#runGit(args)).toString();
   }
 
-  async #run(args: readonly string[], input?: string, timeoutMs = askTimeoutMs): Promise<Buffer> {
+  async #runGit(args: readonly string[], input?: string, timeoutMs = askTimeoutMs): Promise<Buffer> {
     const { url } = this.#request.git;
     const run = { directory: this.#directory, access: this.#access, signal: this.#signal, timeoutMs, input };
     const result = await runGit(args, run);

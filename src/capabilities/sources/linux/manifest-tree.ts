@@ -7,11 +7,11 @@ import { SourceError, type SourceProject } from "../leader/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
 
-/** Paths are relative to the root, which is ".", and contain no symbolic links. */
+/** Read access to a commit or folder. Paths are relative to the root ("."), and contain no symbolic links. */
 export interface FileTree {
   /** The root's name in messages, such as "the repository". */
   readonly name: string;
-  /** Undefined if nothing is there. */
+  /** Returns the entry's type, or undefined if the path does not exist. */
   typeOf(path: string): Promise<EntryType | undefined>;
   namesIn(folder: string): Promise<readonly string[]>;
   targetOf(link: string): Promise<string>;
@@ -21,7 +21,7 @@ export interface FileTree {
 }
 
 export interface SourceContent {
-  /** The manifests. */
+  /** The manifest files, without those of Compose projects. */
   readonly files: readonly ManifestFile[];
   /** The projects of the tree's Compose files. */
   readonly projects?: readonly SourceProject[];
@@ -99,7 +99,7 @@ export async function resolveInTree(tree: FileTree, from: string, relative: stri
 }
 
 /** Throws `SourceError` for files that are too large, before they are read. */
-export function checkSizes(files: readonly { readonly path: string; readonly size: number }[]): void {
+export function checkFileSizes(files: readonly { readonly path: string; readonly size: number }[]): void {
   const large = files.find(({ size }) => size > limits.fileBytes);
   if (large !== undefined) throw new SourceError("TooLarge", `${large.path} is larger than 1 MB: split the file`);
   if (files.reduce((sum, { size }) => sum + size, 0) > limits.manifestBytes)

@@ -7,7 +7,7 @@ import { isAbsolute, join, relative } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
-import { checkSizes, type FileTree, type SourceContent } from "./manifest-tree.ts";
+import { checkFileSizes, type FileTree, type SourceContent } from "./manifest-tree.ts";
 import { readSourceContent } from "./source-content.ts";
 
 export interface FolderContent extends SourceContent {
@@ -17,7 +17,7 @@ export interface FolderContent extends SourceContent {
   readonly changedMs: number;
 }
 
-/** Throws `SourceError`. */
+/** Reads the manifests and Compose projects in a folder of this board. Throws `SourceError`. */
 export async function readFolder(folder: string, board: string, namespace: string): Promise<FolderContent> {
   try {
     return await readFolderContent(await realpath(folder), `the folder ${folder}`, namespace);
@@ -41,7 +41,7 @@ async function readFolderContent(root: string, name: string, namespace: string):
   };
   const tree: FileTree = {
     name,
-    typeOf: (path) => typeOf(join(root, path)),
+    typeOf: (path) => readEntryType(join(root, path)),
     async namesIn(path) {
       await sizeOf(path);
       return readdir(join(root, path));
@@ -52,7 +52,7 @@ async function readFolderContent(root: string, name: string, namespace: string):
     },
     sizesOf: (paths) => Promise.all(paths.map(sizeOf)),
     async read(paths) {
-      checkSizes(await Promise.all(paths.map(async (path) => ({ path, size: await sizeOf(path) }))));
+      checkFileSizes(await Promise.all(paths.map(async (path) => ({ path, size: await sizeOf(path) }))));
       const files: ManifestFile[] = [];
       for (const path of paths) {
         const bytes = await readFile(join(root, path), { flag: constants.O_NOFOLLOW | constants.O_NONBLOCK });
@@ -69,7 +69,7 @@ async function readFolderContent(root: string, name: string, namespace: string):
   return { ...content, digest: hash.digest("hex"), changedMs };
 }
 
-async function typeOf(path: string): ReturnType<FileTree["typeOf"]> {
+async function readEntryType(path: string): ReturnType<FileTree["typeOf"]> {
   const stats = await lstat(path).catch(ignoreMissing);
   if (stats === undefined) return undefined;
   if (stats.isSymbolicLink()) return "link";

@@ -37,7 +37,7 @@ export type GitResult =
   | { readonly type: "late" }
   | { readonly type: "tooLarge" };
 
-/** Rejects with the signal's reason. */
+/** Runs git and reports how it ended. If the signal aborts, rejects with its reason. */
 export async function runGit(args: readonly string[], run: GitRun): Promise<GitResult> {
   const { directory: cwd, timeoutMs, signal } = run;
   signal.throwIfAborted();

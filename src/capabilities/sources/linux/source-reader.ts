@@ -17,9 +17,7 @@ export interface SourceReaderOptions {
   /** An in-memory directory, in which the reader creates its own subdirectory. */
   readonly directory: string;
   readonly uid: string;
-  /** The source's namespace. */
   readonly namespace: string;
-  /** The name of this board. */
   readonly board: string;
   readonly clock: Clock;
 }
@@ -110,7 +108,7 @@ async function readCommit(
   }
 }
 
-/** A history that is too large to search is treated as lacking the earlier commit. */
+/** Whether `commit` descends from `ancestor`. A history that is too large to search gives false. */
 async function isKnownDescendant(session: GitSession, commit: string, ancestor: string): Promise<boolean> {
   try {
     return await session.descends(commit, ancestor);

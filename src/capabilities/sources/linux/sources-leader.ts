@@ -6,7 +6,7 @@ import type { Leader } from "../../../platform/board/leader.ts";
 import type { SourcePorts } from "../leader/ports.ts";
 import { manifestSourceController } from "../leader/reconcile.ts";
 
-/** In memory, so that fetching does not wear the card. Not below /run/bramble, which git's user cannot enter. */
+/** The directory for clones: in memory, to spare the SD card, and outside /run/bramble, which git's user cannot enter. */
 const directory = "/run/bramble-sources";
 
 export function sourcesLeader(leader: Leader): ControllerExtension {

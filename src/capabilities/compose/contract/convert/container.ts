@@ -5,9 +5,9 @@ import { checkDevicePath, devicePathAnnotation, deviceResourceName } from "../..
 import { baseName, resolvePath } from "../project-files.ts";
 import { parseByteSize, parseDurationSeconds } from "../units.ts";
 import type { Value } from "../value.ts";
-import { byteQuantity, type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, formatByteQuantity, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { base64 } from "./file-volumes.ts";
+import { encodeBase64 } from "./file-volumes.ts";
 import { convertImage } from "./image.ts";
 import { convertMounts } from "./mounts.ts";
 import { containerSecurityContext } from "./security.ts";
@@ -15,7 +15,7 @@ import { containerSecurityContext } from "./security.ts";
 export function convertContainer(service: Value, pod: DraftPod, conversion: Conversion): Fields {
   const stopSignal = service.get("stop_signal")?.text().toUpperCase();
   return {
-    name: kubernetesName(service.key),
+    name: toKubernetesName(service.key),
     ...convertImage(service, pod, conversion),
     ...convertCommand(service, conversion),
     workingDir: service.get("working_dir")?.text() || undefined,
@@ -65,7 +65,7 @@ function convertCommand(service: Value, conversion: Conversion): Fields {
   return { command: args };
 }
 
-/** Names and values that look like credentials stay out of the workload, which more people may read. */
+/** Whether a variable looks like a credential. Those go into a Secret, because more people may read the workload. */
 function isCredential(name: string, value: string): boolean {
   if (name.endsWith("_FILE")) return false;
   return /PASS|PWD|SECRET|TOKEN|KEY|CREDENTIAL|SALT/i.test(name) || /:\/\/[^/\s:]*:[^/\s@]+@/.test(value);
@@ -82,7 +82,7 @@ function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversio
     else env.push({ name, value: escapeDollars(value.text()) });
   }
   if (hidden.size === 0) return { env: omitIfEmpty(env) };
-  const name = `${kubernetesName(service.key)}-environment`;
+  const name = `${toKubernetesName(service.key)}-environment`;
   const data = Object.fromEntries(hidden);
   const origin = `the service ${service.key}`;
   conversion.add(
@@ -95,10 +95,12 @@ function convertEnvironment(service: Value, pod: DraftPod, conversion: Conversio
 
 /** Uses `data`, not `stringData`, with which an apply would not remove deleted keys. */
 function encodeSecretData(texts: Readonly<Record<string, string>>): Fields {
-  return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, base64(new TextEncoder().encode(text))]));
+  return Object.fromEntries(
+    Object.entries(texts).map(([key, text]) => [key, encodeBase64(new TextEncoder().encode(text))]),
+  );
 }
 
-/** Docker does not restart an unhealthy container, so there is no liveness probe. */
+/** Converts a health check to a readiness probe only, because Docker does not restart unhealthy containers. */
 function convertHealthcheck(check: Value | undefined): Fields | undefined {
   if (check === undefined) return undefined;
   const [kind, ...words] = check.all("test").map((word) => word.text());
@@ -148,18 +150,18 @@ function convertResources(service: Value, pod: DraftPod, conversion: Conversion)
   return omitIfEmpty({
     limits: omitIfEmpty({
       cpu: cpuMax > 0 ? `${cpuMax}m` : undefined,
-      memory: memoryMax > 0 ? byteQuantity(memoryMax) : undefined,
+      memory: memoryMax > 0 ? formatByteQuantity(memoryMax) : undefined,
       ...Object.fromEntries(devices.map((name) => [deviceResourceName(name), 1])),
     }),
     // Kubernetes would reserve the whole limit, which Compose does not.
     requests: omitIfEmpty({
       cpu: cpu + cpuMax > 0 ? `${cpu}m` : undefined,
-      memory: memory + memoryMax > 0 ? byteQuantity(memory) : undefined,
+      memory: memory + memoryMax > 0 ? formatByteQuantity(memory) : undefined,
     }),
   });
 }
 
-/** Returns the name of the Device. */
+/** Adds a Device object for an entry of `devices`, and returns its name. */
 function addDevice(device: Value, pod: DraftPod, conversion: Conversion): string | undefined {
   const written = device.need("source").text();
   const [source = "", target = ""] = [written, device.get("target")?.text() ?? written].map((path) =>
@@ -170,10 +172,10 @@ function addDevice(device: Value, pod: DraftPod, conversion: Conversion): string
   if (fault !== undefined) return void conversion.note(device, `the device ${written} is left out: its path ${fault}`);
   if (!permissions.includes("w")) conversion.note(device, `${source} can also be written: a Device has no permissions`);
   const { namespace, options } = conversion;
-  const name = kubernetesName(
+  const name = toKubernetesName(
     `${namespace}-${pod.name}-${source.startsWith("/dev/serial/") ? baseName(target) : source.slice(5)}`,
   );
-  // Such a name means the same device on every board, so that the pod can follow it.
+  // A `by-id` path means the same device on every board, so the pod can follow the device.
   const isOwn = !pod.isGlobal && !source.includes("/by-id/");
   pod.namesBoardsOwn ||= isOwn;
   conversion.add(

@@ -53,7 +53,7 @@ export class Conversion {
   constructor(project: Project, options: ConvertOptions) {
     this.project = project;
     this.options = options;
-    const name = kubernetesName(project.name);
+    const name = toKubernetesName(project.name);
     this.namespace = options.namespace ?? name;
     this.projectKey = this.namespace === name ? name : shortenWithHash(`${this.namespace}.${name}`, 63);
   }
@@ -62,7 +62,7 @@ export class Conversion {
     this.project.notes.add(at, text);
   }
 
-  /** Undefined fields are left out. */
+  /** Adds an object to the result, without its undefined fields. */
   add({ apiVersion, kind, name, origin, at, app, annotations }: NewObject, fields: Fields): void {
     const twin = this.#objects.get(`${kind} ${name}`);
     if (twin !== undefined && twin.origin !== origin)
@@ -82,11 +82,11 @@ export class Conversion {
   }
 }
 
-/** Leaves space for the suffixes of pods and Services. */
+/** The longest generated name. It leaves space for the suffixes of pods and Services. */
 const nameLengthMax = 46;
 
-/** `My_App` becomes `my-app`. A Service's name must begin with a letter. */
-export function kubernetesName(text: string): string {
+/** Converts text to a valid name that begins with a letter, as Services require: `My_App` becomes `my-app`. */
+export function toKubernetesName(text: string): string {
   const name = text
     .toLowerCase()
     .replaceAll(/[^a-z\d]+/g, "-")
@@ -98,13 +98,13 @@ function shortenWithHash(name: string, lengthMax: number): string {
   return name.length <= lengthMax ? name : `${name.slice(0, lengthMax - 11).replace(/\W+$/, "")}-${hashName(name)}`;
 }
 
-/** Undefined for a list or mapping with nothing in it, which would only clutter a manifest. */
+/** Returns undefined for an empty list or mapping, to keep the manifest short. */
 export function omitIfEmpty<T extends object>(value: T | undefined): T | undefined {
   return value !== undefined && Object.values(value).some((item) => item !== undefined) ? value : undefined;
 }
 
 /** Formats bytes as a Kubernetes quantity, such as `512Mi`. */
-export function byteQuantity(bytes: number): string {
+export function formatByteQuantity(bytes: number): string {
   const power = [3, 2, 1].find((each) => bytes > 0 && bytes % 1024 ** each === 0) ?? 0;
   return `${bytes / 1024 ** power}${["", "Ki", "Mi", "Gi"][power]}`;
 }

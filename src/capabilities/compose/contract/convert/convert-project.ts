@@ -6,13 +6,13 @@ import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
 import type { SharedVolume } from "../separate-project.ts";
 import { convertContainer } from "./container.ts";
-import { Conversion, type ConvertedObject, type ConvertOptions, kubernetesName, omitIfEmpty } from "./conversion.ts";
+import { Conversion, type ConvertedObject, type ConvertOptions, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import { type DraftPod, groupServicesIntoPods } from "./draft-pod.ts";
-import { noteWrittenPaths } from "./mounts.ts";
-import { addDnsNames, noteNetworks, publishPorts, readPorts } from "./network.ts";
+import { warnOfWrittenHostPaths } from "./mounts.ts";
+import { addDnsNames, publishPorts, readPorts, warnOfNetworkSettings } from "./network.ts";
 import { placementFields, placePods } from "./placement.ts";
 import { addIngresses, isRedundantTraefik } from "./traefik.ts";
-import { noteUnreadKeys } from "./without-effect.ts";
+import { warnOfUnreadKeys } from "./without-effect.ts";
 import { addWorkload, refuseDependencyCycle } from "./workload.ts";
 
 export interface Converted {
@@ -23,9 +23,9 @@ export interface Converted {
   readonly at: Place;
   /** The volumes that other projects may use, by the names of their claims. */
   readonly shared: ReadonlyMap<string, SharedVolume>;
-  /** The services of other profiles. */
+  /** The names of the services whose profiles are not active. */
   readonly inactive: readonly string[];
-  /** In dependency order. */
+  /** The generated objects, in dependency order. */
   readonly objects: readonly ConvertedObject[];
   readonly notes: readonly Note[];
   /** Selects the objects that an apply removes unless they are among `objects`. Services of other profiles stay. */
@@ -67,10 +67,10 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
   }
   refuseDuplicateNames(pods);
   refuseDependencyCycle(pods);
-  noteNetworks(conversion);
-  noteWrittenPaths(conversion);
-  noteUnreadKeys(conversion);
-  const inactive = project.inactive.map(kubernetesName).filter((name) => !pods.some((pod) => pod.name === name));
+  warnOfNetworkSettings(conversion);
+  warnOfWrittenHostPaths(conversion);
+  warnOfUnreadKeys(conversion);
+  const inactive = project.inactive.map(toKubernetesName).filter((name) => !pods.some((pod) => pod.name === name));
   return {
     namespace,
     key: projectKey,
@@ -99,7 +99,7 @@ function servicesWithoutTraefik(conversion: Conversion) {
 /** Refuses duplicate container names in a pod. Duplicate pod names were already refused with their Services. */
 function refuseDuplicateNames(pods: readonly DraftPod[]): void {
   for (const { services } of pods)
-    for (const [name, [first, second]] of Map.groupBy(services, ({ key }) => kubernetesName(key)))
+    for (const [name, [first, second]] of Map.groupBy(services, ({ key }) => toKubernetesName(key)))
       if (second !== undefined)
         throw second.error(`${second.key} and ${first?.key} would both be the container ${name}: rename one`);
 }

@@ -15,7 +15,7 @@ export function bindMountLocation(pod: DraftPod, { options, project }: Conversio
 }
 
 /** Why applying `next` would move the data of `live`, with the remedy; undefined if the data stays in place. */
-export function whyDataWouldMove(live: PlainObject, next: PlainObject): string | undefined {
+export function explainDataMove(live: PlainObject, next: PlainObject): string | undefined {
   const [before, after] = [live, next].map(({ metadata }) => metadata.annotations?.[dataPlaceAnnotation]);
   if (before === undefined || after === undefined || before === after) return undefined;
   // Adding the first relative path to absolute ones moves no data.

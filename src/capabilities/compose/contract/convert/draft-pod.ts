@@ -1,13 +1,12 @@
 /** A pod under construction: one service, and the services that share its network. */
 import type { Value } from "../value.ts";
-import { type Fields, kubernetesName } from "./conversion.ts";
+import { type Fields, toKubernetesName } from "./conversion.ts";
 
 export class DraftPod {
   readonly name: string;
   readonly main: Value;
   readonly services: Value[];
   readonly annotations = new Map<string, string>();
-  /** The pod's volumes, keyed by name. */
   readonly volumes = new Map<string, Fields>();
   readonly claims = new Set<string>();
   /** Host paths that hold data, each with the mount that names it. */
@@ -18,11 +17,11 @@ export class DraftPod {
   meetsAtLocalhost = false;
   /** Whether the pod names an address or a device that exists on only one board. */
   namesBoardsOwn = false;
-  /** Whether a claim stands for a folder of the project. */
+  /** Whether the pod uses a claim in place of a folder of the project. */
   hasFolderClaim = false;
 
   constructor(main: Value) {
-    this.name = kubernetesName(main.key);
+    this.name = toKubernetesName(main.key);
     this.main = main;
     this.services = [main];
   }
@@ -44,9 +43,9 @@ export class DraftPod {
   /** Returns the volume's name, which differs from `wanted` if another volume already has that name. */
   addVolume(wanted: string, source: Fields): string {
     const same = this.volumes.entries().find(([, other]) => JSON.stringify(other) === JSON.stringify(source));
-    let name = same?.[0] ?? kubernetesName(wanted);
+    let name = same?.[0] ?? toKubernetesName(wanted);
     for (let count = 2; same === undefined && this.volumes.has(name); count += 1)
-      name = `${kubernetesName(wanted)}-${count}`;
+      name = `${toKubernetesName(wanted)}-${count}`;
     this.volumes.set(name, source);
     return name;
   }

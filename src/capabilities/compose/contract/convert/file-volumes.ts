@@ -4,7 +4,7 @@ import { hashName } from "../../../../lib/hash-name.ts";
 import { fileBytesMax } from "../load/read-file.ts";
 import { baseName, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 export interface ProjectFile {
@@ -80,13 +80,13 @@ export function addFileVolume(volume: FileVolume, mount: Value, pod: DraftPod, c
     const text = kind === "ConfigMap" ? texts[index] : undefined;
     return {
       isBinary: kind === "ConfigMap" && text === undefined,
-      entry: [configKeyForPath(path), text ?? base64(bytes)],
+      entry: [configKeyForPath(path), text ?? encodeBase64(bytes)],
     };
   });
   const dataOf = (isBinary: boolean) =>
     omitIfEmpty(Object.fromEntries(entries.filter((each) => each.isBinary === isBinary).map(({ entry }) => entry)));
   const content = { data: dataOf(false), binaryData: dataOf(true) };
-  const name = kubernetesName(`${pod.name}-${source}`);
+  const name = toKubernetesName(`${pod.name}-${source}`);
   conversion.add({ apiVersion: "v1", kind, name, origin: source, at: mount.at, app: pod.name }, content);
   pod.contents.push(content);
   const isPlain =
@@ -116,9 +116,9 @@ export function secretOrConfigMount(
   const declared = model.need(section).get(source) ?? grant.with({}, source);
   const mountPath = resolvePath(section === "secrets" ? "/run/secrets" : "/", grant.get("target")?.text() ?? source);
   const kind = section === "secrets" ? "Secret" : "ConfigMap";
-  const path = configKey(source) === undefined ? source : kubernetesName(source);
+  const path = configKey(source) === undefined ? source : toKubernetesName(source);
   const mountOfVolume = (name: string) => ({ name, mountPath, subPath: path, readOnly: true });
-  const external = externalName(declared);
+  const external = readExternalName(declared);
   if (external !== undefined) {
     const create = `kubectl -n ${conversion.namespace} create ${kind === "Secret" ? "secret generic" : "configmap"} ${external} --from-file=${path}=FILE`;
     conversion.note(declared, `${source} is external, so its pods wait until it exists: ${create}`);
@@ -149,7 +149,7 @@ export function secretOrConfigMount(
   );
 }
 
-/** The files belong to root, so a mode that lets only their owner read them would lock other users out. */
+/** Returns the requested mode only if everyone may read the file, because mounted files belong to root. */
 function worldReadableMode(grant: Value): number | undefined {
   const written = grant.map().get("mode");
   if (written === undefined) return undefined;
@@ -158,19 +158,18 @@ function worldReadableMode(grant: Value): number | undefined {
 }
 
 /** The name in the fleet of an external volume, secret or config. */
-export function externalName(declared: Value): string | undefined {
+export function readExternalName(declared: Value): string | undefined {
   const external = declared.get("external");
   if (external === undefined || !(external.isMap || external.flag())) return undefined;
   const name = declared.get("name");
-  return kubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
+  return toKubernetesName(((external.isMap ? external.get("name") : undefined) ?? name)?.text() ?? declared.key);
 }
 
-/** Returns the text, or undefined if the bytes are not plain UTF-8. */
 function decodePlainUtf8(bytes: Uint8Array): string | undefined {
   const text = new TextDecoder().decode(bytes);
   return /[\0\uFFFD]/.test(text) || bytes[0] === 0xef ? undefined : text;
 }
 
-export function base64(bytes: Uint8Array): string {
+export function encodeBase64(bytes: Uint8Array): string {
   return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
 }

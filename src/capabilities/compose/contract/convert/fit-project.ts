@@ -4,9 +4,9 @@ import type { PlainObject } from "../../../../api/rules/manifests/manifest-objec
 import { findAbandonedData } from "../left-data.ts";
 import { ComposeError, type Note } from "../notes.ts";
 import { findProjectConflict, type ProjectObjects, separateProject, withClaimNames } from "../separate-project.ts";
-import { workloadsAmong } from "../workload-data.ts";
+import { parseWorkloads } from "../workload-data.ts";
 import type { Converted } from "./convert-project.ts";
-import { whyDataWouldMove } from "./data-place.ts";
+import { explainDataMove } from "./data-place.ts";
 
 export interface FitOptions {
   /** The claims and workloads of the project's namespace. */
@@ -41,12 +41,12 @@ export function adaptProjectToNamespace(
   }
   for (const { object, at } of isForced ? [] : converted.objects.filter((each) => each.object.kind === "Deployment")) {
     const before = live.find(({ kind, metadata }) => kind === object.kind && metadata.name === object.metadata.name);
-    const why = before && whyDataWouldMove(before, object);
+    const why = before && explainDataMove(before, object);
     if (why !== undefined)
       throw new ComposeError(at, force === undefined ? why : `${why}, or accept the new place with ${force}`);
   }
   const separated = separateProject(project, neighbours);
-  const workloads = workloadsAmong(project.objects);
+  const workloads = parseWorkloads(project.objects);
   const notes: Note[] = [
     ...converted.notes.map((note) => ({ ...note, text: withClaimNames(note.text, separated.renamed) })),
     ...separated.findings.map(({ object, text }) => ({ ...sourceLocation(object), text })),

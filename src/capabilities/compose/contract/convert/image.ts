@@ -10,7 +10,7 @@ export interface Build {
   readonly service: string;
   readonly at: Place;
   readonly image: string;
-  /** `linux/arm64`, if the file names one. */
+  /** The target platform, such as `linux/arm64`, if the Compose file names one. */
   readonly platform: string | undefined;
   /** Arguments for `docker build`, without tag and platform. The last one is the build context. */
   readonly args: readonly string[];

@@ -1,12 +1,12 @@
 /** A service's mounts: named volumes, bind mounts and memory. */
 import { isWithin } from "../../../../lib/is-within.ts";
-import { composeClaimSpec, copyAnnotation, eachBoardFolder, fillAnnotation } from "../annotations.ts";
+import { composeClaimSpec, copyAnnotation, fillAnnotation, perBoardFolder } from "../annotations.ts";
 import { baseName, relativePath, resolvePath } from "../project-files.ts";
 import { parseByteSize } from "../units.ts";
 import type { Value } from "../value.ts";
-import { byteQuantity, type Conversion, type Fields, kubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, formatByteQuantity, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
-import { addFileVolume, externalName, projectFile, readSmallFolder, secretOrConfigMount } from "./file-volumes.ts";
+import { addFileVolume, projectFile, readExternalName, readSmallFolder, secretOrConfigMount } from "./file-volumes.ts";
 
 interface Mount {
   readonly value: Value;
@@ -102,9 +102,11 @@ function convertMount(mount: Mount, owner: Value): Fields {
 }
 
 function addMemoryVolume(mountPath: string, bytes: number, pod: DraftPod): Fields {
-  let name = kubernetesName(mountPath);
-  while (pod.volumes.has(name)) name = kubernetesName(`${name}-memory`);
-  pod.volumes.set(name, { emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? byteQuantity(bytes) : undefined } });
+  let name = toKubernetesName(mountPath);
+  while (pod.volumes.has(name)) name = toKubernetesName(`${name}-memory`);
+  pod.volumes.set(name, {
+    emptyDir: { medium: "Memory", sizeLimit: bytes > 0 ? formatByteQuantity(bytes) : undefined },
+  });
   return { name, mountPath };
 }
 
@@ -114,10 +116,10 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
   const declared = (source && conversion.project.model.need("volumes").get(source)) || value.with({}, source);
   const subPath = value.get("volume", "subpath")?.text();
   const copies = value.get("volume", "nocopy")?.flag() !== true && subPath === undefined;
-  const external = externalName(declared);
+  const external = readExternalName(declared);
   const elsewhere = convertDriverVolume(mount, declared);
   if (elsewhere !== undefined) return { ...elsewhere, subPath };
-  const claim = external ?? kubernetesName(source ?? `${owner.key}${mountPath}`);
+  const claim = external ?? toKubernetesName(source ?? `${owner.key}${mountPath}`);
   if (external !== undefined) conversion.shared.set(claim, { name: claim, isExternal: true });
   if (pod.isGlobal) return { ...mountPerBoardFolder(mount, claim), subPath };
   if (source === undefined && pod.replicas > 1)
@@ -127,7 +129,7 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
     );
   const written = source === undefined || external !== undefined ? undefined : declared.get("name");
   if (written !== undefined) {
-    conversion.shared.set(claim, { name: kubernetesName(written.text()), isExternal: false });
+    conversion.shared.set(claim, { name: toKubernetesName(written.text()), isExternal: false });
     if (conversion.options.namespace === undefined)
       conversion.note(
         written,
@@ -141,13 +143,13 @@ function convertVolumeMount(mount: Mount, owner: Value): Fields {
       declared,
       `${source} is the claim ${claim} of this namespace, which begins empty, and not Docker's external volume: fill it with \`bramble volume restore\``,
     );
-  if (source !== undefined) noteDockerVolume(declared, claim, conversion);
+  if (source !== undefined) warnOfUnusedDockerVolume(declared, claim, conversion);
   const name = pod.addClaim(claim);
   if (copies) pod.addToAnnotation(fillAnnotation, name);
   return { name, mountPath, subPath, readOnly };
 }
 
-/** A volume whose `driver_opts` place it somewhere other than its own folder. */
+/** Converts a volume whose `driver_opts` make it a bind mount, a tmpfs or an NFS mount. */
 function convertDriverVolume(mount: Mount, declared: Value): Fields | undefined {
   const { mountPath, readOnly, pod, conversion } = mount;
   const driver = declared.get("driver");
@@ -181,7 +183,7 @@ function convertDriverVolume(mount: Mount, declared: Value): Fields | undefined 
 }
 
 /** Tells users who migrate from Docker on the same board where their old data is. */
-function noteDockerVolume(declared: Value, claim: string, conversion: Conversion): void {
+function warnOfUnusedDockerVolume(declared: Value, claim: string, conversion: Conversion): void {
   const { project, options, namespace } = conversion;
   if (options.isOnBoard !== true) return;
   const name =
@@ -209,7 +211,7 @@ export function addClaim(name: string, origin: string, { at }: Value, conversion
 
 /** Uses a folder on each board, because a claim is on one board and a global service runs on all. */
 function mountPerBoardFolder({ value, mountPath, readOnly, pod, conversion }: Mount, name: string): Fields {
-  const path = eachBoardFolder(conversion.namespace, name);
+  const path = perBoardFolder(conversion.namespace, name);
   if (!readOnly) conversion.writtenPaths.set(path, value);
   conversion.note(value, `each board has its own ${mountPath}, in ${path}, which belongs to root at first`);
   return { name: pod.addVolume(name, { hostPath: { path, type: "DirectoryOrCreate" } }), mountPath, readOnly };
@@ -271,7 +273,7 @@ function mountHostPath({ value, mountPath, readOnly, pod, conversion }: Mount, p
 }
 
 /** Adds a single note for all paths, because a project may have dozens. */
-export function noteWrittenPaths(conversion: Conversion): void {
+export function warnOfWrittenHostPaths(conversion: Conversion): void {
   const paths = [...conversion.writtenPaths.keys()];
   const [first] = conversion.writtenPaths.values();
   if (first === undefined) return;
@@ -328,7 +330,6 @@ function mountProjectPath(mount: Mount, source: string, shown: string): Fields {
   return fields;
 }
 
-/** Whether any service can write in the folder. */
 function isWritableByAnyService(folder: string, { project }: Conversion): boolean {
   return project.services.some((service) =>
     service.all("volumes").some((mount) => {
@@ -344,7 +345,7 @@ function isWritableByAnyService(folder: string, { project }: Conversion): boolea
 function mountDataFolder(mount: Mount, shown: string) {
   const { value, mountPath, readOnly, pod, conversion } = mount;
   const [, top = shown, subPath] = /^((?:\.\.\/)*[^/]+)(?:\/(.+))?$/s.exec(shown) ?? [];
-  const claim = kubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
+  const claim = toKubernetesName(top === "." ? "folder" : `folder-${top.replaceAll("..", "up")}`);
   if (pod.isGlobal) return { claim, subPath, fields: { ...mountPerBoardFolder(mount, claim), subPath } };
   pod.hasFolderClaim = true;
   addClaim(claim, `the folder ${top}`, value, conversion);

@@ -9,10 +9,10 @@ import type { DraftPod } from "./draft-pod.ts";
 export interface Port {
   readonly value: Value;
   readonly target: number;
-  /** Undefined for any free one. */
+  /** The published port number, or undefined to use any free port. */
   readonly published: number | undefined;
   readonly protocol: "UDP" | "SCTP" | undefined;
-  /** Undefined for all addresses. */
+  /** The host address to listen on, or undefined for all addresses. */
   readonly address: string | undefined;
   readonly isHostMode: boolean;
 }
@@ -99,11 +99,11 @@ export function publishPorts(
   }
   // A user who applies the file on a board will try localhost, where a Service does not answer.
   const local = conversion.options.isOnBoard && pod.replicas <= 1 ? (groups.get("LoadBalancer") ?? []) : [];
-  return hostPorts(groups.get("host") ?? [], local, conversion);
+  return buildHostPorts(groups.get("host") ?? [], local, conversion);
 }
 
-/** Server-side apply identifies a container's ports by number and protocol, so each can be published only once. */
-function hostPorts(ports: readonly Port[], local: readonly Port[], conversion: Conversion): Fields[] {
+/** Builds the `hostPort` entries, one per container port and protocol: server-side apply uses those as the key. */
+function buildHostPorts(ports: readonly Port[], local: readonly Port[], conversion: Conversion): Fields[] {
   const taken = new Map<string, Fields>();
   for (const port of [...ports, ...local]) {
     const { value, target, published = target, protocol, address } = port;
@@ -136,7 +136,7 @@ export function addService(
   return name;
 }
 
-/** A headless Service resolves to the pods themselves, so that every port works. */
+/** Adds a headless Service for the pod's names. They resolve to the pods themselves, so every port works. */
 export function addDnsNames(pod: DraftPod, conversion: Conversion): void {
   const { services, name: project } = conversion.project;
   const links = services.flatMap((service) => service.all("links")).map((link) => link.text().split(":"));
@@ -188,7 +188,6 @@ function appearsInEnvironment(name: string, services: readonly Value[]): boolean
   );
 }
 
-/** The fields of a pod's spec that concern its network. */
 export function podNetworkFields(pod: DraftPod, conversion: Conversion): Fields {
   const { main } = pod;
   const mode = main.get("network_mode");
@@ -218,7 +217,7 @@ export function podNetworkFields(pod: DraftPod, conversion: Conversion): Fields 
       ),
       options: omitIfEmpty(options.map(([name, value]) => ({ name, value }))),
     }),
-    hostAliases: omitIfEmpty(hostAliases(pod, conversion)),
+    hostAliases: omitIfEmpty(convertExtraHosts(pod, conversion)),
   };
 }
 
@@ -235,7 +234,7 @@ function convertHostname(pod: DraftPod, conversion: Conversion): string | undefi
   return hostname;
 }
 
-function hostAliases(pod: DraftPod, conversion: Conversion): Fields[] {
+function convertExtraHosts(pod: DraftPod, conversion: Conversion): Fields[] {
   const hosts = pod.services
     .flatMap((service) => service.all("extra_hosts"))
     .flatMap((host) => {
@@ -255,8 +254,8 @@ function hostAliases(pod: DraftPod, conversion: Conversion): Fields[] {
   return [...Map.groupBy(hosts, ({ ip }) => ip)].map(([ip, same]) => ({ ip, hostnames: same.map(({ name }) => name) }));
 }
 
-/** All pods share one network, so Compose's networks neither separate nor join anything. */
-export function noteNetworks(conversion: Conversion): void {
+/** Warns of network settings that have no effect, because all pods share one network. */
+export function warnOfNetworkSettings(conversion: Conversion): void {
   const { model, services } = conversion.project;
   const joined = services
     .map((service) => [...(service.get("networks")?.map().keys() ?? [])])

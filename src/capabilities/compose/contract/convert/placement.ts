@@ -154,7 +154,6 @@ function readPlacementRules(service: Value, conversion: Conversion): Rule[] {
   ];
 }
 
-/** The fields of a pod's spec that choose its board. */
 export function placementFields(pod: DraftPod, { rules }: Placement, conversion: Conversion): Fields {
   const matchExpressions = omitIfEmpty(
     rules.filter(({ operator }) => operator !== "In").map(({ from: _, ...rule }) => rule),

@@ -3,7 +3,7 @@
 import { ownValue } from "../../../../lib/own-value.ts";
 import { userAnnotation } from "../annotations.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, kubernetesName, omitIfEmpty } from "./conversion.ts";
+import { type Conversion, type Fields, omitIfEmpty, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 
 /** Groups whose ID is the same on every Debian system, and so on the boards whose devices they give access to. */
@@ -43,7 +43,7 @@ function convertUser(service: Value, pod: DraftPod): Fields {
   const [, uid, gid] = /^(\d{1,9})(?::(\d{1,9})?)?$/.exec(user.text().replaceAll(/(?<=^|:)root(?=:|$)/g, "0")) ?? [];
   if (uid !== undefined) return { runAsUser: Number(uid), runAsGroup: gid && Number(gid) };
   if (!/^[\w.-]*(:[\w.-]*)?$/.test(user.text())) throw user.error(`user is ${user.quoted()}: write USER or USER:GROUP`);
-  pod.annotations.set(userAnnotation(kubernetesName(service.key)), user.text());
+  pod.annotations.set(userAnnotation(toKubernetesName(service.key)), user.text());
   return {};
 }
 

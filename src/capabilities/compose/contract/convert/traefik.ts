@@ -1,7 +1,7 @@
 /** Converts Traefik's labels to Ingresses, which the boards' own proxy serves. */
 import { dnsSubdomain } from "../../../../api/validation/names.ts";
 import type { Value } from "../value.ts";
-import { type Conversion, type Fields, kubernetesName } from "./conversion.ts";
+import { type Conversion, type Fields, toKubernetesName } from "./conversion.ts";
 import type { DraftPod } from "./draft-pod.ts";
 import { isEngineSocket } from "./mounts.ts";
 import { addService } from "./network.ts";
@@ -85,7 +85,7 @@ export function addIngresses(service: Value, pod: DraftPod, conversion: Conversi
           consumeLabel(`${backend}.scheme`)?.text() === "https" ? "HTTPS" : undefined,
       };
       const target = addService(pod, `-web-${port}`, conversion, { ports: [{ port }] });
-      const name = kubernetesName(router.startsWith(pod.name) ? router : `${pod.name}-${router}`);
+      const name = toKubernetesName(router.startsWith(pod.name) ? router : `${pod.name}-${router}`);
       conversion.add(
         {
           apiVersion: "networking.k8s.io/v1",

@@ -11,7 +11,7 @@ label_file labels links mem_limit mem_reservation network_mode networks pid plat
 profiles pull_policy read_only restart scale secrets security_opt shm_size stdin_open stop_grace_period stop_signal sysctls
 tmpfs tty user volumes volumes_from working_dir`.split(/\s+/);
 
-/** Paths below a service, and their remedy. With `supportedKeys`, they are all keys of the specification. */
+/** Unsupported service keys, with advice. Together with `supportedKeys`, these are all keys of the specification. */
 const remedies: readonly (readonly [string, string])[] = [
   ["logging", "boards keep and rotate the logs themselves; read them with `bramble logs`"],
   ["ulimits", "containers get the engine's limits; set default-ulimits in the board's /etc/docker/daemon.json"],
@@ -51,7 +51,7 @@ const outerRemedies = new Map([
   ["version", "Docker Compose ignores it too, so remove it"],
 ]);
 
-export function noteUnreadKeys(conversion: Conversion): void {
+export function warnOfUnreadKeys(conversion: Conversion): void {
   const { model, services } = conversion.project;
   const known = [...supportedKeys, ...remedies.flatMap(([paths]) => paths.split(" "))].filter(
     (path) => !path.includes("."),

@@ -144,7 +144,7 @@ function addDependencies(pod: DraftPod, pods: readonly DraftPod[], conversion: C
   for (const [name, condition] of waits) pod.addToAnnotation(startsAfterAnnotation, `${name}=${condition}`);
 }
 
-/** Pods that combine several services can form a dependency cycle although the services do not. */
+/** Throws if the pods depend on each other in a cycle. Grouping services into one pod can create such a cycle. */
 export function refuseDependencyCycle(pods: readonly DraftPod[]): void {
   const dependencyNames = (pod: DraftPod) =>
     (pod.annotations.get(startsAfterAnnotation) ?? "").split(",").map((item) => item.split("=")[0]);

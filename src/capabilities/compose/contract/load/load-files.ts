@@ -2,8 +2,8 @@
 import type { Place } from "../notes.ts";
 import { parentFolder, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
-import { asList, type FileContext, hostPath, toLongForm } from "./long-form.ts";
-import { merge } from "./merge.ts";
+import { asList, type FileContext, resolveHostPath, toLongForm } from "./long-form.ts";
+import { mergeOverride } from "./merge.ts";
 import type { FileReader } from "./read-file.ts";
 import { interpolateValues, parseEnvFile, type Variables } from "./variables.ts";
 
@@ -46,7 +46,7 @@ export function loadFiles(paths: readonly string[], loading: Loading, from: Valu
       for (const include of document.all("include"))
         model = mergeInclude(model, include, { ...loading, including: [...loading.including, path] });
       document.map().delete("include");
-      model = merge(model, document);
+      model = mergeOverride(model, document);
     }
   }
   return model;
@@ -60,7 +60,7 @@ function readDocuments(path: string, loading: Loading, from: Place): Value[] {
     for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
     for (const source of ["secrets", "configs"].flatMap((key) => [...(document.get(key)?.map().values() ?? [])])) {
       const file = source.get("file");
-      if (file !== undefined) file.data = hostPath(loading, file);
+      if (file !== undefined) file.data = resolveHostPath(loading, file);
     }
     return document;
   });
@@ -82,7 +82,7 @@ function refuseUnknownKeys(document: Value): void {
   }
 }
 
-/** `chain`: the services that extend this one, as `file: name`. */
+/** Merges a service with the one that it extends. `chain` lists the services visited so far, to detect cycles. */
 function resolveExtends(
   service: Value,
   services: ReadonlyMap<string, Value>,
@@ -98,7 +98,7 @@ function resolveExtends(
   if (chain.length > chainMax) throw base.error(`extends is nested more than ${chainMax} deep`);
   const name = (base.isMap ? base.need("service") : base).text();
   const file = base.isMap ? base.get("file") : undefined;
-  const basePath = file === undefined ? path : hostPath(loading, file);
+  const basePath = file === undefined ? path : resolveHostPath(loading, file);
   const baseLoading = file === undefined ? loading : { ...loading, folder: parentFolder(basePath) };
   const others =
     file === undefined ? services : readDocuments(basePath, baseLoading, base.at)[0]?.get("services")?.map();
@@ -110,7 +110,7 @@ function resolveExtends(
   const build = inherited.get("build");
   if (build !== undefined && build.get("context") === undefined) build.set("context", baseLoading.folder);
   const own = service.copy();
-  own.data = merge(inherited, service).data;
+  own.data = mergeOverride(inherited, service).data;
   own.map().delete("extends");
   return own;
 }
@@ -118,7 +118,7 @@ function resolveExtends(
 function mergeInclude(model: Value, include: Value, loading: Loading): Value {
   const long = include.isMap ? include : include.with({ path: include });
   const absolutePaths = (value: Value | undefined) =>
-    (value ? asList(value).items() : []).map((each) => hostPath(loading, each));
+    (value ? asList(value).items() : []).map((each) => resolveHostPath(loading, each));
   const paths = absolutePaths(long.need("path"));
   if (paths.some((path) => loading.including.includes(path)))
     throw include.error(
@@ -134,5 +134,5 @@ function mergeInclude(model: Value, include: Value, loading: Loading): Value {
   );
   const included = loadFiles(paths, { ...loading, folder, variables }, include);
   included.map().delete("name");
-  return merge(model, included);
+  return mergeOverride(model, included);
 }

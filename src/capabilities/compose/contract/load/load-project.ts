@@ -32,14 +32,14 @@ export interface Project {
   readonly model: Value;
   /** The services of the active profiles, in dependency order. */
   readonly services: readonly Value[];
-  /** The names of the services of other profiles. */
+  /** The names of the services whose profiles are not active. */
   readonly inactive: readonly string[];
   readonly variables: Variables;
   readonly reader: FileReader;
   readonly notes: Notes;
 }
 
-/** Throws `ComposeError`. */
+/** Reads and merges the project's files, and selects its active services. Throws `ComposeError`. */
 export function loadProject(request: ProjectRequest): Project {
   const { files, workingFolder, environment = () => undefined } = request;
   const [first] = request.paths;
@@ -52,7 +52,7 @@ export function loadProject(request: ProjectRequest): Project {
   const folder = parentFolder(first);
   const paths = withOverrideFile(request.paths, reader, start);
   const outer = withEnvFiles(reader, environment, folder, request.envFiles ?? [], start.at);
-  const name = projectName(request, paths, reader, outer, start);
+  const name = chooseProjectName(request, paths, reader, outer, start);
   const variables: Variables = (key) =>
     key === "COMPOSE_PROJECT_NAME" ? name : (outer(key) ?? (key === "PWD" ? folder : undefined));
   const home = variables("HOME") ?? resolvePath(folder, "home");
@@ -82,7 +82,7 @@ function withOverrideFile(paths: readonly [string, ...string[]], reader: FileRea
   return override === undefined ? paths : [...paths, override];
 }
 
-function projectName(
+function chooseProjectName(
   request: ProjectRequest,
   paths: readonly string[],
   reader: FileReader,

@@ -15,7 +15,7 @@ export interface FileContext {
   readonly reader: FileReader;
 }
 
-export function hostPath({ folder, home }: FileContext, path: Value, text = path.text()): string {
+export function resolveHostPath({ folder, home }: FileContext, path: Value, text = path.text()): string {
   const slashed = /^\.\.?\\/.test(text) ? text.replaceAll("\\", "/") : text;
   return resolvePath(
     folder,
@@ -24,7 +24,7 @@ export function hostPath({ folder, home }: FileContext, path: Value, text = path
 }
 
 export function toLongForm(service: Value, context: FileContext): void {
-  const path = (value: Value, text?: string) => hostPath(context, value, text);
+  const path = (value: Value, text?: string) => resolveHostPath(context, value, text);
   const forEachItem = (long: (item: Value) => Value | Value[]) => (list: Value) =>
     list.with(list.items().flatMap(long));
   normalizeKeys(service, ["environment", "labels", "annotations", "sysctls"], normalizeKeyValues);

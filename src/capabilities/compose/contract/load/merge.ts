@@ -26,7 +26,7 @@ const sets = [
 ];
 
 /** Returns the merged value, and modifies neither argument. */
-export function merge(base: Value | undefined, override: Value): Value {
+export function mergeOverride(base: Value | undefined, override: Value): Value {
   const kept = override.tag === undefined ? base : undefined;
   if (override.data === null && kept !== undefined && !replaced.includes(override.key) && (kept.isMap || kept.isList))
     return kept;
@@ -40,7 +40,7 @@ export function merge(base: Value | undefined, override: Value): Value {
   const entries = new Map(kept?.isMap && !changesLogDriver(kept, override) ? kept.map() : []);
   for (const [key, value] of override.map()) {
     if (value.tag === "!reset") entries.delete(key);
-    else entries.set(key, merge(entries.get(key), value));
+    else entries.set(key, mergeOverride(entries.get(key), value));
   }
   return new Value((kept ?? override).at, override.key, entries);
 }
@@ -54,7 +54,7 @@ function mergeKey(list: string, item: Value): string | undefined {
     .join(" ");
 }
 
-/** The options of one driver mean nothing to another. */
+/** Whether the override changes the log driver. The old driver's options are then dropped. */
 function changesLogDriver(base: Value, override: Value): boolean {
   if (override.key !== "logging") return false;
   const [before, after] = [base, override].map((logging) => logging.get("driver")?.data);

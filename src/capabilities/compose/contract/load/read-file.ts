@@ -8,9 +8,9 @@ import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
 import { Value } from "../value.ts";
 
-/** This is also the size limit of a ConfigMap or Secret, minus space for its key names. */
+/** The largest file that is read: the size limit of a ConfigMap or Secret, minus space for its key names. */
 export const fileBytesMax = 1_000_000;
-/** Kept small, because the leader parses the file without yielding. */
+/** The size limit of a Compose file. It is small, because parsing blocks the leader's event loop. */
 const composeBytesMax = 250_000;
 /** Limit on a project's values, after expanding aliases, ranges, variables, `extends` and `include`. */
 const valuesMax = 200_000;
@@ -27,7 +27,7 @@ export class FileReader {
     this.shown = shown;
   }
 
-  /** `from`: the place that names the file. */
+  /** Returns a path's type and size. Errors point to `from`, the line that mentions the path. */
   stat(path: string, from: Place): ReturnType<ProjectFiles["stat"]> {
     return this.#wrapReadErrors(path, from, () => this.files.stat(path));
   }
@@ -53,13 +53,13 @@ export class FileReader {
     return this.#wrapSyntaxErrors(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
   }
 
-  /** Call this for values that are derived from others. Throws if the project has too many. */
+  /** Adds to the project's count of values, including generated ones. Throws if the limit is exceeded. */
   count(values: number, at: Place): void {
     this.#values += values;
     if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
   }
 
-  /** One value for each YAML document. */
+  /** Parses a YAML file into one value per document. */
   documents(path: string, from: Place): Value[] {
     const file = this.shown(path);
     if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
@@ -73,7 +73,7 @@ export class FileReader {
     );
   }
 
-  /** `open`: the targets of the aliases that are being expanded. */
+  /** Converts a YAML node to a `Value`. `open` lists the aliased nodes being expanded, to detect cycles. */
   #convertNode(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
     this.count(1, at);
     if (isAlias(node)) {

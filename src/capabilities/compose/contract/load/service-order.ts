@@ -39,7 +39,7 @@ export function chooseServices(model: Value, profiles: readonly string[], notes:
   return [...ordered];
 }
 
-/** Links and shared namespaces and volumes are dependencies, too. */
+/** Adds the dependencies that links, shared namespaces and `volumes_from` imply, and fills in defaults. */
 function completeDependencies(service: Value): ReadonlyMap<string, Value> {
   const dependencies = service.get("depends_on") ?? service.with({}, "depends_on");
   const addImpliedDependency = (at: Value, name: string | undefined, restart: true | undefined) => {

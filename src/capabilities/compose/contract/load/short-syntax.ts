@@ -2,7 +2,7 @@
 import { resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
 
-/** Limited because each port becomes an entry of a Service, and a rule on every board. */
+/** The largest port range. Each port becomes an entry of a Service, and a firewall rule on every board. */
 const portsInRangeMax = 1_024;
 
 export function expandPortSyntax(port: Value): Value[] {
@@ -40,7 +40,7 @@ function parsePortRange(port: Value, text: string): [number, number] {
   throw port.error(`${JSON.stringify(text)} is not a port up to 65535, or a range such as 8000-8010`);
 }
 
-/** `hostPath` makes a path of the file absolute. */
+/** Converts a mount to the long syntax. `hostPath` resolves a relative source path. */
 export function expandMountSyntax(mount: Value, hostPath: (path: Value, text?: string) => string): Value {
   const resolveBindSource = (path: string) =>
     Object.assign(mount.with(path.startsWith("/") ? path : hostPath(mount, path), "source"), {
@@ -89,7 +89,7 @@ export function expandDeviceSyntax(device: Value): Value {
   return device.with({ source, target: (!isPermissions && second) || source, permissions });
 }
 
-/** Splits as a shell does, and expands nothing. As in Docker Compose, the words end at an operator; `rest` begins there. */
+/** Splits a command into words like a shell, without expansion. `rest` is the text from the first shell operator on. */
 export function splitCommand(command: Value): { readonly words: string[]; readonly rest: string } {
   const text = command.text();
   const token = /(\s+)|'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\;&|<>]+)/sy;

@@ -70,7 +70,7 @@ function findClosingBrace(text: string, from: number): number | undefined {
 
 const escapes: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t", $: "$$", '"': '"', "\\": "\\" };
 
-/** Values may use `outer` variables, which take precedence, and earlier lines. `isRaw` disables interpolation. */
+/** Parses an env file. Values may use earlier lines and `outer`, which wins. `isRaw` disables interpolation. */
 export function parseEnvFile(
   { text, file, isRaw = false }: { readonly text: string; readonly file: string; readonly isRaw?: boolean },
   outer: Variables,

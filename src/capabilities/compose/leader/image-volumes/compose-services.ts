@@ -22,7 +22,6 @@ function appIndexKeys({ metadata }: ApiObject): readonly string[] {
 }
 
 export class ComposeServices {
-  /** The workload informers, keyed by resource name. */
   readonly workloads: ReadonlyMap<string, Informer<Workload>>;
   readonly #pods: Informer<Pod>;
   readonly #claims: Informer<PersistentVolumeClaim>;
@@ -39,7 +38,7 @@ export class ComposeServices {
     this.#claims = informers.for(persistentVolumeClaimResource);
   }
 
-  /** Undefined for a pod that belongs to no Compose service. */
+  /** Finds the pod's Compose service and its workload, if the pod has one. */
   find(pod: Pod): { readonly workload: Workload; readonly service: Service } | undefined {
     if (pod.metadata.labels?.[appNameLabel] === undefined) return undefined;
     const owner = podOwner(pod);

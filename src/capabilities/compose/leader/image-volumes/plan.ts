@@ -36,13 +36,13 @@ export interface Service {
   readonly namespace: string;
   readonly project: string;
   readonly name: string;
-  /** Undefined for a global service. */
+  /** The number of replicas, or undefined for a global service, which runs on every board. */
   readonly replicas: number | undefined;
   /** Whether an update starts the new pod before the old one ends, so that a claim cannot be handed over. */
   readonly overlaps: boolean;
 }
 
-/** Undefined for a workload that no Compose file has made. */
+/** Describes a workload as a Compose service; undefined if it does not come from a Compose file. */
 export function toComposeService(workload: Workload): Service | undefined {
   const { namespace = "", labels } = workload.metadata;
   const project = labels?.[projectLabel];
@@ -72,7 +72,7 @@ export function claimsOfService(
   });
 }
 
-/** The possible replica IDs for `pod`, one of `podCount` pods. A service may request far more than its quota. */
+/** Lists the replica IDs that `pod` may get. `podCount` limits the list, because `replicas` may far exceed the quota. */
 function possibleReplicaIds({ replicas }: Service, pod: Pod, podCount: number): readonly string[] {
   if (replicas === undefined) return [boardOfPod(pod) ?? ""];
   return Array.from({ length: Math.min(replicas, podCount) }, (_, index) => `${index + 1}`);
@@ -101,7 +101,7 @@ export function withImageVolumes(
     ...marked,
     [replicaAnnotation]: replica,
     ...(filled.length > 0 && { [fillAnnotation]: filled.join(",") }),
-    // A service that is scaled down loses its highest numbers.
+    // When the service is scaled down, the pods with the highest replica numbers are deleted first.
     ...(service.replicas !== undefined && { "controller.kubernetes.io/pod-deletion-cost": `-${replica}` }),
   };
   const containers = pod.spec.containers.map((container) => {
@@ -119,7 +119,7 @@ export function withImageVolumes(
   };
 }
 
-/** A mount that the Compose file has at the same path takes precedence. */
+/** Lists the claim mounts of one replica, except at paths that the Compose file already mounts. */
 function replicaMounts({ spec }: Pod, claims: readonly PersistentVolumeClaim[], replica: string) {
   const found = new Map<string, ImageVolume & { readonly claimName: string }>();
   for (const claim of claims.toSorted((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1))) {
@@ -132,8 +132,8 @@ function replicaMounts({ spec }: Pod, claims: readonly PersistentVolumeClaim[], 
   return Array.from(found.values(), (each, index) => ({ ...each, name: `${imageVolumePrefix}${index + 1}` }));
 }
 
-/** The missing claims that the successor of the waiting `pod` may need, whichever replica it becomes. */
-export function missingClaims(
+/** Builds the missing claims for the pod that will replace `pod`, for every replica ID that it may get. */
+export function planMissingClaims(
   pod: Pod,
   service: Service,
   claims: readonly PersistentVolumeClaim[],
@@ -147,7 +147,7 @@ export function missingClaims(
     .map((kept) => buildImageVolumeClaim(service, kept));
 }
 
-/** The claim has no owner reference: like a named volume, it outlives the service. */
+/** Builds the claim for one VOLUME. It has no owner reference, so it outlives the service like a named volume. */
 function buildImageVolumeClaim(
   { namespace, project, name, replicas }: Service,
   kept: ImageVolumeRecord,

@@ -25,7 +25,7 @@ import {
   volumesAwaitingClaims,
 } from "../../contract/image-volumes.ts";
 import type { ComposeServices } from "./compose-services.ts";
-import { imageVolumeMode, missingClaims, type Service, toComposeService, type Workload } from "./plan.ts";
+import { imageVolumeMode, planMissingClaims, type Service, toComposeService, type Workload } from "./plan.ts";
 
 const deletedClaimMs = 2_000;
 
@@ -50,14 +50,14 @@ export function imageVolumesController(context: ControllerContext, services: Com
       return done;
     }
     if (volumesAwaitingClaims(pod).length === 0) return done;
-    for (const claim of missingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
+    for (const claim of planMissingClaims(pod, service, services.claimsOf(service), services.podsOf(service))) {
       const known = claims.cache.get(objectKey(claim));
       if (known?.metadata.deletionTimestamp !== undefined) return { kind: "after", delayMs: deletedClaimMs };
       // A claim that a user has restored under this name may lack its labels.
       if (known === undefined) await createClaim(claim, workload, signal);
       else await patchClaim(known, claim.metadata, signal);
     }
-    // A Job would count the pod as failed.
+    // Release the pod before deleting it, or its Job would count it as failed.
     await releasePods(client, pods, [pod], signal);
     await client.remove(podResource, pod, {}, signal);
     await waitForDeletion(pods, key, pod.metadata.uid, signal);

@@ -7,7 +7,7 @@ import { gzipSync, zstdCompressSync } from "node:zlib";
 import { afterAll, describe, expect, it } from "vitest";
 import { ownArchitecture, tar } from "../../../../../scripts/write-image.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
-import { collect, describeBlob, readRange } from "../bytes.ts";
+import { collectBytes, describeBlob, readRange } from "../bytes.ts";
 import { writeTar } from "../engine/write-tar.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive } from "../testing/made-image.ts";
 import { openArchive } from "./open-archive.ts";
@@ -44,7 +44,7 @@ describe("an archive is read", () => {
       platform: { architecture: ownArchitecture },
       config: image.config,
     });
-    expect(await Promise.all((found?.layers ?? []).map((layer) => collect(readRange(layer.file))))).toEqual(
+    expect(await Promise.all((found?.layers ?? []).map((layer) => collectBytes(readRange(layer.file))))).toEqual(
       image.plainLayers,
     );
   });

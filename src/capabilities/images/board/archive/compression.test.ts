@@ -2,11 +2,11 @@ import { Readable } from "node:stream";
 import { setTimeout as pause } from "node:timers/promises";
 import { gzipSync } from "node:zlib";
 import { expect, it } from "vitest";
-import { collect } from "../bytes.ts";
-import { gunzipped } from "./compression.ts";
+import { collectBytes } from "../bytes.ts";
+import { gunzipChunks } from "./compression.ts";
 
 it("a reader that begins late hears that the data are cut short, and the process goes on", async () => {
-  const chunks = gunzipped(Readable.from([gzipSync("a layer").subarray(0, -4)]));
+  const chunks = gunzipChunks(Readable.from([gzipSync("a layer").subarray(0, -4)]));
   await pause(100);
-  await expect(collect(chunks)).rejects.toThrow("unexpected end of file");
+  await expect(collectBytes(chunks)).rejects.toThrow("unexpected end of file");
 });

@@ -14,22 +14,22 @@ export function detectCompression(head: Uint8Array): Compression | undefined {
   return (["gzip", "zstd", "xz", "bzip2"] as const).find((name) => hex.startsWith(marks[name]));
 }
 
-/** An error of `chunks` is thrown to the reader. */
+/** Pipes the chunks through a transform stream. Errors of the input reach the reader. */
 export function pipeThrough(chunks: AsyncIterable<Uint8Array>, transform: Transform): AsyncIterable<Buffer> {
   // `pipeline` stops listening when the input has ended. A later error would end the process unless the reader has begun.
   transform.on("error", () => {});
   return pipeline(Readable.from(chunks, { highWaterMark: 1 }), transform, () => {});
 }
 
-export const gzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGzip({ chunkSize }));
-export const gunzipped = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
+export const gzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGzip({ chunkSize }));
+export const gunzipChunks = (chunks: AsyncIterable<Uint8Array>) => pipeThrough(chunks, createGunzip({ chunkSize }));
 
-/** Decompresses the chunks. zstd uses an external program, because Node's silently stops after the first frame. */
+/** Decompresses the chunks. For zstd it runs an external program, because Node's decoder stops after one frame. */
 export function unpacked(
   chunks: AsyncIterable<Uint8Array>,
   compression: Compression | undefined,
   unpackWith: UnpackWith,
 ): AsyncIterable<Uint8Array> {
   if (compression === undefined) return chunks;
-  return compression === "gzip" ? gunzipped(chunks) : unpackWith(compression, chunks);
+  return compression === "gzip" ? gunzipChunks(chunks) : unpackWith(compression, chunks);
 }

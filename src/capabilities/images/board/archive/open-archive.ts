@@ -48,7 +48,7 @@ export async function openArchive(
     const disk = path === unpackedPath ? await statfs(dirname(path)) : undefined;
     const limits = new Limits(name, disk && disk.bavail * disk.bsize, dirname(path));
     const plain = limits.limit(unpacked(chunks, compression, unpackWith));
-    for await (const entry of scanTar(path === unpackedPath ? writeThrough(plain, path) : plain, (each) =>
+    for await (const entry of scanTar(path === unpackedPath ? teeToFile(plain, path) : plain, (each) =>
       limits.checkEntry(each),
     ))
       entries.set(posix.normalize(entry.name), entry);
@@ -137,7 +137,7 @@ async function peekFirstBytes(source: AsyncIterable<Uint8Array>) {
   return { head, chunks: chunks() };
 }
 
-async function* writeThrough(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {
+async function* teeToFile(chunks: AsyncIterable<Uint8Array>, path: string): AsyncIterable<Uint8Array> {
   await using file = await open(path, "w", 0o600);
   for await (const chunk of chunks) {
     await file.writeFile(chunk);
@@ -145,7 +145,7 @@ async function* writeThrough(chunks: AsyncIterable<Uint8Array>, path: string): A
   }
 }
 
-/** Follows links: Docker stores a repeated layer as a link. */
+/** Finds a file in the archive, following links, because Docker stores a repeated layer as a link. */
 function findArchiveFile(
   entries: ReadonlyMap<string, HashedEntry>,
   wanted: string,

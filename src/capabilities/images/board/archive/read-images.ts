@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
-import { collect, digestHex, readRange } from "../bytes.ts";
+import { collectBytes, digestHex, readRange } from "../bytes.ts";
 import {
   type Descriptor,
   documentBytesMax,
@@ -15,13 +15,13 @@ import type { Archive, ArchiveFile } from "./open-archive.ts";
 
 export interface ArchiveLayer {
   readonly diffID: string;
-  /** Plain or compressed. */
+  /** The layer's tar file, which may be compressed. */
   readonly file: ArchiveFile;
 }
 
 /** One image for one platform. */
 export interface ArchiveImage {
-  /** Empty for an image that was saved by its ID, and in many OCI archives. */
+  /** The image's names. Images saved by ID have none, nor do those in many OCI archives. */
   readonly names: readonly string[];
   readonly platform: Platform;
   readonly config: Buffer;
@@ -35,7 +35,7 @@ const classicSchema = z
   )
   .max(imagesMax);
 
-/** Throws `UsageError`. */
+/** Lists the archive's complete Linux images. Throws `UsageError` if there are none. */
 export async function readImages(archive: Archive): Promise<readonly ArchiveImage[]> {
   const index = archive.file("index.json");
   const classic = archive.file("manifest.json");
@@ -45,10 +45,10 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
     );
   }
   try {
-    const listed = index === undefined ? [] : await imagesOfIndex(archive, index, undefined, { left: imagesMax });
+    const listed = index === undefined ? [] : await readImagesFromIndex(archive, index, undefined, { left: imagesMax });
     // Only the index has other architectures, and only Docker's list always has the names.
     const isEnough = listed.length > 0 && listed.every(({ names }) => names.length > 0);
-    const images = isEnough || classic === undefined ? listed : await imagesOfDockerManifest(archive, classic);
+    const images = isEnough || classic === undefined ? listed : await readImagesFromDockerManifest(archive, classic);
     const runnable = images.filter(({ platform }) => isForLinux(platform));
     if (runnable.length > 0) return runnable;
     throw new UsageError(
@@ -61,7 +61,7 @@ export async function readImages(archive: Archive): Promise<readonly ArchiveImag
   }
 }
 
-async function imagesOfDockerManifest(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
+async function readImagesFromDockerManifest(archive: Archive, file: ArchiveFile): Promise<readonly ArchiveImage[]> {
   const images: ArchiveImage[] = [];
   for (const { Config, RepoTags, Layers } of classicSchema.parse(JSON.parse((await readDocument(file)).toString()))) {
     const layers = (Layers ?? []).map((name) => requireFile(archive, name));
@@ -70,8 +70,8 @@ async function imagesOfDockerManifest(archive: Archive, file: ArchiveFile): Prom
   return images;
 }
 
-/** An engine's index also lists the architectures that it has never pulled. They are left out. */
-async function imagesOfIndex(
+/** Lists the images below an OCI index, except architectures whose blobs are not in the archive. */
+async function readImagesFromIndex(
   archive: Archive,
   file: ArchiveFile,
   name: string | undefined,
@@ -85,7 +85,7 @@ async function imagesOfIndex(
     for (const listed of document.manifests) {
       const inner = findBlobFile(archive, listed);
       if (inner === undefined || listed.platform?.os === "unknown") continue;
-      images.push(...(await imagesOfIndex(archive, inner, name ?? annotatedImageName(listed), budget)));
+      images.push(...(await readImagesFromIndex(archive, inner, name ?? annotatedImageName(listed), budget)));
     }
     return images;
   }
@@ -95,7 +95,7 @@ async function imagesOfIndex(
   return [await readArchiveImage(name === undefined ? [] : [name], config, layers)];
 }
 
-/** In the OCI Image Layout, the name annotation is often only a tag. */
+/** Reads the image's name from its annotations. Ignores an OCI name that is only a tag. */
 function annotatedImageName({ annotations = {} }: Descriptor): string | undefined {
   const reference = annotations["org.opencontainers.image.ref.name"];
   return annotations["io.containerd.image.name"] ?? (/[:/]/.test(reference ?? "") ? reference : undefined);
@@ -122,5 +122,5 @@ async function readArchiveImage(names: readonly string[], configFile: ArchiveFil
 
 function readDocument(file: ArchiveFile): Promise<Buffer> {
   if (file.size > documentBytesMax) throw new Error(`a manifest has more than ${documentBytesMax / 2 ** 20} MiB`);
-  return collect(readRange(file));
+  return collectBytes(readRange(file));
 }

@@ -4,7 +4,7 @@ import tarStream from "tar-stream";
 import { finishDigest, newHash } from "../bytes.ts";
 
 export interface TarEntry {
-  /** Without a leading `./`. */
+  /** The entry's path, without a leading `./`. */
   readonly name: string;
   /** `file`, `symlink`, `link`, `directory` and others. */
   readonly type: string;
@@ -18,7 +18,7 @@ export interface HashedEntry extends TarEntry {
   readonly digest: string;
 }
 
-/** `onHeader` may throw before the entry's content is read. Chunks must not share a buffer. */
+/** Yields each entry with its digest. `onHeader` may throw to stop early. Chunks must not share a buffer. */
 export async function* scanTar(
   chunks: AsyncIterable<Uint8Array>,
   onHeader: (entry: TarEntry) => void = () => {},

@@ -3,9 +3,9 @@ import { open } from "node:fs/promises";
 import { constants, createZstdDecompress } from "node:zlib";
 import { pipeThrough } from "../archive/compression.ts";
 import { scanTar } from "../archive/scan-tar.ts";
-import { ByteReader, collect, digestHex, type FileRange, readRange } from "../bytes.ts";
+import { ByteReader, collectBytes, digestHex, type FileRange, readRange } from "../bytes.ts";
 import { decodeInstruction, instruction, instructionBytes, piecesHeadBytes, windowLog } from "./difference-format.ts";
-import { filesMax, hashBytes, isIndexed, nameHash, pieceBits, piecesMax, splitIntoPieces } from "./pieces.ts";
+import { choosePieceBits, filesMax, hashBytes, isIndexed, nameHash, piecesMax, splitIntoPieces } from "./pieces.ts";
 
 const readBytesMax = 256 * 1024;
 
@@ -46,14 +46,14 @@ export class BaseLayer {
       if (number === undefined) continue;
       const file = this.#fileRange(number);
       const before = total;
-      for await (const { hash, size } of splitIntoPieces(readRange(file), pieceBits(file.size))) {
+      for await (const { hash, size } of splitIntoPieces(readRange(file), choosePieceBits(file.size))) {
         if (total === piecesMax) break;
         answer.writeUIntBE(hash, at, hashBytes);
         at = answer.writeUInt16BE(size, at + hashBytes);
         total += 1;
       }
       head.writeUInt32BE(number, 0);
-      head.writeUInt8(pieceBits(file.size), 4);
+      head.writeUInt8(choosePieceBits(file.size), 4);
       head.writeUInt32BE(total - before, 5);
     }
     return answer.subarray(0, at);
@@ -67,7 +67,7 @@ export class BaseLayer {
     let written = 0;
     let last = -1;
     while (!(await reader.hasEnded())) {
-      const { type, first, second, third } = decodeInstruction(await collect(reader.take(instructionBytes)));
+      const { type, first, second, third } = decodeInstruction(await collectBytes(reader.take(instructionBytes)));
       if (type === instruction.file) last += first;
       const file = type === instruction.bytes ? undefined : this.#fileRange(type === instruction.file ? last : first);
       const [from, count] = type === instruction.part ? [second, third] : [0, file?.size ?? first];

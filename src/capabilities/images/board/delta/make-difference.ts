@@ -25,7 +25,7 @@ interface Match {
   readonly from: number | undefined;
 }
 
-/** Smaller files are sent whole when they have changed. */
+/** Changed files below this size are sent whole, not split into pieces. */
 const cutBytesMin = 2_048;
 /** If the layers share less than this fraction, a difference is not worth the board's work. */
 const sharedShareMin = 0.25;

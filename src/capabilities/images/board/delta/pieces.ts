@@ -7,7 +7,7 @@ import { fnv1a } from "../../../../lib/fnv.ts";
 
 /** SHA-256 hashes are cut to this length. A false match gives a wrong digest; the layer is then sent whole. */
 export const hashBytes = 6;
-/** Tiny files are cheaper to send than their hashes, and offsets in huge files do not fit the format. */
+/** Whether a tar entry is hashed. Tiny files are cheaper to send whole, and huge ones exceed 32-bit offsets. */
 export const isIndexed = ({ type, size }: { type: string; size: number }) =>
   type === "file" && size >= 64 && size < 2 ** 32;
 /** Maximum number of files per layer. This limit and the next bound the board's memory use. */
@@ -24,7 +24,7 @@ export interface Piece {
 const gears = Int32Array.from({ length: 256 }, (_, byte) => hash("sha256", `${byte}`, "buffer").readInt32BE());
 
 /** Log2 of the average piece size. Small pieces find more matches; large ones need fewer hashes. */
-export function pieceBits(fileBytes: number): number {
+export function choosePieceBits(fileBytes: number): number {
   return Math.min(13, Math.max(9, Math.round(Math.log2(fileBytes) / 2) - 1));
 }
 

@@ -43,7 +43,7 @@ export async function countPresentLayers(engine: ImageStore, { rootfs }: ImageCo
   return Math.max(0, ...(await engine.layerChains()).map(countSharedLayers));
 }
 
-/** `arrivals` has one promise per missing layer. Throws `ImageRefusedError` if another attempt may succeed. */
+/** Loads each missing layer as its `arrivals` promise resolves. Throws `ImageRefusedError` if a retry may help. */
 export async function streamImageToEngine(
   board: BoardBlobs,
   image: PlatformImage,
@@ -57,7 +57,7 @@ export async function streamImageToEngine(
     `${unfinishedRepository}:${shortDigest(describeBlob(Buffer.from(names.join())).digest)}-${count}`;
   const failed = new AbortController();
   const signal = AbortSignal.any([stopping, failed.signal]);
-  const ends = batchEnds(layers, present);
+  const ends = planBatchEnds(layers, present);
   const loads: Promise<void>[] = [];
   const removals = new Map<number, Promise<void>>();
   // Temporary images left by a failure are removed when the process next starts.
@@ -103,7 +103,7 @@ export async function streamImageToEngine(
 }
 
 /** The number of layers after which each archive ends. */
-function batchEnds(layers: readonly Blob[], present: number): readonly number[] {
+function planBatchEnds(layers: readonly Blob[], present: number): readonly number[] {
   const ends: number[] = [];
   let bytes = 0;
   for (let end = present + 1; end < layers.length; end += 1) {
@@ -158,7 +158,6 @@ function streamedLayerFile(
   return { name: blobPath(layer), size, content };
 }
 
-/** An image of the lowest `count` layers. */
 function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage {
   if (count === image.manifest.layers.length) return image;
   const config = {
@@ -179,7 +178,7 @@ function imageOfLowestLayers(image: PlatformImage, count: number): PlatformImage
   };
 }
 
-/** The classic store reads `manifest.json`. The containerd store accepts missing layers only with `index.json`. */
+/** Lists the archive's files. Docker's classic store needs `manifest.json`; containerd needs `index.json`. */
 function imageArchiveFiles(image: PlatformImage, name: string, layers: readonly TarFile[]): readonly TarFile[] {
   const { manifest, manifestBytes, configBytes } = image;
   const annotations = { "io.containerd.image.name": `docker.io/${name}` };

@@ -5,7 +5,7 @@ import { digestHex, readRange } from "../bytes.ts";
 import type { ImageStore } from "../ports.ts";
 import { textFile, writeTar } from "./write-tar.ts";
 
-/** As in `feed-engine.ts`, the image gets its real name only after it is flushed to disk. */
+/** Loads the image under a temporary name, and gives it `name` only after it is flushed to disk. */
 export async function loadArchiveImage(
   engine: ImageStore,
   { config, layers }: ArchiveImage,

@@ -2,7 +2,7 @@
 import type { Chunks } from "../ports.ts";
 
 export interface TarFile {
-  /** ASCII, of at most 100 characters. */
+  /** The file name: at most 100 ASCII characters. */
   readonly name: string;
   readonly size: number;
   readonly content: () => Chunks | Iterable<Uint8Array>;
@@ -31,7 +31,7 @@ export async function* writeTar(files: readonly TarFile[]): Chunks {
   yield endMark;
 }
 
-/** POSIX ustar. A size of 8 GiB or more is written in binary, as GNU tar does. */
+/** Builds a POSIX ustar header. A size of 8 GiB or more is written in binary, as GNU tar does. */
 function tarHeader(name: string, size: number): Buffer {
   const header = Buffer.alloc(blockBytes);
   const octal = (value: number, at: number, digits: number) =>

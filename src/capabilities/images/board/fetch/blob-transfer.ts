@@ -5,7 +5,7 @@ import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { doublingMs } from "../../../../lib/backoff.ts";
 import { delay } from "../../../../lib/clock.ts";
 import type { BoardBlobs, TransferEndpoint } from "../board-blobs.ts";
-import { type BlobQuestion, type Chunks, isFailure, type Peer, type Repository } from "../ports.ts";
+import { type BlobQuestion, type Chunks, isFetchFailure, type Peer, type Repository } from "../ports.ts";
 import type { Step } from "../site/plan.ts";
 import { computeAccessProof } from "../store/access.ts";
 import type { Spool } from "../store/spool.ts";
@@ -15,7 +15,7 @@ export type Origin =
   | { readonly type: "registry"; readonly name: string; readonly repository: Repository; readonly keys: string[] }
   | { readonly type: "holders"; readonly names: () => readonly string[] };
 
-/** Download statistics that the transfers of one build share. */
+/** Download statistics, shared by all blob transfers of one build. */
 export interface TransferStats {
   /** Monotonic time of the last received byte; undefined before the first. */
   readonly movedAtMs: number | undefined;
@@ -25,7 +25,7 @@ export interface TransferStats {
 
 /** A longer uplink outage ends the attempt. The pod then shows the error and retries. */
 const retryTimeoutMs = 90_000;
-/** A board that reserves a download this long without progress has stalled: normally it gives up much sooner. */
+/** A peer that holds a download's reservation this long without progress counts as stalled. */
 const reservationMsMax = 45_000;
 const retries = { delayMsMin: 1_000, delayMsMax: 4_000 };
 
@@ -33,16 +33,16 @@ export class BlobTransfer {
   readonly #board: BoardBlobs;
   readonly #spool: Spool;
   readonly #origin: Origin;
-  readonly #tally: TransferStats;
+  readonly #stats: TransferStats;
   readonly #signal: AbortSignal;
   readonly #question: BlobQuestion;
   readonly #startMs: number;
   /** Boards that sent wrong bytes or stalled. */
-  readonly #shunned = new Set<string>();
+  readonly #excludedPeers = new Set<string>();
   /** Boards that supplied bytes of the spool. All those bytes lie after offset `#ownBytes`. */
   readonly #suppliers = new Set<Peer>();
   #ownBytes = 0;
-  /** The spool has bytes of an earlier attempt. */
+  /** Whether the partial file contains bytes from an earlier attempt. */
   #isResumed: boolean;
   #awaited: { readonly name: string; readonly sinceMs: number } | undefined;
   #failures = 0;
@@ -53,7 +53,7 @@ export class BlobTransfer {
     this.#board = board;
     this.#spool = spool;
     this.#origin = origin;
-    this.#tally = tally;
+    this.#stats = tally;
     this.#signal = signal;
     this.#question = { digest, proofs: keys.map((key) => computeAccessProof(key, board.node, digest)) };
     this.#startMs = board.clock.monotonicMs();
@@ -65,7 +65,12 @@ export class BlobTransfer {
     const spool = this.#spool;
     for (;;) {
       while (spool.bytes < spool.blob.size) {
-        const step = await this.#board.site.chooseSource(this.#question, spool.bytes, this.#shunned, this.#signal);
+        const step = await this.#board.site.chooseSource(
+          this.#question,
+          spool.bytes,
+          this.#excludedPeers,
+          this.#signal,
+        );
         await (step.type === "fetch" ? this.#fetchForSite() : this.#readOrAwaitPeer(step));
       }
       if (await spool.verifyAndFlush()) return;
@@ -81,7 +86,7 @@ export class BlobTransfer {
     const before = this.#spool.bytes;
     if (step.type === "take" || (isOverdue && step.why === "busy")) {
       await this.#downloadFromPeer(peer).catch((thrown: unknown) => {
-        if (!isFailure(thrown, "unreachable")) throw thrown;
+        if (!isFetchFailure(thrown, "unreachable")) throw thrown;
       });
     }
     if (this.#spool.bytes === this.#spool.blob.size || this.#spool.bytes - before >= trickleBytes) {
@@ -89,8 +94,8 @@ export class BlobTransfer {
       return;
     }
     const hasFailed = step.type === "take" && step.hasMore && this.#spool.bytes === before;
-    if (isOverdue || hasFailed) this.#shunned.add(peer.name);
-    // Large sites ask less often.
+    if (isOverdue || hasFailed) this.#excludedPeers.add(peer.name);
+    // Poll less often in a fleet with many boards.
     await delay(clock, 100 + 5 * view().peers.length, this.#signal);
   }
 
@@ -103,12 +108,12 @@ export class BlobTransfer {
       if (this.#spool.bytes === before)
         throw new FetchError("unreachable", "the download ended before any data arrived");
     } catch (thrown) {
-      if (!isFailure(thrown, "unreachable")) throw thrown;
+      if (!isFetchFailure(thrown, "unreachable")) throw thrown;
       this.#failures = this.#spool.bytes > before ? 0 : this.#failures + 1;
-      const sinceMs = this.#tally.movedAtMs ?? (before > 0 ? this.#startMs : undefined);
+      const sinceMs = this.#stats.movedAtMs ?? (before > 0 ? this.#startMs : undefined);
       const hasTriedAll = this.#failures >= (this.#origin.type === "holders" ? this.#usableHolders().length : 1);
       if (hasTriedAll && (sinceMs === undefined || clock.monotonicMs() - sinceMs > retryTimeoutMs)) throw thrown;
-      this.#tally.reportInterruption(thrown.message);
+      this.#stats.reportInterruption(thrown.message);
       await delay(clock, doublingMs(retries, this.#failures), this.#signal);
     }
   }
@@ -117,11 +122,11 @@ export class BlobTransfer {
     const origin = this.#origin;
     const { blob, bytes } = this.#spool;
     if (origin.type === "registry")
-      return this.#append(origin.repository.read(blob, bytes, this.#signal), origin.name, "registry");
+      return this.#appendChunks(origin.repository.read(blob, bytes, this.#signal), origin.name, "registry");
     const holders = this.#usableHolders();
     const holder = holders[this.#failures % holders.length];
     if (holder !== undefined) return this.#downloadFromPeer(holder);
-    const shunned = [...this.#shunned].join(", ");
+    const shunned = [...this.#excludedPeers].join(", ");
     const why = shunned === "" ? "no board stores the image" : `${shunned} sent wrong bytes, or none`;
     throw new FetchError("final", `${why}: see bramble image list, and load the image again if it is lost`);
   }
@@ -130,7 +135,7 @@ export class BlobTransfer {
     const names = this.#origin.type === "holders" ? this.#origin.names() : [];
     return this.#board
       .view()
-      .peers.filter(({ name }) => names.includes(name) && !this.#shunned.has(name))
+      .peers.filter(({ name }) => names.includes(name) && !this.#excludedPeers.has(name))
       .toSorted((one, other) => Number(other.isOnSite) - Number(one.isOnSite));
   }
 
@@ -139,19 +144,19 @@ export class BlobTransfer {
     if (this.#suppliers.size === 0) this.#ownBytes = before;
     try {
       const chunks = this.#board.neighbours.read(peer, this.#question, before, this.#signal);
-      await this.#append(chunks, peer.name, peer.isOnSite ? "site" : "otherSite");
+      await this.#appendChunks(chunks, peer.name, peer.isOnSite ? "site" : "otherSite");
     } finally {
       if (this.#spool.bytes > before) this.#suppliers.add(peer);
     }
   }
 
-  #append(chunks: Chunks, source: string, counterpart: TransferEndpoint): Promise<void> {
+  #appendChunks(chunks: Chunks, source: string, counterpart: TransferEndpoint): Promise<void> {
     const { downloadPace, catalogue, onMoved } = this.#board;
     const isCrossing = counterpart !== "site";
     if (isCrossing) catalogue.markFetchedOverUplink(this.#question.digest);
     return this.#spool.append(isCrossing ? downloadPace.limit(chunks, this.#signal) : chunks, (bytes) => {
       onMoved(bytes, counterpart);
-      this.#tally.recordBytes(bytes, source);
+      this.#stats.recordBytes(bytes, source);
     });
   }
 
@@ -178,7 +183,7 @@ export class BlobTransfer {
       boards: suppliers.map(({ name }) => name),
     });
     for (const peer of suppliers) {
-      this.#shunned.add(peer.name);
+      this.#excludedPeers.add(peer.name);
       void neighbours.reportWrongBytes(peer, this.#question);
     }
   }

@@ -7,7 +7,6 @@ import type { Blob, FetchProgress } from "../ports.ts";
 import { BlobTransfer, type Origin, type TransferStats } from "./blob-transfer.ts";
 
 export interface BuildTransferOptions {
-  /** The build's digest. */
   readonly digest: string;
   readonly origin: Origin;
   /** Whether the board stores the build for the fleet. */

@@ -13,7 +13,7 @@ import {
   streamImageToEngine,
 } from "../engine/feed-engine.ts";
 import { chooseForArchitecture, linuxArchitectures, noBuildError, parseConfig, parseManifest } from "../manifests.ts";
-import { type Blob, type FetchProgress, type ImageRequest, isFailure } from "../ports.ts";
+import { type Blob, type FetchProgress, type ImageRequest, isFetchFailure } from "../ports.ts";
 import { deriveAccessKey } from "../store/access.ts";
 import type { Origin } from "./blob-transfer.ts";
 import { BuildTransfer } from "./build-transfer.ts";
@@ -39,26 +39,26 @@ export class ImagePuller {
     return this.#cleaned;
   }
 
-  /** See `FetchImage`. */
+  /** Downloads the image and loads it into the engine. Throws as `FetchImage` does. */
   async pull(request: ImageRequest, signal: AbortSignal): Promise<FetchedImage> {
     const { reference, build, holders, credentials } = request;
-    if (build?.origin === "loaded") return this.#pull(request, build, { type: "holders", names: holders }, signal);
+    if (build?.origin === "loaded") return this.#pullBuild(request, build, { type: "holders", names: holders }, signal);
     const { registry, version } = splitImageName(reference);
     const keys = await Promise.all(credentials(reference).map((credential) => deriveAccessKey(credential, registry)));
     const repository = await this.#board.openRepository(reference, credentials);
     const origin = { type: "registry", name: registry, repository, keys } as const;
     if (build !== undefined) {
       try {
-        return await this.#pull(request, build, origin, signal);
+        return await this.#pullBuild(request, build, origin, signal);
       } catch (thrown) {
         // Registries delete builds that have lost their tag.
-        if (!isFailure(thrown, "missing")) throw thrown;
+        if (!isFetchFailure(thrown, "missing")) throw thrown;
       }
     }
-    return this.#pull(request, await repository.resolve(version, signal), origin, signal);
+    return this.#pullBuild(request, await repository.resolve(version, signal), origin, signal);
   }
 
-  async #pull(request: ImageRequest, root: Blob, origin: Origin, signal: AbortSignal): Promise<FetchedImage> {
+  async #pullBuild(request: ImageRequest, root: Blob, origin: Origin, signal: AbortSignal): Promise<FetchedImage> {
     const board = this.#board;
     const { reference } = request;
     const { digest } = root;
@@ -138,7 +138,7 @@ async function loadIntoEngine(
   } catch (thrown) {
     if (signal.aborted || !(thrown instanceof ImageRefusedError)) throw thrown;
     await Promise.all(arrivals);
-    // Layers that were left out are fetched only if nothing else explains the refusal.
+    // Fetch the skipped layers too, but only if no damaged blob explains the engine's error.
     let isExplained = all.some(({ digest }) => store.truncationCount(digest) > 0);
     for (const { digest } of all) isExplained = (await store.dropIfDamaged(digest, signal)) || isExplained;
     const again = await startLayerDownloads(

@@ -7,7 +7,7 @@ export type Step =
   | { readonly type: "take"; readonly peer: Peer; readonly hasMore: boolean }
   /** Wait for a peer that is busy, or whose reservation (`claim`) ranks first. */
   | { readonly type: "wait"; readonly peer: Peer; readonly why: "busy" | "claim" }
-  /** This board fetches for the site. */
+  /** This board downloads the blob from its origin, for the whole site. */
   | { readonly type: "fetch" };
 
 export interface SiteView {
@@ -26,12 +26,12 @@ export interface SiteView {
 const behindBytesMax = 4 * 2 ** 20;
 
 /** Ranks boards for a blob. The order is the same on every board, and differs between blobs. */
-export function byRank(digest: string): (one: { name: string }, other: { name: string }) => number {
+export function compareBoardsByRank(digest: string): (one: { name: string }, other: { name: string }) => number {
   const rank = (name: string) => fnv1a(`${name} ${digest}`);
   return ({ name: one }, { name: other }) => rank(one) - rank(other) || (one < other ? -1 : 1);
 }
 
-/** A board follows only a peer that has more bytes or is fetching, so two boards never wait for each other. */
+/** Chooses the next source. A board reads only from a peer that has more or is fetching, to avoid a deadlock. */
 export function planDownloadStep({ self, digest, bytes, shares, offers, rivals }: SiteView): Step {
   const sources = offers
     .filter((offer) => offer.bytes > bytes || (offer.state === "fetching" && offer.bytes >= bytes - behindBytesMax))
@@ -39,7 +39,7 @@ export function planDownloadStep({ self, digest, bytes, shares, offers, rivals }
   const free = sources.find(({ isBusy }) => !isBusy);
   if (free !== undefined) return { type: "take", peer: free.peer, hasMore: free.bytes > bytes };
   if (sources[0] !== undefined) return { type: "wait", peer: sources[0].peer, why: "busy" };
-  const order = byRank(digest);
+  const order = compareBoardsByRank(digest);
   const [first] = [...rivals, ...offers.filter(({ state }) => state === "claiming").map(({ peer }) => peer)].sort(
     order,
   );

@@ -4,7 +4,7 @@ import { RateLimiter } from "../pace.ts";
 import type { BlobQuestion, BlobService, Chunks, Offer, Peer } from "../ports.ts";
 import { computeAccessProof } from "../store/access.ts";
 
-/** With this many readers the board reports itself busy. Others then read from those, which forms a tree. */
+/** With this many readers the board reports itself busy. New readers then use the existing ones as sources. */
 const readersEnough = 4;
 const readersMax = 32;
 /** Minimum time between verifications, because each one reads the whole blob. */
@@ -39,7 +39,7 @@ export class BlobServer implements BlobService {
     const peer = this.#findAuthorizedPeer(address, question);
     if (peer === undefined || this.#readers >= readersMax) return undefined;
     const isThere = store.isDownloading(digest) || (await store.statBlob(digest)).isWhole;
-    return isThere ? this.#send(peer, digest, from, signal) : undefined;
+    return isThere ? this.#streamBlob(peer, digest, from, signal) : undefined;
   }
 
   async reportWrongBytes(address: string, question: BlobQuestion): Promise<void> {
@@ -53,7 +53,7 @@ export class BlobServer implements BlobService {
     onChange();
   }
 
-  async *#send(peer: Peer, digest: string, from: number, signal: AbortSignal): Chunks {
+  async *#streamBlob(peer: Peer, digest: string, from: number, signal: AbortSignal): Chunks {
     const { store, uses, onMoved } = this.#board;
     this.#readers += 1;
     try {

@@ -5,7 +5,7 @@
  */
 import type { Clock } from "../../../../lib/clock.ts";
 import type { BlobQuestion, Neighbours, Offer, Peer } from "../ports.ts";
-import { byRank, planDownloadStep, type Step } from "./plan.ts";
+import { compareBoardsByRank, planDownloadStep, type Step } from "./plan.ts";
 
 export interface SiteOptions {
   readonly self: string;
@@ -21,7 +21,7 @@ interface Reservation {
   readonly rivals: Set<Peer>;
 }
 
-/** Batch size. Most boards find a source in the first batch by rank; only the board that will fetch asks all. */
+/** How many peers are asked at once. Most boards find a source in the first batch; only the downloader asks all. */
 const askedAtOnce = 10;
 const askedWhileBusyMax = 40;
 /** How long a board that did not answer is skipped. */
@@ -36,7 +36,7 @@ export class Site {
     this.#options = options;
   }
 
-  /** After a step `fetch`, call `release` as soon as the download ends. */
+  /** Asks the site's boards where to get the blob. If the result is `fetch`, call `release` when the download ends. */
   async chooseSource(
     question: BlobQuestion,
     bytes: number,
@@ -51,11 +51,13 @@ export class Site {
     const asked = peers()
       .filter(({ name, isOnSite }) => isOnSite && !shunned.has(name))
       .filter(({ name }) => (this.#silentUntilMs.get(name) ?? 0) <= clock.monotonicMs())
-      .sort(byRank(digest));
+      .sort(compareBoardsByRank(digest));
     const offers: (Offer & { peer: Peer })[] = [];
     let step: Step = { type: "fetch" };
     for (let at = 0; at < asked.length && !signal.aborted; at += askedAtOnce) {
-      const answers = asked.slice(at, at + askedAtOnce).map((peer) => this.#ask(peer, question, shares, signal));
+      const answers = asked
+        .slice(at, at + askedAtOnce)
+        .map((peer) => this.#requestOffer(peer, question, shares, signal));
       offers.push(...(await Promise.all(answers)).flat());
       const rivals = [...reservation.rivals].filter(({ name }) => !shunned.has(name));
       step = planDownloadStep({ self, digest, bytes, shares, offers, rivals });
@@ -80,7 +82,7 @@ export class Site {
     return reservation?.state ?? "idle";
   }
 
-  async #ask(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal) {
+  async #requestOffer(peer: Peer, question: BlobQuestion, isReserving: boolean, signal: AbortSignal) {
     const { neighbours, clock } = this.#options;
     try {
       const offer = await neighbours.ask(peer, question, isReserving, signal);

@@ -5,7 +5,7 @@
 import { createHmac, pbkdf2 } from "node:crypto";
 import type { RegistryCredential } from "../../../../agent/ports/images.ts";
 
-/** Makes it slow to guess a password from a proof. */
+/** PBKDF2 iterations, which make it slow to guess a password from a proof. */
 const rounds = 50_000;
 
 export function deriveAccessKey({ username, password }: RegistryCredential, registry: string): Promise<string> {

@@ -10,7 +10,7 @@ import type { Blob, Chunks } from "../ports.ts";
 import { Spool } from "./spool.ts";
 
 const chunkBytes = 256 * 1024;
-/** Updating the access time would cause a disk write. */
+/** Open flags that leave the access time unchanged, to avoid a disk write. */
 const reading = constants.O_RDONLY | constants.O_NOATIME;
 
 export interface HeldBlob {

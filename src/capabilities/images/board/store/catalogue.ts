@@ -19,7 +19,7 @@ const entrySchema = z.object({
 export type CatalogueEntry = z.infer<typeof entrySchema>;
 const catalogueSchema = z.object({ blobs: z.record(z.string(), entrySchema) });
 
-/** Limits both lists, which would otherwise grow: new builds reuse base layers, and passwords change. */
+/** The maximum length of `keys` and `builds`, which grow as passwords change and new builds reuse layers. */
 const listedMax = 32;
 
 export class Catalogue {
@@ -50,19 +50,19 @@ export class Catalogue {
     return this.#entries.get(digest);
   }
 
-  /** `isNew`: the board has no byte of the blob. Otherwise a pull without credentials leaves a private blob private. */
+  /** Adds or merges an entry. A private blob stays private unless it is a stored copy or `isNew` (no bytes on disk). */
   addEntry(digest: string, { keys, builds, ...more }: CatalogueEntry, isNew: boolean): void {
     const known = this.#entries.get(digest);
     const joined = (before: readonly string[] = [], added: readonly string[]) =>
       [...new Set([...before, ...added])].slice(-listedMax);
     const isOpen = more.isCopy === true || (known?.keys.length === 0 && !isNew);
     const allKeys = isOpen ? [] : joined(isNew ? [] : known?.keys, keys);
-    this.#set(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
+    this.#setEntry(digest, { ...known, ...more, keys: allKeys, builds: joined(known?.builds, builds) });
   }
 
   markFetchedOverUplink(digest: string): void {
     const known = this.#entries.get(digest);
-    if (known !== undefined) this.#set(digest, { ...known, hasCrossed: true });
+    if (known !== undefined) this.#setEntry(digest, { ...known, hasCrossed: true });
   }
 
   keepOnly(isKept: (digest: string) => boolean): void {
@@ -92,7 +92,7 @@ export class Catalogue {
     return this.#saving;
   }
 
-  #set(digest: string, entry: CatalogueEntry): void {
+  #setEntry(digest: string, entry: CatalogueEntry): void {
     this.#isUnsaved ||= !sameJson(this.#entries.get(digest), entry);
     this.#entries.set(digest, entry);
   }

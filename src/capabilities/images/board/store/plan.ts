@@ -21,14 +21,14 @@ export interface BlobFacts {
 export interface BoardFacts {
   /** Whether other boards may request blobs from this one. */
   readonly isAsked: boolean;
-  /** A voter has confirmed which images the board keeps. */
+  /** Whether a voter has confirmed which images the board must store. */
   readonly isInStep: boolean;
   readonly isDiskShort: boolean;
 }
 
-/** Long enough for the other boards of a rollout to fetch the blob, and for a pod to retry. */
+/** How long a recently used blob is kept: enough for a rollout's other boards to fetch it, or a pod to retry. */
 const recentMs = 10 * 60_000;
-/** Long enough for a link to recover, or for a user to resume an upload. */
+/** How long an unfinished transfer is kept: enough for a link to recover, or a user to resume an upload. */
 const unfinishedMs = 24 * 3_600_000;
 
 /** The time until the blob is removed: 0 for now, and infinite while it stays. */

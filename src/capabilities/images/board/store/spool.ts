@@ -31,7 +31,7 @@ export class Spool {
     const spool = new Spool(blob, await open(path, constants.O_RDWR | constants.O_CREAT, 0o600), onCut);
     try {
       const { size } = await spool.#file.stat();
-      if (size > 0) await spool.truncateTo(await spool.#intactBytes(Math.min(size, blob.size)));
+      if (size > 0) await spool.truncateTo(await spool.#countIntactBytes(Math.min(size, blob.size)));
       return spool;
     } catch (thrown) {
       await spool.close();
@@ -110,8 +110,8 @@ export class Spool {
     this.#changed = Promise.withResolvers();
   }
 
-  /** After a power cut, blocks that were not flushed may read as zeros, which compressed data do not contain. */
-  async #intactBytes(size: number): Promise<number> {
+  /** Counts the bytes that survived a power cut. Lost blocks read as zeros, which compressed data does not contain. */
+  async #countIntactBytes(size: number): Promise<number> {
     const start = Math.max(0, Math.floor((size - 3 * flushBytes) / blockBytes)) * blockBytes;
     const tail = Buffer.allocUnsafe(size - start);
     await this.#file.read(tail, 0, tail.length, start);

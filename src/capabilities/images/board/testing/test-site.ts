@@ -15,7 +15,7 @@ import { meshNeighbours, serveBlobs } from "../../linux/mesh-blobs.ts";
 import { registryRepository } from "../../linux/registry-repository.ts";
 import { type HashedEntry, scanTar } from "../archive/scan-tar.ts";
 import { BoardImages } from "../board-images.ts";
-import { collect, digestHex } from "../bytes.ts";
+import { collectBytes, digestHex } from "../bytes.ts";
 import { parseConfig } from "../manifests.ts";
 import type { BlobService, Chunks, ImageRequest, ImageStore } from "../ports.ts";
 import { UploadClient } from "../upload/upload-client.ts";
@@ -49,7 +49,7 @@ class TestEngine implements ImageStore {
   }
 
   async load(archive: Chunks): Promise<void> {
-    const bytes = await collect(archive);
+    const bytes = await collectBytes(archive);
     const files = new Map<string, HashedEntry>();
     for await (const entry of scanTar(Readable.from([bytes]))) files.set(entry.name, entry);
     const read = (path: string) => bytes.subarray(files.get(path)?.start).subarray(0, files.get(path)?.size);

@@ -9,9 +9,9 @@ import {
   uploadLineBytesMax,
   uploadRequestSchema,
 } from "../../contract/image-upload.ts";
-import { gunzipped, gzipped } from "../archive/compression.ts";
+import { gunzipChunks, gzipChunks } from "../archive/compression.ts";
 import type { BoardBlobs } from "../board-blobs.ts";
-import { ByteReader, finishDigest, newHash, readRange, writeHashed } from "../bytes.ts";
+import { ByteReader, finishDigest, newHash, readRange, writeAndHashFile } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
 import { fetchWholeBuild } from "../fetch/copy-build.ts";
 import { requireSpace } from "../fetch/require-space.ts";
@@ -107,7 +107,7 @@ class UploadSession implements AsyncDisposable {
       },
       this.#signal,
     );
-    // Another client may have completed it meanwhile.
+    // Discard any unread bytes: another client may have completed the blob meanwhile.
     for await (const _ of chunks);
     return {};
   }
@@ -129,7 +129,7 @@ class UploadSession implements AsyncDisposable {
       }
     };
     const packed = readRange({ path: store.pathOf(blob.digest), start: 0, size: blob.size });
-    const { size } = await writeHashed(path, counted(gunzipped(packed)));
+    const { size } = await writeAndHashFile(path, counted(gunzipChunks(packed)));
     this.#base = new BaseLayer(path);
     return this.#base.index(counted(readRange({ path, start: 0, size })));
   }
@@ -147,7 +147,7 @@ class UploadSession implements AsyncDisposable {
       }
     }
     const path = join(this.#scratch ?? "", "layer");
-    const blob = await writeHashed(path, gzipped(hashed()));
+    const blob = await writeAndHashFile(path, gzipChunks(hashed()));
     onMoved(bytes, "upload");
     if (finishDigest(hash) !== diffID) throw new Error("the layer that was rebuilt from the delta has a wrong digest");
     this.#recordUploadedBlob(blob.digest);

@@ -16,7 +16,7 @@ export async function sendDocument(client: UploadClient, content: string | Buffe
   return blob;
 }
 
-/** `onHeld` is called with the bytes that the board has by now. */
+/** Sends the part of a blob that the board lacks. `onHeld` receives the number of bytes that the board has. */
 export async function sendBlob(
   client: UploadClient,
   range: FileRange,

@@ -6,10 +6,10 @@ import { shortDigest } from "../../../../api/rules/images/image-name.ts";
 import { messageOf, UsageError } from "../../../../lib/errors.ts";
 import { blobSchema, hashesAnswerSchema, heldAnswerSchema, imageBytesMax } from "../../contract/image-upload.ts";
 import type { ImagePlatform } from "../../contract/loaded-image.ts";
-import { type Compression, detectCompression, gzipped, unpacked } from "../archive/compression.ts";
+import { type Compression, detectCompression, gzipChunks, unpacked } from "../archive/compression.ts";
 import { tooLargeError } from "../archive/open-archive.ts";
 import type { ArchiveImage, ArchiveLayer } from "../archive/read-images.ts";
-import { collect, type FileRange, finishDigest, newHash, readRange, writeHashed } from "../bytes.ts";
+import { collectBytes, type FileRange, finishDigest, newHash, readRange, writeAndHashFile } from "../bytes.ts";
 import { makeDifference } from "../delta/make-difference.ts";
 import { type Descriptor, mediaTypes, serializeIndex, serializeManifest } from "../manifests.ts";
 import type { Blob, UnpackWith } from "../ports.ts";
@@ -17,7 +17,7 @@ import { sendBlob, sendDocument } from "./send-file.ts";
 import type { UploadClient } from "./upload-client.ts";
 
 export interface SendProgress {
-  /** `layer 2 of 5` */
+  /** A label for the progress bar, such as `layer 2 of 5`. */
   readonly what: string;
   readonly doing: "reading" | "comparing" | "compressing" | "sending";
   readonly bytes: number;
@@ -31,7 +31,7 @@ export interface SendOptions {
   readonly holders: readonly string[];
   /** The platforms of the build that this one replaces. */
   readonly former: readonly ImagePlatform[];
-  /** An empty directory. */
+  /** An empty directory for temporary files. */
   readonly scratch: string;
   readonly unpackWith: UnpackWith;
   readonly onProgress: (progress: SendProgress) => void;
@@ -47,7 +47,7 @@ export interface SentImage {
 const differenceBytesMin = 128 * 1024;
 const anything = z.unknown();
 
-/** `images` are the builds of one name for different platforms. Throws `UsageError` and `ApiError`. */
+/** Uploads the builds of one image name, one per platform. Throws `UsageError` and `ApiError`. */
 export async function sendImage(images: readonly ArchiveImage[], options: SendOptions): Promise<SentImage> {
   const { client, former, holders } = options;
   const known = new Map(options.known);
@@ -101,11 +101,11 @@ class LayerSender {
     this.#options = options;
   }
 
-  /** Returns the blob as the board has it: always gzip, which every engine unpacks. */
+  /** Sends the layer and returns the board's blob. That is always gzip, which every engine can unpack. */
   async send(base: Blob | undefined): Promise<Blob> {
     const { file } = this.#layer;
     const { scratch, unpackWith, onWarning } = this.#options;
-    const compression = detectCompression(await collect(readRange({ ...file, size: Math.min(8, file.size) })));
+    const compression = detectCompression(await collectBytes(readRange({ ...file, size: Math.min(8, file.size) })));
     const size = await this.#verifyLayer(compression);
     const plain = (doing: SendProgress["doing"]) =>
       unpacked(this.#readWithProgress(file, doing), compression, unpackWith);
@@ -113,7 +113,7 @@ class LayerSender {
       if (base !== undefined && size >= differenceBytesMin) {
         const unpacked = { path: join(scratch, "plain"), start: 0, size };
         try {
-          if (compression !== undefined) await writeHashed(unpacked.path, plain("comparing"));
+          if (compression !== undefined) await writeAndHashFile(unpacked.path, plain("comparing"));
           const blob = await this.#sendDifference(compression === undefined ? file : unpacked, base);
           if (blob !== undefined) return blob;
         } catch (thrown) {
@@ -122,7 +122,7 @@ class LayerSender {
       }
       if (compression === "gzip") return await this.#sendWhole(file, file.digest);
       const path = join(scratch, "packed");
-      const packed = await writeHashed(path, gzipped(plain("compressing")));
+      const packed = await writeAndHashFile(path, gzipChunks(plain("compressing")));
       return await this.#sendWhole({ path, start: 0, size: packed.size }, packed.digest);
     } finally {
       for (const name of ["plain", "packed"]) await rm(join(scratch, name), { force: true });
@@ -171,7 +171,7 @@ class LayerSender {
     });
     if (difference === undefined) return undefined;
     const path = join(scratch, "packed");
-    const { size: bytes } = await writeHashed(path, difference);
+    const { size: bytes } = await writeAndHashFile(path, difference);
     const request = { type: "difference", diffID: this.#layer.diffID, size: plain.size, bytes } as const;
     return client.ask(request, blobSchema, {
       chunks: readRange({ path, start: 0, size: bytes }),

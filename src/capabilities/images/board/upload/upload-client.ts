@@ -21,7 +21,7 @@ export class UploadClient implements Disposable {
     this.#connect = connect;
   }
 
-  /** `onSent` is called with the bytes of `body` sent. Throws `UsageError`, and `ApiError` for a refusal. */
+  /** Sends a request with an optional body, and parses the answer. Throws `UsageError`, or `ApiError` if refused. */
   async ask<T>(
     request: UploadRequest,
     schema: z.ZodType<T>,

@@ -11,7 +11,7 @@ import { type ImageFile, tar } from "../../../../../scripts/write-image.ts";
 import { unpackWith } from "../../linux/unpack-with.ts";
 import { openArchive } from "../archive/open-archive.ts";
 import { readImages } from "../archive/read-images.ts";
-import { collect, readRange, writeHashed } from "../bytes.ts";
+import { collectBytes, readRange, writeAndHashFile } from "../bytes.ts";
 import { BaseLayer } from "../delta/base-layer.ts";
 import { makeDifference } from "../delta/make-difference.ts";
 import { dockerArchive, file, makeImage, noise, ociArchive } from "../testing/made-image.ts";
@@ -103,7 +103,7 @@ it("any difference gives the new layer byte for byte", async () => {
       file("same", noise("same", 200_000)),
       ...content.map(([path, parts]) => file(path, Buffer.concat(parts))),
     ]);
-    await writeHashed(join(scratch, name), Readable.from([bytes]));
+    await writeAndHashFile(join(scratch, name), Readable.from([bytes]));
     return { bytes, range: { path: join(scratch, name), start: 0, size: bytes.length } };
   };
   const property = fc.asyncProperty(files, files, async (before, after) => {
@@ -114,7 +114,9 @@ it("any difference gives the new layer byte for byte", async () => {
       files: () => layer.index(readRange(old.range)),
       pieces: (names) => layer.pieces(names),
     });
-    return difference !== undefined && (await collect(layer.apply(difference, next.bytes.length))).equals(next.bytes);
+    return (
+      difference !== undefined && (await collectBytes(layer.apply(difference, next.bytes.length))).equals(next.bytes)
+    );
   });
   await fc.assert(property, { numRuns: 15 });
 });

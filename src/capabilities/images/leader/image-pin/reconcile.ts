@@ -10,7 +10,7 @@ import { findPodStartedWithPin, isPinValid, isPrefetchPin, pinKeysOf } from "../
 
 /** Time for a board that has fetched the build to list it on its Node. */
 const settleMs = 30_000;
-/** Interval for noticing builds that boards have removed. */
+/** How often pins are checked again, to notice builds that boards have removed. */
 const recheckMs = 3_600_000;
 
 export function imagePinController(context: ControllerContext): Controller {

@@ -14,7 +14,6 @@ import {
 
 export interface StoringFacts {
   readonly nodes: readonly Node[];
-  /** The pins of this image. */
   readonly pins: readonly ImagePin[];
   /** Whether the board has been away for longer than a reboot takes. */
   readonly isLost: (node: string) => boolean;

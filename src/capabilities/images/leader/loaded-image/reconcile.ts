@@ -23,7 +23,7 @@ export function loadedImageController(context: ControllerContext): Controller {
   const pins = informers.for(imagePinResource);
   const pinsByImage = pins.cache.indexBy(({ spec }) => (spec.origin === "loaded" ? [loadedImageName(spec.image)] : []));
   const writer = new StatusWriter(context, loadedImageResource);
-  /** When each board was first seen lost, by this leader's monotonic clock. */
+  /** The time from which each unready board counts as lost, by this leader's monotonic clock. */
   const lostAtMs = new Map<string, number>();
   nodes.onChange(({ type, key, object }) => {
     if (type === "deleted" || isConditionTrue(object.status.conditions, "Ready")) lostAtMs.delete(key);

@@ -80,7 +80,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
         return docker.createContainer({ name: testContainerName(name), Image: name, Entrypoint: ["none"], HostConfig });
       }),
 
-    // The classic store flushes nothing.
+    // Docker's classic image store does not flush its files, so sync the whole file system.
     flush: async () => void (await runLongCommand(["sync", "--file-system", await directory()])),
 
     async tag(image, name) {
@@ -102,7 +102,7 @@ export function dockerImageStore(socketPath: string): ImageStore {
 /** The name of the container that tests an image. The container is removed together with that image name. */
 const testContainerName = (name: string) => name.replace(/\W+/g, "_");
 
-/** Bypasses the client library, which reads ahead of the socket. */
+/** Sends an archive to the engine without the client library, which would read ahead of the socket. */
 async function postArchive(socketPath: string, archive: Chunks, signal: AbortSignal): Promise<void> {
   const headers = { "content-type": "application/x-tar" };
   const sent = request({ socketPath, method: "POST", path: "/images/load?quiet=1", headers, agent: false, signal });

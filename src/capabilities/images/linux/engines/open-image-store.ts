@@ -1,4 +1,4 @@
-/** The `ImageStore` port on either engine. */
+/** Opens the `ImageStore` adapter for Docker or Podman. */
 
 import { engineAt } from "../../../../platform/docker/engine-socket.ts";
 import type { ImageStore } from "../../board/ports.ts";

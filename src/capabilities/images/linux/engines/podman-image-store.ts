@@ -1,4 +1,4 @@
-/** The `ImageStore` port on Podman: Docker's, with Podman's names. */
+/** Implements `ImageStore` for Podman by wrapping the Docker adapter and translating image names. */
 import { fullImageName } from "../../../../api/rules/images/image-name.ts";
 import { loadDockerode } from "../../../../platform/docker/load-dockerode.ts";
 import { findPodmanName, podNames } from "../../../../platform/podman/podman-images.ts";

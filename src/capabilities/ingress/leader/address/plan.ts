@@ -39,7 +39,7 @@ export interface IngressAddressPlan {
   readonly slices: SliceChanges;
 }
 
-/** `<namespace>/<name>` */
+/** Returns the `<namespace>/<name>` of the Service for an IngressClass. */
 export function ingressServiceKey(className: string): string {
   return `${namespace}/ingress-${className}`;
 }

@@ -12,14 +12,14 @@ export interface Issuer {
 
 export interface CertificateOrder {
   readonly issuer: Issuer;
-  /** In PEM. */
+  /** The ACME account's private key, in PEM format. */
   readonly accountKey: string;
   readonly hosts: readonly string[];
   /** Addresses of the boards that serve these hosts. */
   readonly boards: readonly string[];
 }
 
-/** Both in PEM; the certificate with its chain. */
+/** A certificate with its chain, and its private key, both in PEM format. */
 export interface IssuedCertificate {
   readonly certificate: string;
   readonly key: string;
@@ -32,15 +32,15 @@ export interface CertificateFacts {
 }
 
 export interface CertificateAuthority {
-  /** In PEM. */
+  /** Generates a private key for an ACME account, in PEM format. */
   makeAccountKey(): string;
   /** The SHA-256 hash of the public key (RFC 7638). Undefined if the text is no usable key. */
   thumbprintOf(accountKey: string): string | undefined;
   /** Decodes base64 into text. */
   textOf(base64: string): string;
-  /** Undefined if the Secret's certificate cannot be used. */
+  /** Reads the hosts and validity of a Secret's certificate; undefined if it is unusable. */
   factsOf(secret: Secret): CertificateFacts | undefined;
-  /** Rejects with an `OrderError` if the cause is one that the user can fix. */
+  /** Orders a certificate. Rejects with an `OrderError` if the user can fix the cause. */
   order(order: CertificateOrder, signal: AbortSignal): Promise<IssuedCertificate>;
 }
 

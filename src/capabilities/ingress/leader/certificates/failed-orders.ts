@@ -14,7 +14,7 @@ export interface FailedOrders {
   readonly asked: string;
 }
 
-/** Let's Encrypt allows 5 failures in an hour for each host. */
+/** The backoff after failed orders. Let's Encrypt allows 5 failures per host and hour. */
 const delays = { delayMsMin: 15 * 60_000, delayMsMax: 24 * 60 * 60_000 };
 /** Up to this many failures, changed settings are tried at once, so that users see the effect of a correction. */
 const correctionsMax = 3;

@@ -18,7 +18,6 @@ const contentAnnotation = "bramble.io/certificate-version";
 const recheckMsMax = 12 * 60 * 60_000;
 const millisecondsMin = 1_000;
 
-/** The inputs for planning the certificate of one Secret. */
 export interface CertificateInputs {
   /** `<namespace>/<name>` of the Secret. */
   readonly key: string;
@@ -26,14 +25,14 @@ export interface CertificateInputs {
   readonly ingresses: readonly Ingress[];
   readonly issuer: (name: string) => ReadIssuer;
   readonly secret: Secret | undefined;
-  /** Undefined if the Secret's certificate cannot be used. */
+  /** The hosts and validity of the Secret's certificate; undefined if it is unusable. */
   readonly facts: CertificateFacts | undefined;
   readonly failed: FailedOrders | undefined;
   readonly nowMs: number;
 }
 
 export type CertificatePlan =
-  /** `recheckMs` is undefined if only a change can require another check. */
+  /** Nothing to do now. Check again after `recheckMs`, or only after a change if that is undefined. */
   | { readonly kind: "wait"; readonly recheckMs: number | undefined }
   /** No certificate can be ordered until a user corrects the cause. */
   | { readonly kind: "refuse"; readonly reason: string }
@@ -100,7 +99,7 @@ function matchesIssuerAndHosts(
   return metadata.annotations?.[authorityAnnotation] === directory && hosts.every((host) => facts.hosts.includes(host));
 }
 
-/** An Ingress gets no certificate for another namespace's host, because it could then impersonate that host. */
+/** Explains why these hosts cannot get a certificate. Another namespace's host is refused, to stop impersonation. */
 function findHostProblem(key: string, hosts: readonly string[], ingresses: readonly Ingress[]): string | undefined {
   if (hosts.length === 0 || hosts.includes(anyHost))
     return "a certificate needs a name: list the hosts under spec.tls.hosts";
@@ -130,7 +129,7 @@ function isManagedSecret({ metadata, data }: Secret): boolean {
   return metadata.annotations?.[contentAnnotation] === contentVersion(data ?? {});
 }
 
-/** The values of `data` must be in base64. */
+/** Builds the TLS Secret for an issued certificate. The values of `data` must be in base64. */
 export function newCertificateSecret(
   key: string,
   { directory }: Issuer,

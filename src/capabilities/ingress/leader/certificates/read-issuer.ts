@@ -35,7 +35,7 @@ export function readIssuer(
     return unusable(
       `${place} has an eab-key-id, but Secret ${issuerNamespace}/${name} has no eab-hmac-key: set it to the key that the authority gave you`,
     );
-  // Some authorities show the key in the usual base64; RFC 8555 has the one for URLs, without padding.
+  // Some authorities show the key in standard base64, but RFC 8555 needs base64url without padding.
   const urlKey = hmacKey.replaceAll("+", "-").replaceAll("/", "_").replace(/=+$/, "");
   const externalAccount = keyId === undefined ? undefined : { keyId, hmacKey: urlKey };
   return { kind: "usable", issuer: { directory, email, caBundle, externalAccount } };

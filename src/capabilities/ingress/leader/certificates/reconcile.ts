@@ -14,7 +14,7 @@ import { isAlreadyExists, isConflict, isMissing, isNamespaceTerminating } from "
 import { LastingEvents } from "../../../../controllers/lasting-events.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { findIngressClass, isOwnClass } from "../../contract/ingress-class.ts";
-import { thumbprintAnnotation, thumbprintOf } from "../../contract/ordered-certificates.ts";
+import { readClassThumbprint, thumbprintAnnotation } from "../../contract/ordered-certificates.ts";
 import { type CertificateAuthority, OrderError } from "./certificate-authority.ts";
 import { addFailedOrder, type FailedOrders, formatFailedOrders, parseFailedOrders } from "./failed-orders.ts";
 import {
@@ -48,7 +48,7 @@ interface OrderContext {
   readonly boards: readonly string[];
 }
 
-/** `timeMs` is undefined while the clock may be wrong. */
+/** Creates the certificate controller. `timeMs` returns undefined while the clock may be wrong. */
 export function ingressCertificatesController(
   context: ControllerContext,
   authority: CertificateAuthority,
@@ -99,10 +99,10 @@ export function ingressCertificatesController(
     const boards = wanting.flatMap(({ status }) => (status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []));
     // The boards' proxies answer the ACME challenge. The Ingress's status changes once they are listening.
     if (boards.length === 0) return done;
-    return order(plan, { key, secret, wanting, accountKey, boards: Array.from(new Set(boards)) }, signal);
+    return orderCertificate(plan, { key, secret, wanting, accountKey, boards: Array.from(new Set(boards)) }, signal);
   }
 
-  async function order(
+  async function orderCertificate(
     { issuer, hosts, asked }: Extract<CertificatePlan, { kind: "order" }>,
     { key, secret, wanting, accountKey, boards }: OrderContext,
     signal: AbortSignal,
@@ -183,7 +183,7 @@ export function ingressCertificatesController(
     const thumbprint = authority.thumbprintOf(accountKey);
     const all = Array.from(classes.cache.values());
     for (const each of new Set(wanting.map((ingress) => findIngressClass(ingress, all)))) {
-      if (each === undefined || thumbprintOf(each) === thumbprint) continue;
+      if (each === undefined || readClassThumbprint(each) === thumbprint) continue;
       const patch = { metadata: { annotations: { [thumbprintAnnotation]: thumbprint } } };
       const patched = await client.mergePatch(ingressClassResource, each.metadata, patch, signal);
       await classes.caughtUp(patched.metadata.resourceVersion, signal);

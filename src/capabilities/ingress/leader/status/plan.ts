@@ -14,20 +14,20 @@ import { sameJson } from "../../../../lib/same-json.ts";
 import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
 import {
   compareOldestFirst,
+  explainMissingClass,
   findIngressClass,
   isOwnClass,
-  missingClassMessage,
   servesClass,
 } from "../../contract/ingress-class.ts";
 import {
   certificateSecrets,
+  computeIngressRoutes,
   type IngressProblem,
   type IngressRoute,
-  ingressRoutes,
 } from "../../contract/ingress-routes.ts";
 import { orderedCertificates } from "../../contract/ordered-certificates.ts";
 import { readPasswords } from "../../contract/password-file.ts";
-import { externalServer, findServicePort } from "../../contract/service-port.ts";
+import { findExternalServer, findServicePort } from "../../contract/service-port.ts";
 import { findSignInService } from "../../contract/sign-in-service.ts";
 import { classOfService, ingressServiceKey } from "../address/plan.ts";
 
@@ -37,7 +37,7 @@ export interface IngressInputs {
   readonly nodes: readonly Node[];
   service(key: string): Service | undefined;
   secret(key: string): Secret | undefined;
-  /** Why browsers do not trust the Secret's certificate for these hosts; undefined if they may. */
+  /** Returns why browsers would distrust the Secret's certificate for these hosts, or undefined. */
   certificateFault(secret: Secret, hosts: readonly string[]): string | undefined;
 }
 
@@ -47,7 +47,7 @@ export interface IngressPlan {
   readonly problems: readonly IngressProblem[];
 }
 
-/** Ignores Ingresses that belong to other Ingress controllers. */
+/** Plans the status and lists the problems of each Ingress, except those of other Ingress controllers. */
 export function planIngresses(world: IngressInputs): IngressPlan {
   const byClass = Map.groupBy(world.ingresses, (ingress) => findIngressClass(ingress, world.classes));
   const own = Array.from(byClass).flatMap(([ingressClass, ingresses]) =>
@@ -90,7 +90,7 @@ function chooseStatusAddresses(own: string | undefined, boards: readonly string[
 }
 
 function findClassProblem(ingress: Ingress, { classes }: IngressInputs): readonly IngressProblem[] {
-  const message = missingClassMessage(ingress, classes);
+  const message = explainMissingClass(ingress, classes);
   return message === undefined ? [] : [{ ingress, reason: "IngressClassNotFound", message }];
 }
 
@@ -104,7 +104,7 @@ export function boardsServing(ingressClass: IngressClass, nodes: Iterable<Node>)
 }
 
 function findIngressProblems(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
-  const { routes, problems } = ingressRoutes(ingresses, ({ metadata }, name) =>
+  const { routes, problems } = computeIngressRoutes(ingresses, ({ metadata }, name) =>
     serviceRestrictionKeys(world.service(`${metadata.namespace ?? ""}/${name}`)?.metadata.annotations),
   );
   return [
@@ -152,7 +152,7 @@ function findServiceProblem({ ingress, service }: IngressRoute, world: IngressIn
     };
   const isThere =
     type === "ExternalName"
-      ? externalServer(externalName, ports, service.port) !== undefined
+      ? findExternalServer(externalName, ports, service.port) !== undefined
       : findServicePort(ports, service.port) !== undefined;
   if (isThere) return undefined;
   const port = service.port.name ?? service.port.number;

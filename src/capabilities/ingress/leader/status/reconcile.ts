@@ -16,7 +16,7 @@ const key = "all";
 /** Batching delay: an Ingress often arrives before its Service, and boards often start together. */
 const gatherMs = 1000;
 
-/** `certificateFault`: why browsers do not trust a Secret's certificate for these hosts; undefined if they may. */
+/** Creates the status controller. `certificateFault` returns why browsers would distrust a certificate, if so. */
 export function ingressController(
   context: ControllerContext,
   certificateFault: (secret: Secret, hosts: readonly string[]) => string | undefined,

@@ -5,7 +5,7 @@ import { type AlertReceiver, allowedUrlSchemes } from "../../contract/alert-rece
 import { type DestinationContext, withTimeout } from "../destinations/destination-work.ts";
 import { findDestination } from "../destinations/find-destination.ts";
 import type { Destination, WebAnswer } from "../ports.ts";
-import { alertmanagerRequest, jsonMessage, ntfyRequest, webhookRequest } from "./messages.ts";
+import { alertmanagerRequest, formatJsonMessage, ntfyRequest, webhookRequest } from "./messages.ts";
 import type { Batch } from "./plan.ts";
 
 export interface Failure {
@@ -18,8 +18,8 @@ const answerMsMax = 10_000;
 const pauseMsMax = 60 * 60_000;
 const alertmanagerPath = "/api/v2/alerts";
 
-/** Returns undefined on success. A heartbeat does not use `batch`. */
-export async function deliver(
+/** Sends a batch of alerts, or a heartbeat without them. Returns the failure, or undefined on success. */
+export async function deliverBatch(
   context: DestinationContext,
   { spec }: AlertReceiver,
   batch: Batch,
@@ -28,14 +28,14 @@ export async function deliver(
   try {
     const destination = findDestination(spec, allowedUrlSchemes(spec.type), context);
     return await withTimeout(context.clock, answerMsMax, signal, (bounded) =>
-      send(context, spec, destination, batch, bounded),
+      sendToDestination(context, spec, destination, batch, bounded),
     );
   } catch (thrown) {
     return { cause: messageOf(thrown) };
   }
 }
 
-async function send(
+async function sendToDestination(
   { carrier, fleet, clock, random }: DestinationContext,
   { type, topic = "" }: AlertReceiver["spec"],
   destination: Destination,
@@ -48,7 +48,7 @@ async function send(
       { clientId: `bramble-${random.below(2 ** 32).toString(16)}` },
       signal,
     );
-    await session.deliver(topic, jsonMessage(fleet, batch), false).finally(() => session.close());
+    await session.deliver(topic, formatJsonMessage(fleet, batch), false).finally(() => session.close());
     return undefined;
   }
   const request = {

@@ -6,13 +6,13 @@ import type { WebRequest } from "../ports.ts";
 import type { Batch } from "./plan.ts";
 
 const alertsShown = 12;
-/** ntfy turns a longer message into an attachment. Some characters take three bytes. */
+/** The longest message text, in characters of up to three bytes. ntfy turns longer messages into attachments. */
 const textLengthMax = 1_300;
-/** Alertmanager ends an alert by itself at its `endsAt`, which must not happen while an uplink is down. */
+/** How far ahead `endsAt` is set, so that Alertmanager does not end an open alert while the uplink is down. */
 const alertmanagerKeepsMs = 7 * 24 * 60 * 60_000;
 
 /** The message for webhooks and MQTT. */
-export function jsonMessage(fleet: string, batch: Batch): string {
+export function formatJsonMessage(fleet: string, batch: Batch): string {
   const { status, alerts } = batch;
   return JSON.stringify({
     fleet,
@@ -24,7 +24,7 @@ export function jsonMessage(fleet: string, batch: Batch): string {
 }
 
 export function webhookRequest(fleet: string, batch: Batch): WebRequest {
-  return { method: "POST", headers: { "content-type": "application/json" }, body: jsonMessage(fleet, batch) };
+  return { method: "POST", headers: { "content-type": "application/json" }, body: formatJsonMessage(fleet, batch) };
 }
 
 export function ntfyRequest(fleet: string, batch: Batch): WebRequest {

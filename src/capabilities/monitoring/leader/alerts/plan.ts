@@ -26,11 +26,11 @@ export interface AlertPlan {
   readonly againMs: number;
 }
 
-/** A shorter problem raises no alert, such as a board that changes its voter, or a single pod restart. */
+/** How long a problem must last to raise an alert. This ignores a change of voter, or a single pod restart. */
 const lastsMs = 15_000;
-/** When an alert starts, other problems of this age join it: a site's boards are reported lost seconds apart. */
+/** Problems of at least this age are sent along with a new alert, because a site's boards go offline seconds apart. */
 const joinsMs = 4_000;
-/** Applies separately to board alerts, other open alerts, and ended alerts that await delivery. */
+/** The limit for each group: open board alerts, other open alerts, and ended alerts that await delivery. */
 const alertsMax = 100;
 /** The key of the single alert that summarizes all alerts beyond the limit. */
 const overflow = "more";
@@ -50,7 +50,7 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
       ? waiting.filter((each) => problemAgeMs(each) >= joinsMs)
       : [];
   const { taken, left } = splitAtAlertLimits(due, open);
-  const more = left.length > 0 && !open.has(overflow) ? [[overflow, overflowProblem(left)] as const] : [];
+  const more = left.length > 0 && !open.has(overflow) ? [[overflow, summarizeExcessProblems(left)] as const] : [];
 
   // The overflow alert ends together with the next other alert, or at once if it is the last.
   const overflowMs = left.length > 0 ? undefined : open.size > 1 ? joinsMs : endMs;
@@ -114,7 +114,7 @@ function splitAtAlertLimits(due: readonly Entry[], open: ReadonlySet<string>) {
   return { taken, left };
 }
 
-function overflowProblem(left: readonly Entry[]): Problem {
+function summarizeExcessProblems(left: readonly Entry[]): Problem {
   return {
     about: [],
     namespaces: [],

@@ -22,7 +22,7 @@ export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "
   readonly goneMs?: number;
 }
 
-/** Keyed by the `problem` field of alerts. */
+/** The current problems, keyed by the `problem` field of their alerts. */
 export type Problems = ReadonlyMap<string, Problem>;
 
 /** A problem has ended when it has been absent for so long. */
@@ -91,7 +91,7 @@ export function trackProblems(
   return problems;
 }
 
-/** A failed version gets its own alert, even after an alert about its crashing pods. */
+/** Returns the key that groups entries into one problem: their application, except for a failed version. */
 function problemKey(id: string, { namespace, application }: Attention): string {
   return application === undefined || id.startsWith("version.") ? id : applicationKey(namespace, application);
 }

@@ -19,12 +19,12 @@ import {
   type DestinationJob,
   withDeliveryCondition,
 } from "../destinations/destination-work.ts";
-import { deliver } from "./deliver.ts";
+import { deliverBatch } from "./deliver.ts";
 import { type AlertView, type Batch, markBatchDelivered, nextBatch, planAlerts } from "./plan.ts";
 import { type Problems, trackProblems } from "./problems.ts";
 
 const retry = { delayMsMin: 2_000, delayMsMax: 30_000 };
-/** A single failure may be transient, and is not reported. */
+/** Failures in a row before one is reported, because a single failure may be transient. */
 const failuresMin = 2;
 /** Alerts are resent at this interval, because Alertmanager forgets them when it restarts. */
 const reminderMs = 5 * 60_000;
@@ -125,7 +125,7 @@ class AlertSender {
 
   async #sendBatch(receiver: AlertReceiver, batch: Batch): Promise<void> {
     const { clock, random } = this.#context;
-    const failure = await deliver(this.#context, receiver, batch, this.#job.signal);
+    const failure = await deliverBatch(this.#context, receiver, batch, this.#job.signal);
     if (failure === undefined) {
       this.#failures = 0;
       this.#sentMs = clock.monotonicMs();
@@ -150,11 +150,11 @@ class AlertSender {
       advice: "Alerts of this fleet reach you.",
       startsAt: formatTime(clock.nowMs()),
     };
-    let failure = await deliver(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
+    let failure = await deliverBatch(this.#context, receiver, { status: "firing", alerts: [alert] }, this.#job.signal);
     if (failure === undefined && receiver.spec.type === "alertmanager") {
       // Long enough for Alertmanager to forward the test alert.
       const alerts = [{ ...alert, endsAt: formatTime(clock.nowMs() + reminderMs) }];
-      failure = await deliver(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
+      failure = await deliverBatch(this.#context, receiver, { status: "resolved", alerts }, this.#job.signal);
     }
     if (failure === undefined) this.#retryAtMs = 0;
     await this.#writeStatus(

@@ -43,7 +43,9 @@ export async function exportTopics(context: DestinationContext, job: Job): Promi
     const settings = resolveSettings(context, job);
     const isSame = () => !job.signal.aborted && sameJson(settings, resolveSettings(context, job));
     const cause =
-      typeof settings === "string" ? settings : await publish(context, job, settings, isSame).catch(messageOf);
+      typeof settings === "string"
+        ? settings
+        : await publishUntilDisconnected(context, job, settings, isSame).catch(messageOf);
     failures = clock.monotonicMs() - beganMs >= stableMs ? 1 : failures + 1;
     const isLasting = failures >= failuresMin || !isDelivering(job);
     if (cause !== undefined && isLasting && isSame()) await writeDeliveryCondition(context, job, cause);
@@ -64,7 +66,7 @@ function resolveSettings(context: DestinationContext, job: Job): Settings | stri
 }
 
 /** Publishes until the connection is lost (returns the cause) or `isSame` turns false (returns undefined). */
-async function publish(
+async function publishUntilDisconnected(
   context: DestinationContext,
   job: Job,
   { destination, homeAssistant }: Settings,

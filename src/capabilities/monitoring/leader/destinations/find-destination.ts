@@ -14,7 +14,7 @@ export interface DestinationSources {
   readonly services: Pick<ObjectCache<Service>, "get">;
 }
 
-/** Throws an error that names the cause and the remedy, and no secret. */
+/** Resolves a destination's URL and credentials. Its errors give a cause and a remedy, but no secret. */
 export function findDestination(
   { url: given, secretName }: DestinationSpec,
   schemes: readonly string[],
@@ -35,7 +35,7 @@ export function findDestination(
   url.password = "";
   return {
     url: url.href,
-    address: serviceAddress(url.hostname, services),
+    address: findServiceAddress(url.hostname, services),
     username,
     password,
     token: readSecretText(secret, "token")?.trim(),
@@ -43,15 +43,15 @@ export function findDestination(
   };
 }
 
-/** Secrets are often made from files, with a BOM or a last line end. An empty value counts as absent. */
+/** Reads a Secret's key without the BOM or final newline that files often have. An empty value counts as absent. */
 function readSecretText(secret: Secret | undefined, key: string): string | undefined {
   const encoded = ownValue(secret?.data, key) ?? "";
   const bytes = Uint8Array.from(atob(encoded), (character) => character.charCodeAt(0));
   return textOfBytes(bytes).replace(/[\r\n]+$/, "") || undefined;
 }
 
-/** Only pods can resolve the fleet's DNS names, so a name like `ntfy.default.svc` is looked up here. */
-function serviceAddress(host: string, services: DestinationSources["services"]): string | undefined {
+/** Returns the cluster IP for a name like `ntfy.default.svc`, because only pods can resolve such names by DNS. */
+function findServiceAddress(host: string, services: DestinationSources["services"]): string | undefined {
   const [name, namespace, svc, ...domain] = host.toLowerCase().split(".");
   if (svc !== "svc" || !["", clusterDomain].includes(domain.join("."))) return undefined;
   const { clusterIP = "None" } = services.get(`${namespace}/${name}`)?.spec ?? {};
