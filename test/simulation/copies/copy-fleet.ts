@@ -6,15 +6,15 @@ import { setImmediate } from "node:timers/promises";
 import type { PersistentVolume } from "../../../src/api/kinds/persistent-volume.ts";
 import { boardLabel } from "../../../src/api/volume-names.ts";
 import {
-  boardsOfPlan,
   type CopyPlan,
   copyPlanAnnotation,
   explainUnusableVolume,
   type FormerBoard,
+  listOtherBoardsInPlan,
 } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
 import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
 import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import { copyCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
+import { computeCopiedCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
 import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
 import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
 import type { Random } from "../../../src/lib/random.ts";
@@ -64,7 +64,7 @@ export class CopyFleet {
   }
 
   get condition() {
-    return this.plan && copyCondition(this.#facts(), this.plan, { namespace: "default", name: "data" });
+    return this.plan && computeCopiedCondition(this.#facts(), this.plan, { namespace: "default", name: "data" });
   }
 
   start(board: SimulatedBoard): Promise<void> {
@@ -102,7 +102,7 @@ export class CopyFleet {
     if (!isConnected) this.#inStep.delete(name);
     if (isConnected && this.#random.below(2) === 0) {
       const pod = this.pod?.board === name && !this.pod.isEnding ? this.pod.id : undefined;
-      const hasVolume = [this.source, this.pod?.board, ...boardsOfPlan(this.plan)].includes(name);
+      const hasVolume = [this.source, this.pod?.board, ...listOtherBoardsInPlan(this.plan)].includes(name);
       board.slice = { plan: hasVolume ? this.plan : undefined, isDeleted: this.asked.isDeleted === true, pod };
       this.#inStep.add(name);
     }

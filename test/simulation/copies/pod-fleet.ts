@@ -7,7 +7,7 @@ import type { PlannedVolume } from "../../../src/capabilities/volumes/board/copi
 import type { CopyPlan } from "../../../src/capabilities/volumes/contract/copy-plan.ts";
 import type { CopyReport } from "../../../src/capabilities/volumes/contract/copy-report.ts";
 import type { CopySettings } from "../../../src/capabilities/volumes/contract/copy-settings.ts";
-import { copyCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
+import { computeCopiedCondition } from "../../../src/capabilities/volumes/leader/copies/condition.ts";
 import type { CopyFacts } from "../../../src/capabilities/volumes/leader/copies/facts.ts";
 import { planCopies } from "../../../src/capabilities/volumes/leader/copies/plan.ts";
 import type { Random } from "../../../src/lib/random.ts";
@@ -56,7 +56,7 @@ export class PodFleet {
 
   get reasons(): readonly (string | undefined)[] {
     const reasonOf = (claim: Claim, plan: CopyPlan) =>
-      copyCondition(this.#facts(claim), plan, { namespace: "", name: claim.name }).reason;
+      computeCopiedCondition(this.#facts(claim), plan, { namespace: "", name: claim.name }).reason;
     return this.claims.map((claim) => claim.plan && reasonOf(claim, claim.plan));
   }
 

@@ -57,7 +57,7 @@ interface Replacement extends ClaimRequest {
  * `UsageError`. If nothing was restored, pods continue with the present data, or wait if that is lost. After a partial
  * restore, the pods wait while the leader retries the rest.
  */
-export async function replaceData(
+export async function restoreClaimsTogether(
   session: RestoreSession,
   claims: readonly ClaimRequest[],
   flags: ReplaceFlags,

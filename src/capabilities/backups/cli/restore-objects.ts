@@ -18,8 +18,8 @@ import { isAlreadyExists } from "../../../client/refusal.ts";
 import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { claimGroupOf, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
-import { backupObjectsPath, backupsUpTo, chooseBackup, findLastGroupBackup } from "../contract/backup-catalogue.ts";
-import { manualVolumePathsOf, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
+import { backupObjectsPath, chooseBackup, findLastGroupBackup, listBackupsUpTo } from "../contract/backup-catalogue.ts";
+import { findManualVolumePaths, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
 import {
@@ -27,7 +27,7 @@ import {
   isConnected,
   type ReplaceFlags,
   type RestoreSession,
-  replaceData,
+  restoreClaimsTogether,
   waitForClaimData,
 } from "./replace-data.ts";
 import { preparePathRestore } from "./replace-paths.ts";
@@ -37,7 +37,7 @@ import { findSchedule, listBackups } from "./schedule-requests.ts";
 export interface ClaimFlags extends ReplaceFlags {
   readonly schedule?: string;
   readonly backup?: string;
-  /** Leaves out the other claims and paths of the same pods. */
+  /** Restores only this claim or path, without the others that the same pods use. */
   readonly only?: boolean;
 }
 
@@ -46,7 +46,7 @@ export async function restoreClaim(session: RestoreSession, name: string, flags:
   const present = await findClaim(session, name);
   const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${session.namespace}` });
   const volume = present?.spec.volumeName === undefined ? undefined : await findVolume(session, present);
-  const [place] = volume === undefined ? [] : manualVolumePathsOf(volume, pods);
+  const [place] = volume === undefined ? [] : findManualVolumePaths(volume, pods);
   if (place !== undefined)
     throw new UsageError(
       `the volume of ${name} was created by hand: run \`bramble backup restore path ${place.path} --board ${place.board}\`, or delete the claim and run this again`,
@@ -77,7 +77,7 @@ async function restoreGroup(
   const { io } = session;
   const { backups, request, schedule } = await chooseScheduleBackup(session, flags, (each) => each === key);
   const isFixed = flags.backup !== undefined || flags.only === true;
-  const found = planGroupRestore(backupsUpTo(backups, request.backup), key, usedWith, isFixed);
+  const found = planGroupRestore(listBackupsUpTo(backups, request.backup), key, usedWith, isFixed);
   if (found === undefined)
     throw new UsageError(
       `no backup up to ${request.backup} has ${describeClaimOrPath(key)}: see \`bramble backup list\``,
@@ -125,7 +125,12 @@ async function restoreClaimsAndPaths(
     await replacePaths?.(signal);
     for (const manifest of deleted) await createIfMissing(session, manifest);
   };
-  await replaceData(session, present, flags, place === undefined && deleted.length === 0 ? undefined : others);
+  await restoreClaimsTogether(
+    session,
+    present,
+    flags,
+    place === undefined && deleted.length === 0 ? undefined : others,
+  );
   for (const manifest of deleted)
     await waitForClaimData(session, persistentVolumeClaimResource.schema.parse(manifest), flags);
 }
@@ -177,7 +182,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
     ({ claim }) => ({ namespace: namespace ?? "", name: claim.metadata.name }),
     pods,
   ))
-    await replaceData(session, group, flags);
+    await restoreClaimsTogether(session, group, flags);
   let isComplete = true;
   for (const object of objects.filter((each) => !isClaim(each))) {
     await createIfMissing(session, object).catch((thrown: unknown) => {

@@ -68,12 +68,12 @@ export function ownerTag({ fleet, authority, schedule }: BackupOwner): string {
   return `bramble=${fleet}/${authority}/${schedule}`;
 }
 
-export function claimTags(owner: BackupOwner, claim: string): string[] {
+export function buildClaimTags(owner: BackupOwner, claim: string): string[] {
   return [ownerTag(owner), `claim=${escapeTagValue(claim)}`];
 }
 
 /** Builds the tags of a state snapshot. Paths get `holds` too, or 0.6.0 would remove their snapshots. */
-export function stateTags(
+export function buildStateTags(
   owner: BackupOwner,
   claims: readonly SavedClaim[],
   { groups = [], orderMs, isAfterLeap }: Pick<Backup, "groups" | "orderMs" | "isAfterLeap"> = {},
@@ -175,14 +175,14 @@ export interface ClaimInBackup {
 }
 
 /** The backup `id`, and the earlier backups of its schedule. */
-export function backupsUpTo(backups: readonly Backup[], id: string): Backup[] {
+export function listBackupsUpTo(backups: readonly Backup[], id: string): Backup[] {
   const chosen = backups.find((backup) => backup.id === id);
   return chosen === undefined ? [] : backups.slice(backups.indexOf(chosen)).filter(isOwnedBy(chosen));
 }
 
 /** The data of a claim as of the backup `id`: from that one, or the last one of its schedule before it that has the claim. */
 export function findLastClaimBackup(backups: readonly Backup[], id: string, claim: string): ClaimInBackup | undefined {
-  for (const backup of backupsUpTo(backups, id)) {
+  for (const backup of listBackupsUpTo(backups, id)) {
     const saved = findSavedClaim(backup, claim);
     if (saved !== undefined) return { backup, saved };
   }
@@ -191,7 +191,7 @@ export function findLastClaimBackup(backups: readonly Backup[], id: string, clai
 
 /** The last backup up to `id` that has the claim with all of its group, or else the last one that has the claim. */
 export function findLastGroupBackup(backups: readonly Backup[], id: string, claim: string): Backup | undefined {
-  const history = backupsUpTo(backups, id);
+  const history = listBackupsUpTo(backups, id);
   // Each member must find the same group, even a member that the newest backups lack.
   const newest = history.find(
     (backup) => findGroupInBackup(backup, claim).length > 1 || findSavedClaim(backup, claim) !== undefined,

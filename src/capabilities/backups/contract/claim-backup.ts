@@ -8,7 +8,7 @@ import { matchesLabelSelector } from "../../../api/selectors/label-selector.ts";
 import { boardLabel } from "../../../api/volume-names.ts";
 import { asideOfAnnotation } from "../../volumes/contract/volume-names.ts";
 import type { BackedUpSource, BackupSchedule, BackupScheduleSpec } from "./backup-schedule.ts";
-import { type BoardPath, manualVolumePathsOf } from "./host-paths.ts";
+import { type BoardPath, findManualVolumePaths } from "./host-paths.ts";
 
 /** Whether the claim is of an ephemeral volume, or of data that was put aside. It is neither saved nor restored. */
 export function isTemporaryClaim(claim: PersistentVolumeClaim): boolean {
@@ -31,7 +31,7 @@ export function lastClaimBackupTime(
   pods: Iterable<Pod>,
   schedules: readonly BackupSchedule[],
 ): string | undefined {
-  const times = (volume === undefined ? [] : manualVolumePathsOf(volume, pods)).map((place) =>
+  const times = (volume === undefined ? [] : findManualVolumePaths(volume, pods)).map((place) =>
     lastPathBackupTime(place, schedules),
   );
   // A manually created volume counts as backed up only as recently as the oldest of its paths.

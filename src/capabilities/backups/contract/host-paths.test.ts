@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
-import { findBackupRoot, manualVolumePathsOf, writableHostPaths } from "./host-paths.ts";
+import { findBackupRoot, findManualVolumePaths, writableHostPaths } from "./host-paths.ts";
 
 function podWith(source: object, readOnly = false) {
   const containers = [{ name: "app", image: "app", volumeMounts: [{ name: "v", mountPath: "/v", readOnly }] }];
@@ -38,7 +38,7 @@ it("finds a volume that was created by hand on the boards of its claim's pods", 
     spec,
   });
   const pods = [podWith({ persistentVolumeClaim: { claimName: "db" } })];
-  expect(manualVolumePathsOf(volume, pods)).toEqual([{ board: "shed", path: "/srv/db" }]);
+  expect(findManualVolumePaths(volume, pods)).toEqual([{ board: "shed", path: "/srv/db" }]);
 });
 
 it.each([

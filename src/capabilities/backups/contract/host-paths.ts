@@ -91,7 +91,7 @@ export function writableHostPaths(pod: Pod): BoardPath[] {
 }
 
 /** The paths of a manually created volume: on the one board that it names, or else on the boards of its pods. */
-export function manualVolumePathsOf({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
+export function findManualVolumePaths({ metadata, spec }: PersistentVolume, pods: Iterable<Pod>): BoardPath[] {
   const isOwn = metadata.labels?.[boardLabel] !== undefined;
   const path = isOwn
     ? undefined

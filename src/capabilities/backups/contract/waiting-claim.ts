@@ -12,7 +12,7 @@ import {
 } from "./restoring.ts";
 
 /** Returns the claim unbound. It gets a volume on the board of its first pod, which waits for the restore. */
-export function claimAwaitingRestore(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
+export function toClaimAwaitingRestore(claim: PersistentVolumeClaim, request: RestoreRequest): PersistentVolumeClaim {
   const { volumeName: _volume, dataSource: _source, dataSourceRef: _reference, ...spec } = claim.spec;
   const kept = Object.entries(claim.metadata.annotations ?? {}).filter(
     ([key]) => ![selectedNodeAnnotation, restoreOrder.key, restoredAnnotation, restoreFailureAnnotation].includes(key),

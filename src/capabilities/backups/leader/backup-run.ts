@@ -14,14 +14,14 @@ import { copyEmptyAnnotation } from "../../volumes/contract/copy-settings.ts";
 import {
   type Backup,
   type BackupOwner,
+  buildClaimTags,
+  buildStateTags,
   type ClaimInBackup,
-  claimTags,
   describeUnreadableSnapshots,
   findLastClaimBackup,
   isOwnedBy,
   parseBackups,
   type SavedClaim,
-  stateTags,
 } from "../contract/backup-catalogue.ts";
 import { BackupError, isTooOldForGroupBackups, type SnapshotLabels } from "../contract/backup-jobs.ts";
 import {
@@ -45,7 +45,7 @@ import { RepositorySession } from "./repository-session.ts";
 import { snapshotsToForget } from "./retention.ts";
 import { describeSuccessfulRun, summarizeSaveFailures } from "./run-messages.ts";
 import { type SaveOutcome, saveGroup } from "./save-claim.ts";
-import { claimSources, planSaveGroups, type Source } from "./sources.ts";
+import { planSaveGroups, type Source, toClaimSources } from "./sources.ts";
 
 type Status = BackupSchedule["status"];
 
@@ -150,7 +150,7 @@ export class BackupRun {
       await this.#reportStep("saving the fleet's state");
       const { parts, keys } = await this.#context.ports.takeState();
       const labels = this.#snapshotLabels(
-        stateTags(this.#owner, saved, { groups, ...computeOrderFields(earlier, this.#startMs) }),
+        buildStateTags(this.#owner, saved, { groups, ...computeOrderFields(earlier, this.#startMs) }),
       );
       const { snapshot } = await session.use(session.repositoryBoard, { type: "saveState", labels, keys }, parts);
       this.#status = {
@@ -171,7 +171,7 @@ export class BackupRun {
       const present = planned.flatMap((source): Source[] => {
         if (source.type === "path") return [source];
         const claim = claims.get(source.key);
-        return claim === undefined ? [] : claimSources(claim, volumeNamed);
+        return claim === undefined ? [] : toClaimSources(claim, volumeNamed);
       });
       yield* Map.groupBy(present, ({ board }) => board).values();
     }
@@ -190,7 +190,7 @@ export class BackupRun {
         source,
         parent: last?.snapshot,
         hadFiles,
-        labels: this.#snapshotLabels(claimTags(this.#owner, source.key)),
+        labels: this.#snapshotLabels(buildClaimTags(this.#owner, source.key)),
       };
     });
     // Repeated runs would otherwise pause the pods each hour, and fill the history of the other members.
@@ -216,7 +216,7 @@ export class BackupRun {
   async #checkRepository(session: RepositorySession): Promise<void> {
     await this.#reportStep("checking the repository");
     // After damage, reads everything: another sample could miss the damage that the last one found.
-    const readsAll = this.#isDamaged();
+    const readsAll = this.#isRepositoryDamaged();
     const failure = await catchBackupError(() => session.runOnRepositoryBoard({ type: "check", readsAll }));
     if (readsAll && failure !== undefined && failure.reason !== "CheckFailed") return;
     this.#setCondition(readableCondition, failure, "Checked", "the repository has passed its check");
@@ -233,7 +233,7 @@ export class BackupRun {
     });
     // The old backups may be the intact ones, and a restore that is under way takes no lock.
     const restoresPaths = pathRestoreOrder.read(this.#context.current() ?? this.#schedule).value !== undefined;
-    if (this.#isDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
+    if (this.#isRepositoryDamaged() || restoresPaths || waiting.some(({ isUnderWay }) => isUnderWay)) return;
     const present = await session.list(listMsMax);
     const unreadable = describeUnreadableSnapshots(present);
     if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
@@ -244,7 +244,7 @@ export class BackupRun {
       owner: this.#owner,
       keep: this.#schedule.spec.keep,
       claims: this.#listSelectedKeys(own),
-      pinned: this.#pinFormerData(own),
+      pinned: this.#pinBackupsOfFormerData(own),
       awaited: waiting,
       nowMs,
       timeZone,
@@ -255,7 +255,7 @@ export class BackupRun {
   }
 
   /** Returns the IDs of the backups that are kept because they have former data, and shows them in the status. */
-  #pinFormerData(own: readonly Backup[]): string[] {
+  #pinBackupsOfFormerData(own: readonly Backup[]): string[] {
     const released = this.#schedule.metadata.annotations?.[releasedBackupsAnnotation]?.split(",") ?? [];
     const entries = new Map(statusEntriesByKey(this.#status));
     // Includes claims that do not exist: a user may have deleted a claim in order to restore it.
@@ -270,7 +270,7 @@ export class BackupRun {
     return pinned;
   }
 
-  #isDamaged(): boolean {
+  #isRepositoryDamaged(): boolean {
     return findCondition(this.#status.conditions, readableCondition)?.reason === "CheckFailed";
   }
 

@@ -9,7 +9,7 @@ import type { FleetView } from "../../../telemetry/topics/fleet-view.ts";
 import { claimTopic, podTopic } from "../../../telemetry/topics/topic-of.ts";
 import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
 import { lastClaimBackupTime, lastPathBackupTime } from "../contract/claim-backup.ts";
-import { manualVolumePathsOf, pathKey, writableHostPaths } from "../contract/host-paths.ts";
+import { findManualVolumePaths, pathKey, writableHostPaths } from "../contract/host-paths.ts";
 import { findBackupProblem } from "./backup-troubles.ts";
 
 export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
@@ -34,10 +34,10 @@ export const backupsTelemetry: TelemetryExtension = ({ informers, follow }) => {
       backupTime: lastClaimBackupTime(claim, volume, pods.values(), schedules.list()),
     }),
     claimOverviewFields(claim, volume, view) {
-      const [handMade, ...more] = manualVolumePathsOf(volume, pods.values());
+      const [handMade, ...more] = findManualVolumePaths(volume, pods.values());
       return {
         ...(handMade !== undefined && more.length === 0 && { node: handMade.board }),
-        ...backupAge(lastClaimBackupTime(claim, volume, pods.values(), schedules.list()), view),
+        ...backupAgeField(lastClaimBackupTime(claim, volume, pods.values(), schedules.list()), view),
       };
     },
     overviewFields: (view) => ({ paths: hostPathOverviews(pods.values(), schedules.list(), view) }),
@@ -57,7 +57,7 @@ function hostPathOverviews(pods: Iterable<Pod>, schedules: readonly BackupSchedu
     for (const written of writableHostPaths(pod)) {
       const { board: node, path } = written;
       const namespaces = new Set([...(paths.get(pathKey(written))?.namespaces ?? []), pod.metadata.namespace ?? ""]);
-      const ages = { ...backupAge(lastPathBackupTime(written, schedules), view), ...offlineAge(node, view) };
+      const ages = { ...backupAgeField(lastPathBackupTime(written, schedules), view), ...offlineAge(node, view) };
       paths.set(pathKey(written), { namespaces: Array.from(namespaces).sort(), path, node, ...ages });
     }
   }
@@ -66,6 +66,6 @@ function hostPathOverviews(pods: Iterable<Pod>, schedules: readonly BackupSchedu
   );
 }
 
-function backupAge(time: string | undefined, view: FleetView): Pick<PathOverview, "backupAgeMs"> {
+function backupAgeField(time: string | undefined, view: FleetView): Pick<PathOverview, "backupAgeMs"> {
   return time === undefined ? {} : { backupAgeMs: ageOf(time, view) };
 }

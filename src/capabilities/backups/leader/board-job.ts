@@ -15,7 +15,6 @@ export interface FinishedJob<Job extends BackupJob> extends Disposable {
   readonly result: JobResult<Job["type"]>;
   /** The fleet's state, if the job reads it. */
   readonly output: readonly Uint8Array[];
-  /** Resolves when the stream has ended. */
   readonly ended: Promise<unknown>;
 }
 

@@ -23,7 +23,7 @@ import {
 } from "../contract/backup-schedule.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import { toStatusLists } from "../contract/source-entries.ts";
-import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
+import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
 import { adjustKeptVolumesAndClaims, withoutPathRestore } from "./kept-volumes.ts";
 
 export interface RestoredObjects {
@@ -78,7 +78,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
     );
   const stranded = objects.volumes.filter(({ metadata }) => isLost(metadata.labels?.[boardLabel]));
   const keptNodes = objects.nodes.filter((node) => !nodes.includes(node));
-  const isCopied = (volume: PersistentVolume) => keptNodes.some((node) => hasBetterCopy(node, volume, backup));
+  const isCopied = (volume: PersistentVolume) => keptNodes.some((node) => hasUsableCopy(node, volume, backup));
   const volumes = stranded.filter((volume) => !isCopied(volume));
   const byHand = objects.volumes.filter(
     ({ metadata, spec }) => metadata.labels?.[boardLabel] === undefined && (spec.local ?? spec.hostPath) !== undefined,
@@ -93,7 +93,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
         .filter(isUnmanagedPod)
         .map((pod) => ({ ...pod, spec: { ...pod.spec, nodeName: undefined }, status: { phase: "Pending" } })),
       ...waiting.map((claim) =>
-        claimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
+        toClaimAwaitingRestore(claim, { schedule: backup.schedule, backup: backupIdForClaim(claim) }),
       ),
       ...adjustKeptVolumesAndClaims(kept, objects.claims),
       ...objects.schedules.map((schedule) => adjustRestoredSchedule(withoutPathRestore(schedule), fleet)),
@@ -112,7 +112,7 @@ export function planLostBoards(objects: RestoredObjects, fleet: NewFleet): Fleet
 }
 
 /** Whether the board has reported a complete copy, and the backup has nothing newer. Being a keeper is not enough. */
-function hasBetterCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
+function hasUsableCopy(node: Node, volume: PersistentVolume, { claims }: Backup): boolean {
   const plan = copyPlanOf(volume);
   const copy = copyReportsOf(node).get(volume.metadata.name)?.copy;
   if (copy === undefined || copy.damage !== undefined || plan?.keepers.includes(node.metadata.name) !== true)

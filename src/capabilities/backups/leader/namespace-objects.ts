@@ -7,7 +7,7 @@ import { rankOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
-import { claimAwaitingRestore } from "../contract/waiting-claim.ts";
+import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
 
 /** Not restored: Jobs would run a second time, and the other kinds only record the fleet's activity. */
 const skippedKinds = ["Job", "Lease", "ImagePin", "RolloutState"];
@@ -36,7 +36,7 @@ function shouldRestore(object: ApiObject): boolean {
 
 function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
   const object =
-    isClaim(stored) && stored.spec.volumeName !== undefined ? claimAwaitingRestore(stored, request) : stored;
+    isClaim(stored) && stored.spec.volumeName !== undefined ? toClaimAwaitingRestore(stored, request) : stored;
   const { name, namespace, labels, annotations } = object.metadata;
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });

@@ -54,7 +54,7 @@ export class RepositorySession implements Disposable {
 
   /** Runs a job on the repository board, with all rights in the repository. */
   async runOnRepositoryBoard<Type extends "open" | "list" | "readState" | "forget" | "check">(order: Order<Type>) {
-    return this.#run(this.repositoryBoard, order, this.#repository, []);
+    return this.#runJobOnBoard(this.repositoryBoard, order, this.#repository, []);
   }
 
   /** Runs a job on any board. Access to a disk goes through the repository board, which refuses removals. */
@@ -63,7 +63,7 @@ export class RepositorySession implements Disposable {
     order: Order<Type>,
     input: readonly Uint8Array[] = [],
   ) {
-    return (await this.#run(node, order, await this.#repositoryForOtherBoards(), input)).result;
+    return (await this.#runJobOnBoard(node, order, await this.#repositoryForOtherBoards(), input)).result;
   }
 
   async list(timeoutMs: number): Promise<SnapshotList> {
@@ -85,7 +85,7 @@ export class RepositorySession implements Disposable {
     return this.#served;
   }
 
-  async #run<Type extends BackupJob["type"]>(
+  async #runJobOnBoard<Type extends BackupJob["type"]>(
     node: string,
     order: Order<Type>,
     repository: Repository,

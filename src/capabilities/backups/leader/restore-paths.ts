@@ -96,7 +96,6 @@ async function restartPods(client: ApiClient, { to, paths }: PathRestore, signal
   }
 }
 
-/** Returns a function that searches the board's current pods. */
 async function loadPodFinder(client: ApiClient, board: string, signal: AbortSignal) {
   const { items: pods } = await client.list(podResource, { fieldSelector: `spec.nodeName=${board}` }, signal);
   const { items: volumes } = await client.list(persistentVolumeResource, {}, signal);

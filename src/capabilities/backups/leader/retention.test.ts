@@ -1,5 +1,11 @@
 import { expect, it } from "vitest";
-import { type BackupOwner, claimTags, type ResticSnapshot, shortId, stateTags } from "../contract/backup-catalogue.ts";
+import {
+  type BackupOwner,
+  buildClaimTags,
+  buildStateTags,
+  type ResticSnapshot,
+  shortId,
+} from "../contract/backup-catalogue.ts";
 import { type Retention, snapshotsToForget } from "./retention.ts";
 
 const owner = { fleet: "home", authority: "ca", schedule: "nightly" };
@@ -10,8 +16,8 @@ function backupAt(day: string, of: BackupOwner = owner): ResticSnapshot[] {
   const time = `2026-${day.includes("T") ? day : `${day}T03`}:00:00Z`;
   const saved = { claim: "default/db", snapshot: idOf(day, "c"), files: 1, bytes: 1 };
   return [
-    { id: saved.snapshot.padEnd(64, "0"), time, tags: claimTags(of, saved.claim) },
-    { id: idOf(day, "a").padEnd(64, "0"), time, tags: stateTags(of, [saved]) },
+    { id: saved.snapshot.padEnd(64, "0"), time, tags: buildClaimTags(of, saved.claim) },
+    { id: idOf(day, "a").padEnd(64, "0"), time, tags: buildStateTags(of, [saved]) },
   ];
 }
 

@@ -107,7 +107,7 @@ export function backupScheduleController(context: ControllerContext, ports: Back
   }
 
   /** Clears the failure count of matching schedules and returns their names, so that they are retried at once. */
-  function schedulesToRetry(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
+  function resetFailedSchedules(isConcerned: (schedule: BackupSchedule) => boolean): string[] {
     const names = Array.from(schedules.cache.values())
       .filter(isConcerned)
       .map(({ metadata }) => metadata.name);
@@ -133,12 +133,12 @@ export function backupScheduleController(context: ControllerContext, ports: Back
       }),
       watch(informers.for(secretResource), ({ object: { metadata } }) =>
         metadata.namespace === destinationNamespace
-          ? schedulesToRetry(({ spec }) => spec.secretName === metadata.name)
+          ? resetFailedSchedules(({ spec }) => spec.secretName === metadata.name)
           : [],
       ),
       watch(nodes, (change) =>
         change.type === "updated" && !isNodeReady(change.old) && isNodeReady(change.object)
-          ? schedulesToRetry(waitsForBoard)
+          ? resetFailedSchedules(waitsForBoard)
           : [],
       ),
     ],

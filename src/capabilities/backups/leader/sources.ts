@@ -13,7 +13,7 @@ import { isSelectedForBackup } from "../contract/claim-backup.ts";
 import {
   type BoardPath,
   findBackupRoot,
-  manualVolumePathsOf,
+  findManualVolumePaths,
   pathKey,
   writableHostPaths,
 } from "../contract/host-paths.ts";
@@ -79,15 +79,15 @@ function selectClaimsAndPaths(
   const own: ClaimSource[] = [];
   for (const claim of claims) {
     const volume = volumeOfClaim(claim, volumeNamed);
-    const handMade = volume === undefined ? [] : manualVolumePathsOf(volume, pods).flatMap(chosen);
+    const handMade = volume === undefined ? [] : findManualVolumePaths(volume, pods).flatMap(chosen);
     for (const source of handMade) paths.set(source.key, { ...source, claim: namespacedClaimName({ claim }) });
-    if (handMade.length === 0 && isSelectedForBackup(spec, claim)) own.push(...claimSources(claim, volumeNamed));
+    if (handMade.length === 0 && isSelectedForBackup(spec, claim)) own.push(...toClaimSources(claim, volumeNamed));
   }
   return [own, Array.from(paths.values())];
 }
 
 /** Returns the claim as a backup source, or nothing if it has never had data. */
-export function claimSources(claim: PersistentVolumeClaim, volumeNamed: FleetObjects["volumeNamed"]): ClaimSource[] {
+export function toClaimSources(claim: PersistentVolumeClaim, volumeNamed: FleetObjects["volumeNamed"]): ClaimSource[] {
   if (claim.spec.volumeName === undefined && readRestoreRequest(claim) === undefined) return [];
   const volume = volumeOfClaim(claim, volumeNamed);
   return [{ type: "claim", key: objectKey(claim), board: volume?.metadata.labels?.[boardLabel], claim, volume }];

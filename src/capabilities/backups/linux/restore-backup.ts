@@ -75,7 +75,7 @@ export async function restoreFleetFromBackup(
       const mutations: Mutation[] = [
         ...changes.remove.map(deleteMutation),
         ...[...changes.put, ...own].map(putMutation),
-        ...(await renewSecret(reader, secretName, restic.repository, keys)),
+        ...(await updateCredentialsSecret(reader, secretName, restic.repository, keys)),
       ];
       // Keeps only the last mutation of each key, because this board may have the name of a lost one.
       return Array.from(new Map(mutations.map((mutation) => [mutation.key, mutation])).values());
@@ -88,7 +88,7 @@ export async function restoreFleetFromBackup(
 }
 
 /** Updates the Secret with the credentials that just opened the repository, as the backup's may be outdated. */
-async function renewSecret(
+async function updateCredentialsSecret(
   reader: StoreReader,
   name: string,
   { credentials }: Repository,

@@ -8,7 +8,7 @@ import { hostPathDeviceWarnings } from "../contract/host-path-devices.ts";
 import { devicesOfContainer, devicesOfPod } from "../contract/pod-devices.ts";
 import type { DeviceFiles } from "./ports.ts";
 
-const asksForDevices: (pod: Pod) => boolean = memoize((pod) => devicesOfPod(pod.spec).length > 0);
+const requestsDevices: (pod: Pod) => boolean = memoize((pod) => devicesOfPod(pod.spec).length > 0);
 
 export function devicesExtension(host: ExtensionHost, loadFiles: () => Promise<DeviceFiles>): AgentExtension {
   const { board, context, wake } = host;
@@ -23,7 +23,7 @@ export function devicesExtension(host: ExtensionHost, loadFiles: () => Promise<D
   });
   return {
     judge: (pod, observed) =>
-      asksForDevices(pod) ? work.get().then((devices) => devices.judge(pod, observed)) : undefined,
+      requestsDevices(pod) ? work.get().then((devices) => devices.judge(pod, observed)) : undefined,
     async prepareContainer({ pod, container }) {
       if (devicesOfContainer(container).length > 0) return (await work.get()).grant(pod, container);
       for (const message of hostPathDeviceWarnings(pod.spec, container))

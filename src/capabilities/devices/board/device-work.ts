@@ -72,7 +72,7 @@ export class DeviceWork {
   readonly #files: DeviceFiles;
   readonly #watch: DeviceWatch;
   readonly #loop: PartLoop;
-  /** The state of each pod, by the pod's uid. */
+  /** The state of each pod, by uid. */
   readonly #pods = new Map<string, PodState>();
   #isAdopted = false;
 

@@ -57,7 +57,8 @@ export function planRunningContainer(use: RunningUse): RunningDecision {
     given.some((old) => old.target === target && old.number === number),
   );
   // A program that has not reset the device itself may never open it again.
-  if (canOpen) return use.isRestarted && departure !== undefined && !leftSoonAfterStart(use) ? "replugged" : "keep";
+  if (canOpen)
+    return use.isRestarted && departure !== undefined && !wasRemovedSoonAfterStart(use) ? "replugged" : "keep";
   const resets = departure === undefined ? use.resets + 1 : nextResetCount(use);
   return resets > resetsMax ? "giveUp" : "replugged";
 }
@@ -81,10 +82,10 @@ function isReplugged({ given, current }: DeviceUse): boolean {
   return !current.every((file) => given.some((old) => isSame(old, file)));
 }
 
-function leftSoonAfterStart({ departure, startedAtMs }: DeviceUse): boolean {
+function wasRemovedSoonAfterStart({ departure, startedAtMs }: DeviceUse): boolean {
   return departure !== undefined && departure.atMs - startedAtMs < startingMs;
 }
 
 function nextResetCount(use: DeviceUse): number {
-  return leftSoonAfterStart(use) && (use.departure?.absentMs ?? 0) < resetMsMax ? use.resets + 1 : 0;
+  return wasRemovedSoonAfterStart(use) && (use.departure?.absentMs ?? 0) < resetMsMax ? use.resets + 1 : 0;
 }

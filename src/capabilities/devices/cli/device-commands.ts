@@ -23,7 +23,7 @@ import {
 } from "../contract/board-devices.ts";
 import { type Device, describeDeviceMatch, deviceResource, pluggedCondition } from "../contract/device.ts";
 import { checkDevicePath, deviceResourceName } from "../contract/device-names.ts";
-import { type NamingFlags, planNaming, type Sighting } from "./plan.ts";
+import { type NamingFlags, planDeviceSpec, type Sighting } from "./plan.ts";
 
 interface ListFlags extends AdministratorFiles {
   readonly board?: string;
@@ -91,7 +91,7 @@ async function fetchPluggedDevices(
   return boards.flatMap((board) => answers.get(board) ?? []);
 }
 
-async function boardNames(client: ApiClient, named: string | undefined): Promise<readonly string[]> {
+async function listBoardNames(client: ApiClient, named: string | undefined): Promise<readonly string[]> {
   const names = (await client.list(nodeResource)).items.map(({ metadata }) => metadata.name);
   if (named === undefined || names.includes(named)) return names;
   throw new UsageError(`the fleet has no board ${JSON.stringify(named)}: see \`bramble get nodes\``);
@@ -103,7 +103,7 @@ async function printDeviceList(
   io: CliContext,
 ): Promise<void> {
   const client = new ApiClient(connection.api);
-  const boards = (await boardNames(client, board)).filter((name) => (board ?? name) === name);
+  const boards = (await listBoardNames(client, board)).filter((name) => (board ?? name) === name);
   const [all, { items: named }] = await Promise.all([
     fetchPluggedDevices(connection, boards, board, io),
     client.list(deviceResource),
@@ -153,8 +153,8 @@ async function createOrUpdateDevice(
   const wrong = checkDevicePath(path);
   if (wrong !== undefined) throw new UsageError(`the path ${JSON.stringify(typed)} ${wrong}`);
   const client = new ApiClient(connection.api);
-  const all = await fetchPluggedDevices(connection, await boardNames(client, flags.board), flags.board, io);
-  const { spec: match, sighting, note } = planNaming(path, all, flags);
+  const all = await fetchPluggedDevices(connection, await listBoardNames(client, flags.board), flags.board, io);
+  const { spec: match, sighting, note } = planDeviceSpec(path, all, flags);
   const { items: named } = await client.list(deviceResource);
   const known = named.find(({ metadata }) => metadata.name === name);
   const names = sighting === undefined ? [] : matchingDeviceNames(sighting, sighting.board, named);

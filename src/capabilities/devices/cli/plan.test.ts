@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { planNaming, type Sighting } from "./plan.ts";
+import { planDeviceSpec, type Sighting } from "./plan.ts";
 
 const model = { vendor: "1a86", product: "7523", type: "serial" };
 
@@ -14,7 +14,7 @@ function stick(board: string, minor: number, port: string, usb: object = {}): Si
     usb: identity,
   };
 }
-const specOf = (...given: Parameters<typeof planNaming>) => planNaming(...given).spec;
+const specOf = (...given: Parameters<typeof planDeviceSpec>) => planDeviceSpec(...given).spec;
 
 it("names a stick by a serial number that no other one has, and otherwise by its port", () => {
   const own = stick("b1", 0, "1", { serial: 'A "1"\n' });

@@ -24,7 +24,11 @@ export interface Naming {
 }
 
 /** Plans the Device for `path`. `all` lists the plugged devices of the whole fleet. Throws `UsageError`. */
-export function planNaming(path: string, all: readonly Sighting[], { board, anywhere = false }: NamingFlags): Naming {
+export function planDeviceSpec(
+  path: string,
+  all: readonly Sighting[],
+  { board, anywhere = false }: NamingFlags,
+): Naming {
   const candidates = all.filter((one) => (board ?? one.board) === one.board && [one.path, ...one.links].includes(path));
   const [sighting] = candidates;
   const type = usbFileTypes.find((known) => known === sighting?.type);

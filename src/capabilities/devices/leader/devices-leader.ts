@@ -3,7 +3,7 @@ import type { ControllerExtension } from "../../../controllers/controller-extens
 import type { SchedulerExtension } from "../../../scheduler/scheduler-plugin.ts";
 import { deviceResource } from "../contract/device.ts";
 import { deviceController } from "./reconcile.ts";
-import { deviceAdvice, findDeviceRefusal } from "./scheduling.ts";
+import { adviseOnUnschedulablePod, findDeviceRefusal } from "./scheduling.ts";
 export function devicesLeader(context: ControllerContext): ControllerExtension & SchedulerExtension {
   const devices = context.informers.for(deviceResource);
   return {
@@ -11,7 +11,7 @@ export function devicesLeader(context: ControllerContext): ControllerExtension &
     scheduling: {
       retriesOn: [deviceResource],
       whyWaits: (pod) => findDeviceRefusal(pod, devices.cache),
-      advice: (pod, fleet) => deviceAdvice(pod, devices.cache, fleet),
+      advice: (pod, fleet) => adviseOnUnschedulablePod(pod, devices.cache, fleet),
     },
   };
 }

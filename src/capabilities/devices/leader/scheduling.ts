@@ -22,7 +22,7 @@ export function findDeviceRefusal(pod: Pod, devices: Devices): string | undefine
 }
 
 /** Advice for a pod that fits on no board. */
-export function deviceAdvice(pod: Pod, devices: Devices, fleet: readonly Candidate[]): readonly string[] {
+export function adviseOnUnschedulablePod(pod: Pod, devices: Devices, fleet: readonly Candidate[]): readonly string[] {
   return devicesOfPod(pod.spec).flatMap((name) => {
     const device = devices.get(name);
     return (device && adviceForDevice(device, pod, fleet)) ?? [];

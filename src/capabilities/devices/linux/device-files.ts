@@ -27,7 +27,7 @@ export function boardDeviceFiles(root = "/"): DeviceFiles {
       return [events, isSettled(), ...marks].join();
     },
     scan: () => scanDevices(root, (path) => statDeviceFile(root, path)),
-    read: (path) => readPath(root, path),
+    read: (path) => readDevicePath(root, path),
     async copy({ number }, directory) {
       const path = join(directory, number.replaceAll(" ", "-"));
       if (existsSync(path)) return path;
@@ -66,13 +66,13 @@ function realPath(root: string, path: string): Promise<string | undefined> {
   );
 }
 
-async function readPath(root: string, path: string): Promise<PathContent> {
+async function readDevicePath(root: string, path: string): Promise<PathContent> {
   const real = await realPath(root, path);
   if (real === undefined) return { type: "missing" };
   if (checkDevicePath(real) !== undefined)
     return { type: "unusable", why: `${path} is a link to ${real}, which is not an allowed path for a device` };
   const found = await stat(join(root, real)).catch(() => undefined);
-  if (found?.isDirectory() === true) return readFolder(root, real);
+  if (found?.isDirectory() === true) return readDeviceFolder(root, real);
   const file = await statDeviceFile(root, real);
   if (file !== undefined) return { type: "file", file };
   return found === undefined || !existsSync(join(root, real))
@@ -81,7 +81,7 @@ async function readPath(root: string, path: string): Promise<PathContent> {
 }
 
 /** Lists a folder's device files, except disks and memory, which an administrator must name one by one. */
-async function readFolder(root: string, folder: string): Promise<PathContent> {
+async function readDeviceFolder(root: string, folder: string): Promise<PathContent> {
   const files = new Map<string, DeviceFile>();
   let hasDisks = false;
   const walk = async (below: string, depth: number): Promise<void> => {

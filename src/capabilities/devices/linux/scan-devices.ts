@@ -117,7 +117,6 @@ async function linksByTarget(root: string, fileAt: FileAt): Promise<ReadonlyMap<
   return links;
 }
 
-/** Returns the attribute's trimmed text, or undefined if it is absent or empty. */
 async function readSysfsAttribute(directory: string, name: string): Promise<string | undefined> {
   return (await readFile(join(directory, name), "utf8").catch(() => "")).trim() || undefined;
 }

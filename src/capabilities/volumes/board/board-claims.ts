@@ -16,7 +16,7 @@ import { Lazy } from "../../../lib/lazy.ts";
 import { defineService } from "../../../lib/parts/part-service.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
 import type { HeldData, VolumeAccess } from "../contract/volume-access.ts";
-import { wasCreated } from "../contract/volume-creation.ts";
+import { hadDirectory } from "../contract/volume-creation.ts";
 import { afterCopyAnnotation } from "../contract/volume-names.ts";
 import type { CloneOrigins } from "./clone-volume.ts";
 import type { DiskCalls } from "./disk-calls.ts";
@@ -168,7 +168,7 @@ export class BoardClaims implements ClaimDriver, VolumeAccess {
       },
       wasCreated(name) {
         const volume = volumeNamed(name);
-        return volume !== undefined && wasCreated(volume);
+        return volume !== undefined && hadDirectory(volume);
       },
     };
   }

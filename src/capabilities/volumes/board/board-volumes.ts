@@ -10,7 +10,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { copyPlanOf } from "../contract/copy-plan.ts";
-import { wasCreated } from "../contract/volume-creation.ts";
+import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, createdAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import type { LooseDirectory, Trashed, VolumeReport } from "../contract/volume-report.ts";
 import { computeStrayId, findStrays, type Stray } from "./find-strays.ts";
@@ -84,7 +84,6 @@ export class BoardVolumes {
     directories.changes.subscribe(() => this.wake());
   }
 
-  /** Call this when the desired state has changed. */
   wake(): void {
     this.#loop.wake();
   }
@@ -177,7 +176,7 @@ export class BoardVolumes {
     } catch (thrown) {
       const problem = oneLine(messageOf(thrown), problemLengthMax);
       if (id !== undefined) findings.begun.push({ volume: name, id, problem });
-      else if (wasCreated(volume)) findings.missing.push({ volume: name, cause: problem });
+      else if (hadDirectory(volume)) findings.missing.push({ volume: name, cause: problem });
     }
   }
 

@@ -44,12 +44,12 @@ export class ClaimHolds {
     return this.#turns.run(async () => {
       this.#ending.signal.throwIfAborted();
       await using undo = new AsyncDisposableStack();
-      for (const pod of this.#podsUsing(claims)) {
+      for (const pod of this.#findPodsUsing(claims)) {
         // Runs even if the `before` hook fails, because that hook may have done half of its work.
         undo.defer(() => this.#runAfterHook(pod));
         await this.#runHook(pod, "before");
       }
-      return await this.#whilePaused(claims, lastPass);
+      return await this.#runWithWritersPaused(claims, lastPass);
     });
   }
 
@@ -67,7 +67,7 @@ export class ClaimHolds {
     await this.#turns.run(async () => {});
   }
 
-  async #whilePaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
+  async #runWithWritersPaused<T>(claims: readonly HeldData[], lastPass: () => Promise<T>): Promise<T> {
     const { runtime, clock, paused } = this.#context;
     const before = await this.#listWriters(claims);
     const running = before.filter(({ state }) => state === "running");
@@ -104,7 +104,7 @@ export class ClaimHolds {
     }
   }
 
-  #podsUsing(claims: readonly HeldData[]): readonly Pod[] {
+  #findPodsUsing(claims: readonly HeldData[]): readonly Pod[] {
     return this.#context
       .knownPods()
       .filter((pod) => pod.spec.volumes?.some((volume) => isHeldVolume(claims, pod, volume)));
@@ -116,10 +116,10 @@ export class ClaimHolds {
 
   async #listWriters(claims: readonly HeldData[]): Promise<readonly PodContainer[]> {
     const ofPod = async (pod: Pod) => {
-      const names = writingContainers(pod, claims);
+      const names = writingContainerNames(pod, claims);
       return names.length === 0 ? [] : (await this.#listContainers(pod)).filter(({ name }) => names.includes(name));
     };
-    return (await Promise.all(this.#podsUsing(claims).map(ofPod))).flat();
+    return (await Promise.all(this.#findPodsUsing(claims).map(ofPod))).flat();
   }
 
   /** Runs the pod's `before` or `after` copy hook, unless the hook's container is not running. */
@@ -160,7 +160,7 @@ function isHeldVolume(held: readonly HeldData[], pod: Pod, volume: Volume): bool
 }
 
 /** The names of the containers that may write to one of the claims. */
-function writingContainers(pod: Pod, claims: readonly HeldData[]): readonly string[] {
+function writingContainerNames(pod: Pod, claims: readonly HeldData[]): readonly string[] {
   const volumes = (pod.spec.volumes ?? []).filter(
     (volume) => claimOfVolume(pod, volume)?.readOnly !== true && isHeldVolume(claims, pod, volume),
   );

@@ -17,9 +17,7 @@ export interface Stray extends Pick<LooseDirectory, "id" | "name" | "isCopy" | "
   readonly path: string;
 }
 
-/**
- * Returns the stray directories; the slice must be confirmed. Also removes markers with neither directory nor volume.
- */
+/** Lists stray directories, and removes markers with neither directory nor volume. Needs a confirmed slice. */
 export async function findStrays(disk: string, node: string, volumes: readonly PersistentVolume[]): Promise<Stray[]> {
   const names = await namesIn(disk);
   const named = new Set(volumes.flatMap((volume) => fileNamesOfVolume(volume, node)));

@@ -61,7 +61,7 @@ export function toClaimVolume(volume: PersistentVolume, context: PersistentVolum
   const { volumesDirectory } = context.directories;
   return {
     spec: volume.spec,
-    isDevice: isDevice(volume, volumesDirectory),
+    isDevice: isRawBlockVolume(volume, volumesDirectory),
     ownDirectory: findProvisionedDirectory(volume, volumesDirectory),
     prepare: (place, signal) => preparePersistentVolume(volume, place, { ...context, signal }),
     findDevice: () => findDevice(volume),
@@ -80,7 +80,7 @@ export async function preparePersistentVolume(
   const { mounts } = context;
   const { volumesDirectory } = context.directories;
   const { local, hostPath, nfs, mountOptions = [] } = volume.spec;
-  if (isDevice(volume, volumesDirectory)) return findDevice(volume);
+  if (isRawBlockVolume(volume, volumesDirectory)) return findDevice(volume);
   if (nfs !== undefined) return mountNfsVolume(nfs, mountOptions, place, mounts);
   if (local !== undefined) {
     const own = findProvisionedDirectory(volume, volumesDirectory);
@@ -114,7 +114,7 @@ export async function preparePersistentVolume(
  * Whether containers get the volume as a device. For claims with `volumeMode: Block`, earlier releases created
  * directories, which pods mount.
  */
-function isDevice(volume: PersistentVolume, volumesDirectory: string): boolean {
+function isRawBlockVolume(volume: PersistentVolume, volumesDirectory: string): boolean {
   return volume.spec.volumeMode === "Block" && findProvisionedDirectory(volume, volumesDirectory) === undefined;
 }
 

@@ -45,14 +45,13 @@ async function containsBrambleData(path: string, volumesDirectory: string): Prom
   const volumes = await realpath(volumesDirectory);
   const data = await realpath(dirname(volumesDirectory));
   return (
-    containsPath(path, volumes) ||
-    containsPath(path, data) ||
-    (containsPath(data, path) && !containsPath(volumes, path))
+    isSameOrAncestorOf(path, volumes) ||
+    isSameOrAncestorOf(path, data) ||
+    (isSameOrAncestorOf(data, path) && !isSameOrAncestorOf(volumes, path))
   );
 }
 
-/** Whether `path` is `directory` itself or lies below it. */
-function containsPath(directory: string, path: string): boolean {
+function isSameOrAncestorOf(directory: string, path: string): boolean {
   const [first] = relative(directory, path).split("/");
   return first !== "..";
 }

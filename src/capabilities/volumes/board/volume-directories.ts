@@ -18,14 +18,14 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { copyPrefix, incomingPrefix, replacedPrefix, trashName } from "../contract/directory-names.ts";
 import { defaultTrashMs, trashRetentionMs } from "../contract/trash-time.ts";
 import type { DirectoryAccess, VolumePlace } from "../contract/volume-access.ts";
-import { wasCreated } from "../contract/volume-creation.ts";
+import { hadDirectory } from "../contract/volume-creation.ts";
 import { beginWithAnnotation, emptyStartPrefix } from "../contract/volume-names.ts";
 import { buildVolumeOrigin } from "../contract/volume-origin.ts";
 import type { TrashReason } from "../contract/volume-report.ts";
 import type { DiskCalls } from "./disk-calls.ts";
 import { KnownDisks } from "./known-disks.ts";
 import { findProvisionedDirectory, resolveProvisionedPath } from "./own-directory.ts";
-import { lacksReserve, type TrashEntry } from "./trash/plan.ts";
+import { isBelowFreeSpaceReserve, type TrashEntry } from "./trash/plan.ts";
 import { type RemovalCause, Trash } from "./trash/trash.ts";
 import { markerPrefix, readMarker, readValidMarker, type VolumeMarker } from "./volume-marker.ts";
 
@@ -93,9 +93,7 @@ export class VolumeDirectories implements DirectoryAccess {
     }
   }
 
-  /**
-   * Returns the directory's state, and adds a marker if an earlier release wrote none. Rejects if the disk is missing.
-   */
+  /** Returns the directory's state, and adds a marker if it has none. Rejects if the disk is missing. */
   stateOf(volume: PersistentVolume, directory: string): Promise<DirectoryState> {
     return this.#turns.run(directory, () => this.#readState(volume, directory));
   }
@@ -135,9 +133,7 @@ export class VolumeDirectories implements DirectoryAccess {
     });
   }
 
-  /**
-   * Finishes or undoes a replacement that a power cut has interrupted. Call this before reading a volume's directory.
-   */
+  /** Finishes or undoes a replacement interrupted by a power cut. Call this before reading the directory. */
   settle(directory: string): Promise<void> {
     return this.#turns.run(directory, () => this.#finishOrUndoReplacement(directory));
   }
@@ -168,7 +164,7 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async makeSpace(path: string, bytes: number): Promise<string | undefined> {
     const before = await this.calls.space(path);
-    const isShort = (space: DiskSpace) => lacksReserve(space, bytes);
+    const isShort = (space: DiskSpace) => isBelowFreeSpaceReserve(space, bytes);
     // Only if space is short, because this waits for a removal in progress. The collector reports failed removals.
     if (isShort(before)) await this.trash.removeWhile(before.device, isShort, bytes).catch(() => {});
     const { freeBytes } = await this.calls.space(path);
@@ -184,7 +180,7 @@ export class VolumeDirectories implements DirectoryAccess {
     const isPresent = await isThere(directory);
     const order = volume.metadata.annotations?.[beginWithAnnotation];
     if (order !== undefined && !(await isOrderDone(directory, order, own))) return "ordered";
-    if (!isPresent) return wasCreated(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
+    if (!isPresent) return hadDirectory(volume) || own !== undefined || marker === "unreadable" ? "missing" : "new";
     // A full or read-only disk must not keep a pod from its data. The PersistentVolume has the same record.
     await this.#updateMarker(volume, directory, own).catch(() => {});
     return "present";

@@ -30,7 +30,6 @@ export async function readMarker(directory: string): Promise<VolumeMarker | "abs
   }
 }
 
-/** The marker's content, if there is a readable one. */
 export async function readValidMarker(directory: string): Promise<VolumeMarker | undefined> {
   const marker = await readMarker(directory);
   return typeof marker === "string" ? undefined : marker;

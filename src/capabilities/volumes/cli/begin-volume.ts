@@ -16,7 +16,7 @@ import {
   startedEmptyAnnotation,
 } from "../contract/volume-names.ts";
 import { volumeReportOf } from "../contract/volume-report.ts";
-import { splitGroupWarning } from "./claim-siblings.ts";
+import { describeSplitClaimGroup } from "./claim-siblings.ts";
 import { assignVolume, readClaim, readVolumeAndBoard } from "./copy-volume.ts";
 import { annotateVolume } from "./volume-requests.ts";
 import { listPodsUsingClaims } from "./without-pods.ts";
@@ -49,7 +49,7 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   await annotate(session, claim, { [startedEmptyAnnotation]: new Date(io.nowMs()).toISOString() });
   const id = `${emptyStartPrefix}${io.random.below(2 ** 30).toString(16)}`;
   await io.interruptible((signal) => assignVolumeWithData(session, volume, { board: to, id }, signal));
-  const apart = await splitGroupWarning(session, claim, to);
+  const apart = await describeSplitClaimGroup(session, claim, to);
   io.out(`The volume of ${name} on ${to} is empty${apart === undefined ? ", and its pods start" : ""}.\n`);
   if (apart !== undefined) io.err(apart);
   for (const { metadata } of (await listPodsUsingClaims(session, claim)).filter(

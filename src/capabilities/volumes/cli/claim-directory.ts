@@ -22,7 +22,7 @@ import { isTooOldForTrash } from "../contract/trash-time.ts";
 import { beginWithAnnotation, createdAnnotation, provisionedByAnnotation } from "../contract/volume-names.ts";
 import type { VolumeOrigin } from "../contract/volume-origin.ts";
 import { assignVolumeWithData, waitForVolumeData } from "./begin-volume.ts";
-import { splitGroupWarning } from "./claim-siblings.ts";
+import { describeSplitClaimGroup } from "./claim-siblings.ts";
 import { readVolumeAndBoard, removeOldDirectory, type TransferArchive } from "./copy-volume.ts";
 import type { OnBoard } from "./loose-directories.ts";
 import { annotateVolume } from "./volume-requests.ts";
@@ -63,15 +63,16 @@ export async function createClaimFromDirectory(
       `the namespace ${namespace} has a claim ${name}: choose another name with --as, or move its present data to the trash with --replace`,
     );
   const claim = present ?? (await createClaim(session, namespace, name, directory));
-  const apart = await splitGroupWarning(session, claim, board);
-  if (present?.spec.volumeName !== undefined && !isOwn) await replaceData(session, claim, directory, flags, transfer);
-  else await addVolume(session, claim, directory);
+  const apart = await describeSplitClaimGroup(session, claim, board);
+  if (present?.spec.volumeName !== undefined && !isOwn)
+    await replaceVolumeData(session, claim, directory, flags, transfer);
+  else await createVolumeFromDirectory(session, claim, directory);
   const data = directory.isCopy ? "the data of the copy, which may lack the last changes" : "its data";
   session.io.out(`The claim ${name} in the namespace ${namespace} has ${data}, on ${board}.\n`);
   if (apart !== undefined) session.io.err(apart);
 }
 
-async function replaceData(
+async function replaceVolumeData(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   { id, board, disk }: OnBoard,
@@ -130,7 +131,7 @@ async function createClaim(
 const unknownOrigin: Partial<VolumeOrigin> = {};
 
 /** Creates the claim's volume. It is marked as created, so it never begins empty if the board fails to fill it. */
-async function addVolume(
+async function createVolumeFromDirectory(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   { id, board, disk, origin }: OnBoard,

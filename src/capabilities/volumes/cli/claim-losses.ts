@@ -53,7 +53,7 @@ export function formatDataLossTable({
 }
 
 /** The complete copies: intact ones before damaged ones, and then the newest first. */
-export function completeCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
+export function listCompleteCopies({ copies }: ClaimOverview): ClaimOverview["copies"] {
   const ageOf = ({ ageMs = Number.MAX_SAFE_INTEGER }: ClaimOverview["copies"][number]) => ageMs;
   return copies
     .filter(({ state }) => state !== "Copying")
@@ -89,7 +89,7 @@ function describeCopies({ copies }: ClaimOverview): string {
 }
 
 function describeDataLoss(claim: ClaimOverview): string {
-  const [newest] = completeCopies(claim);
+  const [newest] = listCompleteCopies(claim);
   if (newest === undefined)
     return claim.backupAgeMs === undefined ? "everything" : describeLostChanges(claim, claim.backupAgeMs);
   const changes =

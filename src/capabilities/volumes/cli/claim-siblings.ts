@@ -43,7 +43,7 @@ export async function findSiblingClaims(
 }
 
 /** Returns a warning if the claim gets its data on `board`, while its pods need a claim on another board. */
-export async function splitGroupWarning(
+export async function describeSplitClaimGroup(
   session: ObjectSession,
   claim: PersistentVolumeClaim,
   board: string,

@@ -16,7 +16,7 @@ import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import type { VolumeFlags } from "../contract/claim-operations.ts";
 import { copyPlanAnnotation, copyPlanOrder, createInitialPlan, requireReadablePlan } from "../contract/copy-plan.ts";
-import { movingTo, selectedNodeAnnotation } from "../contract/volume-names.ts";
+import { formatMoveHold, selectedNodeAnnotation } from "../contract/volume-names.ts";
 import type { BoundClaim } from "./claim-siblings.ts";
 import type { ArchiveRequest } from "./volume-actions.ts";
 import { retryUntilReady } from "./volume-requests.ts";
@@ -40,7 +40,7 @@ export async function moveAsArchives(
   const { from, to } = move;
   const claims = bound.map(({ claim }) => claim);
   const volumes = bound.map(({ volume }) => volume);
-  await withPodsOfClaimsStopped(session, claims, { why: movingTo(to), board: to }, move, async (signal) => {
+  await withPodsOfClaimsStopped(session, claims, { why: formatMoveHold(to), board: to }, move, async (signal) => {
     const arrived: string[] = [];
     try {
       for (const { metadata } of volumes) {

@@ -1,7 +1,4 @@
-/**
- * `bramble volume trash empty` and `bramble volume discard`: asks the boards by an annotation of their Nodes, and
- * waits.
- */
+/** `bramble volume trash empty` and `bramble volume discard`: annotates the boards' Nodes, and waits. */
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";

@@ -15,7 +15,7 @@ import { requireMovable, type VolumeFlags } from "../contract/claim-operations.t
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
 import { copyReportsOf, hasUnreadableReport, unreadableReportText } from "../contract/copy-report.ts";
 import { forMove, isTooOldToVerifyCopies, isVerified } from "../contract/copy-verification.ts";
-import { moveToAnnotation, moveWithAnnotation, movingTo } from "../contract/volume-names.ts";
+import { formatMoveHold, moveToAnnotation, moveWithAnnotation } from "../contract/volume-names.ts";
 import { type BoundClaim, findSiblingClaims, joinClaimNames } from "./claim-siblings.ts";
 import { moveAsArchives, readClaim, readVolumeAndBoard, type TransferArchive } from "./copy-volume.ts";
 import { annotateVolume, readCopyReport } from "./volume-requests.ts";
@@ -52,7 +52,7 @@ export async function moveVolume(
   const group = [own, ...(await findSiblingClaims(session, claim))];
   for (const { claim: arrived } of group.filter(({ board }) => board === to)) {
     // An earlier command was killed after the volume had moved.
-    if (arrived.metadata.annotations?.[copyingAnnotation] === movingTo(to)) await releaseClaim(session, arrived);
+    if (arrived.metadata.annotations?.[copyingAnnotation] === formatMoveHold(to)) await releaseClaim(session, arrived);
   }
   if (own.board === to) session.io.out(`The volume of ${name} is on ${to} already.\n`);
   else await requireReady(session, own.board);
@@ -71,7 +71,7 @@ export function moveClaims(
   move: Move,
   transfer: TransferArchive,
 ): Promise<void> {
-  const reason = { why: movingTo(move.to), board: move.to };
+  const reason = { why: formatMoveHold(move.to), board: move.to };
   return session.io.interruptible(async (signal) => {
     const held = claims.map(({ claim }) => claim);
     for (const { volume } of claims) requireReadablePlan(volume);
@@ -93,9 +93,9 @@ export function moveClaims(
     try {
       // An earlier command was killed. Nothing of a group is copied while one of its claims is held.
       for (const claim of move.archive ? [] : held)
-        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(movingTo("")))
+        if (claim.metadata.annotations?.[copyingAnnotation]?.startsWith(formatMoveHold("")))
           await releaseClaim(session, claim);
-      const isAhead = move.archive !== true && (await copyBeforeStop(session, claims, move, signal));
+      const isAhead = move.archive !== true && (await copyWhilePodsRun(session, claims, move, signal));
       if (!isAhead) await withdrawMoveRequests();
       for (const each of isAhead ? [] : claims) await requireNoBetterCopy(session, each);
       if (move.stopPods !== undefined) await untilAborted(move.stopPods(), signal);
@@ -136,7 +136,7 @@ async function requireNoBetterCopy(session: ObjectSession, { claim, volume }: Bo
  * Resolves with true when `to` has current and verified copies. Resolves with false if `to` runs a release that cannot
  * verify copies, or if the boards do not answer the request.
  */
-async function copyBeforeStop(
+async function copyWhilePodsRun(
   session: ObjectSession,
   claims: readonly BoundClaim[],
   move: Move,

@@ -18,10 +18,10 @@ import {
   hasUnreadableReport,
   unreadableReportText,
 } from "../contract/copy-report.ts";
-import { findAsideClaims, remedyWithoutCopy } from "../contract/lost-data.ts";
+import { describeRemedyWithoutCopy, findAsideClaims } from "../contract/lost-data.ts";
 import { canRunPodsOn, sortByPenalties } from "../contract/suited-boards.ts";
 import { promoteDamagedAnnotation, promoteToAnnotation } from "../contract/volume-names.ts";
-import { completeCopies, describeLostChanges, readClaims } from "./claim-losses.ts";
+import { describeLostChanges, listCompleteCopies, readClaims } from "./claim-losses.ts";
 import { type BoundClaim, findSiblingClaims, joinClaimNames, type PlacedClaim } from "./claim-siblings.ts";
 import { readClaim, readVolumeAndBoard } from "./copy-volume.ts";
 import { annotateVolume, readCopyReport } from "./volume-requests.ts";
@@ -81,12 +81,12 @@ export async function promoteCopy(session: ObjectSession, name: string, flags: P
   const left = siblings.filter((sibling) => !along.includes(sibling));
   const members = [own, ...along];
   for (const member of members) requirePromotable(session, member, to, flags);
-  await printSiblings(session, own, along, left, to);
+  await printSiblingClaims(session, own, along, left, to);
   io.out(describePromotionLoss(own.known, copy, board, io.nowMs()));
   await warnAboutPodsThatCannotStart(session, members, to);
   if (!flags.yes && (await io.ask?.(along.length === 0 ? "Promote the copy?" : "Promote the copies?")) !== true)
     throw new UsageError("nothing was changed: confirm with --yes");
-  await io.interruptible((signal) => promoteAll(session, members, to, signal));
+  await io.interruptible((signal) => promoteGroup(session, members, to, signal));
   const volumes = along.length === 0 ? `The volume of ${name} is` : `The volumes of ${joinClaimNames(members)} are`;
   const pods = `${along.length === 0 ? "its" : "their"} pods ${left.length === 0 ? "start there" : `wait for ${joinClaimNames(left)}`}`;
   io.out(`${volumes} on ${to} now, and ${pods}.\n`);
@@ -100,7 +100,7 @@ async function readGroupMember(
   const { name, namespace } = placed.claim.metadata;
   const known = overview.find((one) => one.namespace === namespace && one.name === name);
   const isMissing = (await readCopyReport(session, placed.board, placed.volume))?.isMissing === true;
-  const copies = known === undefined ? [] : completeCopies(known);
+  const copies = known === undefined ? [] : listCompleteCopies(known);
   return { ...placed, name, known, copies, isLost: known?.offlineMs !== undefined || isMissing };
 }
 
@@ -135,7 +135,7 @@ function chooseCopy(own: Member, siblings: readonly Member[], to: string | undef
   throw new UsageError(`the copy of ${own.name} is on ${best.node}, which is offline: start it, then run this again`);
 }
 
-async function printSiblings(
+async function printSiblingClaims(
   session: ObjectSession,
   own: Member,
   along: readonly Member[],
@@ -162,7 +162,7 @@ async function printSiblings(
 }
 
 /** Requests the promotion of each volume separately, as a leader of release 0.6.0 needs, and waits. */
-async function promoteAll(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
+async function promoteGroup(session: ObjectSession, members: readonly Member[], to: string, signal: AbortSignal) {
   try {
     // Sets these annotations before any promotion is requested, because the first request affects the whole group.
     for (const member of members) {
@@ -197,7 +197,7 @@ async function explainMissingCopy(
   if (to !== undefined) return `${to} has no complete copy of ${name}: see \`bramble volume status\``;
   const asides = findAsideClaims(volume, await list(session, persistentVolumeResource));
   const aside = asides.find((one) => isOnline(one.board));
-  return `${name} has no complete copy. ${remedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
+  return `${name} has no complete copy. ${describeRemedyWithoutCopy({ name, namespace }, aside, isOnline(board))}`;
 }
 
 function damagedCopyError(name: string, board: string, damage: string): UsageError {

@@ -1,7 +1,4 @@
-/**
- * Registers the commands of `bramble volume` for data that has lost its claim, and for claims that have lost their
- * data.
- */
+/** Registers the `bramble volume` commands for data without a claim, and for claims without their data. */
 import type { Command } from "commander";
 import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
 import { administratorOptions } from "../../../cli/shared-options.ts";

@@ -18,10 +18,7 @@ import { retryUntilReady } from "./volume-requests.ts";
 
 export const forceText = "also stop pods that no controller starts again, and pods of boards that will not come back";
 
-/**
- * Stops the pods that use the claim while `action` runs, also if it fails or is interrupted. Controllers start them
- * again afterwards.
- */
+/** Stops the claim's pods while `action` runs. Controllers restart them afterwards, even after a failure. */
 export function withPodsStopped<T>(
   session: ObjectSession,
   claim: PersistentVolumeClaim,

@@ -88,7 +88,7 @@ export function createInitialPlan(source: string): CopyPlan {
 }
 
 /** The boards besides the source that have something to do. */
-export function boardsOfPlan(plan: CopyPlan | undefined): readonly string[] {
+export function listOtherBoardsInPlan(plan: CopyPlan | undefined): readonly string[] {
   return plan === undefined ? [] : [...plan.keepers, ...plan.dropped, ...plan.former.map(({ board }) => board)];
 }
 

@@ -1,7 +1,4 @@
-/**
- * A board's report on its part in each volume's plan. It is an annotation of the Node, so it holds only slow-changing
- * facts.
- */
+/** A board's report on its copies of volumes. As a Node annotation, it holds only facts that rarely change. */
 
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
@@ -107,6 +104,6 @@ export function areFromSameMoment(reports: ReadonlyMap<string, CopyReport | unde
   );
 }
 
-export function copyReportsText(reports: ReadonlyMap<string, CopyReport>): string {
+export function serializeCopyReports(reports: ReadonlyMap<string, CopyReport>): string {
   return reports.size === 0 ? "" : copyReports.text([...reports].sort(([one], [other]) => (one < other ? -1 : 1)));
 }

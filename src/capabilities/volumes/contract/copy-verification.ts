@@ -23,7 +23,6 @@ export function isVerified(copy: KeptCopy | undefined, request: string): boolean
   return copy?.verified?.includes(request) === true && copy.damage === undefined;
 }
 
-/** Whether the board is too old to check its copies of volumes. */
 export function isTooOldToVerifyCopies(node: Node): boolean {
   return runsReleaseBefore(node, "0.7.0");
 }

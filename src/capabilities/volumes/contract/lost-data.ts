@@ -20,7 +20,11 @@ export function findAsideClaims(of: PersistentVolume, volumes: readonly Persiste
 }
 
 /** Returns advice for the user. `aside` must be on an online board; `isBoardThere`: the volume's board is online. */
-export function remedyWithoutCopy(claim: ClaimName, aside: AsideClaim | undefined, isBoardThere: boolean): string {
+export function describeRemedyWithoutCopy(
+  claim: ClaimName,
+  aside: AsideClaim | undefined,
+  isBoardThere: boolean,
+): string {
   const { name, namespace } = claim;
   const restore = `bramble backup restore claim ${name} -n ${namespace}${isBoardThere ? "" : " --to BOARD --force"}`;
   const first = isBoardThere ? "Restore" : "Start its board, or restore";

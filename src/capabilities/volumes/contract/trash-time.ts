@@ -11,7 +11,6 @@ export const trashTimeAnnotation = "bramble.io/trash-time";
 
 export const defaultTrashMs = 7 * 86_400_000;
 
-/** Returns the trash time as text; undefined if the annotation is absent or empty. */
 export function readTrashTimeAnnotation({ metadata }: ApiObject): string | undefined {
   return metadata.annotations?.[trashTimeAnnotation]?.trim().toLowerCase() || undefined;
 }
@@ -37,7 +36,6 @@ function parseTrashTimeMs(text: string): number | undefined {
   return text === "0" ? 0 : durationMsOf(text);
 }
 
-/** Whether the board is too old to have a trash. */
 export function isTooOldForTrash(node: Node): boolean {
   return runsReleaseBefore(node, "0.7.0");
 }

@@ -55,10 +55,7 @@ const sourceLengthMax = 800;
 /** These annotations describe one binding or one manifest, and would be wrong on another claim. */
 const boundAnnotation = /^(pv|volume|volume\.beta|kubectl)\.kubernetes\.io\//;
 
-/**
- * The value of `claimMetadataAnnotation`; undefined if there is nothing to keep. Past the limit, long values are left
- * out.
- */
+/** Builds the value of `claimMetadataAnnotation`, if there is any. Past the limit, long values are left out. */
 export function serializeClaimMetadata({ metadata, spec }: PersistentVolumeClaim): string | undefined {
   const labels = Object.entries(metadata.labels ?? {}).map((entry) => ({ entry, isLabel: true }));
   const annotations = Object.entries(metadata.annotations ?? {})

@@ -1,7 +1,4 @@
-/**
- * A board's report on the directories of its volumes. It is an annotation of the Node, so it holds only slow-changing
- * facts.
- */
+/** A board's report on its volume directories. As a Node annotation, it holds only facts that rarely change. */
 
 import { z } from "zod";
 import { type AnnotatedObject, defineBoardReport } from "../../../api/meta/json-annotation.ts";

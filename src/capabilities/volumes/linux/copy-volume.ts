@@ -52,7 +52,7 @@ export async function transferArchive(
 /** Throws `UsageError` for a file with which the transfer would fail. */
 export async function checkVolumeFile(path: string, purpose: "save" | "restore"): Promise<void> {
   if (purpose === "save") return requireNewFile(path);
-  await sizeOfArchive(path);
+  await readCompleteArchiveSize(path);
   const expected = await readExpectedChecksum(path);
   if (expected === undefined) return;
   const sum = new ArchiveSummer();
@@ -108,7 +108,7 @@ async function saveToFile(path: string, ask: Ask, progress: Progress): Promise<r
 }
 
 async function restoreFromFile(path: string, ask: Ask, progress: Progress): Promise<void> {
-  const size = await sizeOfArchive(path);
+  const size = await readCompleteArchiveSize(path);
   const expected = await readExpectedChecksum(path);
   const sum = new ArchiveSummer();
   async function* archive(): AsyncGenerator<Uint8Array, void, undefined> {
@@ -128,7 +128,7 @@ async function restoreFromFile(path: string, ask: Ask, progress: Progress): Prom
 }
 
 /** Returns a tar file's size. Throws `UsageError` if the end mark is missing, which tar(1) may not notice. */
-async function sizeOfArchive(path: string): Promise<number> {
+async function readCompleteArchiveSize(path: string): Promise<number> {
   const end = Buffer.alloc(endMarkBytes, 1);
   let size = 0;
   try {

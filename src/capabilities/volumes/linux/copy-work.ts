@@ -15,7 +15,7 @@ import type { PlannedVolume } from "../board/copies/ports.ts";
 import { findProvisionedDirectory } from "../board/own-directory.ts";
 import type { CopyLink } from "../board/transfer/ports.ts";
 import { copyPlanOf, hasUnreadablePlan } from "../contract/copy-plan.ts";
-import { copyReportsOf, copyReportsText } from "../contract/copy-report.ts";
+import { copyReportsOf, serializeCopyReports } from "../contract/copy-report.ts";
 import { copyReportsAnnotation, promoteDamagedAnnotation, verifyAnnotation } from "../contract/volume-names.ts";
 import { BlockCopier } from "./copier/block-copier.ts";
 import { copyFiles } from "./copier/copy-files.ts";
@@ -81,7 +81,7 @@ export class CopyWork {
       desired.isInStep.value,
       unreadable.map(({ metadata }) => metadata.name),
     );
-    const text = copyReportsText(copies.reports);
+    const text = serializeCopyReports(copies.reports);
     if (text !== this.#reported) reporter.node.annotate({ [copyReportsAnnotation]: text });
     this.#reported = text;
     const againMs = this.#sendAges(copies);

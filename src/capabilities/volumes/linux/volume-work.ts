@@ -33,13 +33,13 @@ export function startVolumeWork(context: BoardPartContext<{ readonly claims: Boa
       if (hasReported) reporter.node.annotate({ [volumeReportAnnotation]: text });
     },
   });
-  directories.changes.subscribe((change) => recordEvent(change, context));
+  directories.changes.subscribe((change) => recordTrashEvent(change, context));
   desired.slice.subscribe(() => volumes.wake());
   desired.isInStep.follow(() => volumes.wake());
   return volumes;
 }
 
-function recordEvent(change: DirectoryChange, { reporter: { events, ownNode } }: BoardPartContext): void {
+function recordTrashEvent(change: DirectoryChange, { reporter: { events, ownNode } }: BoardPartContext): void {
   if (change.type === "changed" || change.entry.note.keepMs === 0) return;
   const { id, note } = change.entry;
   const title = `the ${note.isCopy ? "copy" : "data"} of ${directoryTitle({ ...note, id })}`;

@@ -14,7 +14,7 @@ export interface ResticAccess {
 }
 
 /** Returns restic's settings. The credential files belong in `directory`. */
-export function resticAccess({ address, credentials }: Repository, directory: string): ResticAccess {
+export function buildResticAccess({ address, credentials }: Repository, directory: string): ResticAccess {
   const environment = { RESTIC_REPOSITORY: address, RESTIC_PASSWORD: credentials.password };
   const parsed = parseRepository(address);
   if (typeof parsed === "string" || parsed.type === "disk") return { options: [], environment, files: {} };

@@ -6,7 +6,7 @@ import { finishProcess, startProcess } from "../../../../platform/host/child-pro
 import { installProgram } from "../../../../platform/host/install-program.ts";
 import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
-import { type ResticAccess, resticAccess } from "./restic-access.ts";
+import { buildResticAccess, type ResticAccess } from "./restic-access.ts";
 import { explainResticFailure, isRetryPointless } from "./restic-failure.ts";
 
 /** A tmpfs, so that restic's cache, its temporary packs and the keys are never written to the SD card. */
@@ -46,7 +46,7 @@ export class Restic implements AsyncDisposable {
     this.#cache = cache ?? join(scratch, "cache");
     this.repository = repository;
     this.scratch = scratch;
-    this.#access = resticAccess(repository, scratch);
+    this.#access = buildResticAccess(repository, scratch);
     this.#signal = signal;
   }
 
@@ -73,7 +73,7 @@ export class Restic implements AsyncDisposable {
   async run(args: readonly string[], run: ResticRun = {}): Promise<ResticOutcome> {
     const signal = AbortSignal.any([this.#signal, run.signal ?? this.#signal]);
     signal.throwIfAborted();
-    const { output, isLate, ...end } = await this.#spawn(args, run, signal);
+    const { output, isLate, ...end } = await this.#spawnRestic(args, run, signal);
     const sshLog = await this.#takeSshLog();
     signal.throwIfAborted();
     if (end.status !== undefined && [0, run.tolerates].includes(end.status))
@@ -108,7 +108,7 @@ export class Restic implements AsyncDisposable {
     return text.slice(-errorLengthMax);
   }
 
-  async #spawn(
+  async #spawnRestic(
     args: readonly string[],
     { cwd = this.scratch, behind = [], timeoutMs }: ResticRun,
     signal: AbortSignal,
@@ -116,7 +116,7 @@ export class Restic implements AsyncDisposable {
     const [file = "", ...rest] = [...behind, ...resourceLimitCommand(), "restic", ...this.#access.options, ...args];
     const restic = startProcess([file, ...rest], {
       cwd,
-      env: this.#environment(),
+      env: this.#buildEnvironment(),
       stdio: ["ignore", "pipe", "pipe"],
       // A process group of its own, so that ssh ends with restic.
       detached: true,
@@ -136,7 +136,7 @@ export class Restic implements AsyncDisposable {
     return { status: isStopped ? 1 : status, stderr, output, isLate };
   }
 
-  #environment(): NodeJS.ProcessEnv {
+  #buildEnvironment(): NodeJS.ProcessEnv {
     const { scratch } = this;
     const isServer = !this.repository.address.startsWith("rest:");
     return {
@@ -169,7 +169,6 @@ function scratchPrefix(user: string): string {
   return `${scratchName}.${user}.`;
 }
 
-/** Returns a new directory in memory. */
 export function createScratchDirectory(user: string): Promise<string> {
   return mkdtemp(join(scratchParent, scratchPrefix(user)));
 }

@@ -21,15 +21,15 @@ export class SharedCache {
     this.#path ??= await createScratchDirectory(this.#user);
     clearTimeout(this.#removal);
     this.#jobs += 1;
-    return { path: this.#path, [Symbol.dispose]: () => this.#release() };
+    return { path: this.#path, [Symbol.dispose]: () => this.#releaseDirectory() };
   }
 
-  #release(): void {
+  #releaseDirectory(): void {
     this.#jobs -= 1;
-    if (this.#jobs === 0) this.#removal = setTimeout(() => this.#remove(), idleMsMax).unref();
+    if (this.#jobs === 0) this.#removal = setTimeout(() => this.#removeDirectory(), idleMsMax).unref();
   }
 
-  #remove(): void {
+  #removeDirectory(): void {
     const path = this.#path;
     this.#path = undefined;
     // Leftovers are removed at the board's next start.

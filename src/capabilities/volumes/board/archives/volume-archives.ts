@@ -102,10 +102,7 @@ export class VolumeArchives {
     };
   }
 
-  /**
-   * Puts the directory of a volume that has left the board into the trash. Throws `StreamRefusal` while it is still
-   * here.
-   */
+  /** Trashes the directory of a volume that has left the board. Throws `StreamRefusal` if it has not left. */
   async remove(source: VolumePlace): Promise<void> {
     const directory = await this.#resolveDirectory(source);
     this.#requireUnused(source);

@@ -46,7 +46,7 @@ export class BoardCopies {
   async readRecords(): Promise<void> {
     const records = [...(await this.#options.files.readRecords())].filter(([name]) => !this.#duties.has(name));
     for (const [name, record] of records)
-      if (record !== undefined) this.#addDuty(name, record, this.#options.reports.get(name));
+      if (record !== undefined) this.#addVolumeDuty(name, record, this.#options.reports.get(name));
     this.#damaged = records.flatMap(([name, record]) => (record === undefined ? name : []));
   }
 
@@ -62,7 +62,7 @@ export class BoardCopies {
     this.#senders.follow(volumes);
     for (const { name, directory, plan } of volumes.filter((volume) => !this.#damaged.includes(volume.name)))
       if (!this.#duties.has(name) && hasRoleInPlan(plan, this.#options.node))
-        this.#addDuty(name, { directory }, undefined);
+        this.#addVolumeDuty(name, { directory }, undefined);
     for (const [name, duty] of this.#duties) {
       if (duty.report === undefined && !byName.has(name)) this.#duties.delete(name);
       else duty.update(byName.get(name), isInStep && !unreadable.includes(name));
@@ -112,7 +112,7 @@ export class BoardCopies {
     await Promise.all([this.#senders.stop(), ...Array.from(this.#duties.values(), (duty) => duty.stop())]);
   }
 
-  #addDuty(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
+  #addVolumeDuty(name: string, record: VolumeRecord, report: CopyReport | undefined): void {
     const { onChange } = this.#options;
     this.#duties.set(
       name,

@@ -45,7 +45,7 @@ export class CopySender {
   constructor(context: CopyContext, options: SenderOptions) {
     this.#context = context;
     this.#options = options;
-    this.#running = this.#run().catch((err: unknown) => {
+    this.#running = this.#runSendLoop().catch((err: unknown) => {
       if (!this.#stopping.signal.aborted) context.log.error("the copies of a volume are no longer updated", { err });
     });
   }
@@ -60,7 +60,7 @@ export class CopySender {
     return this.#running;
   }
 
-  async #run(): Promise<void> {
+  async #runSendLoop(): Promise<void> {
     const { clock } = this.#context;
     const { shipment, passes, after } = this.#options;
     const { signal } = this.#stopping;

@@ -1,6 +1,4 @@
-/**
- * This board's copy of one volume, and how old it is. Ages stay in memory, so a pass without changes writes nothing.
- */
+/** This board's copy of one volume, and its age. Ages stay in memory, so an unchanged pass writes nothing. */
 import { basename, dirname, join } from "node:path";
 import type { CopyAge } from "../../../../protocol/telemetry/carriers.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";

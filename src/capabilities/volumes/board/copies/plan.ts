@@ -1,17 +1,17 @@
 /** Derives one board's role from a volume's plan. Pure. */
-import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
+import { type CopyPlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 
 /** Whether the plan gives the board anything to do or to report. */
 export function hasRoleInPlan(plan: CopyPlan, board: string): boolean {
   if (plan.source === board && (plan.keepers.length > 0 || plan.takeover !== undefined)) return true;
-  return boardsOfPlan(plan).includes(board);
+  return listOtherBoardsInPlan(plan).includes(board);
 }
 
 export type Presence = Pick<CopyReport, "isMissing" | "hasData">;
 
 /** The state of the volume's directory, as the source reports it. */
-export function directoryPresence({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
+export function reportDirectoryState({ wasCopied, asked }: CopyPlan, isThere: boolean): Presence {
   if (isThere) return asked?.copies === 0 ? { hasData: true } : {};
   return wasCopied ? { isMissing: true } : {};
 }

@@ -24,13 +24,13 @@ export function planShipments(
   return own
     .flatMap((volume) => volume.plan.keepers.map((keeper) => ({ volume, keeper })))
     .flatMap(({ volume, keeper }) => {
-      const group = volumesSentTogether(volume, own, keeper);
+      const group = findVolumesSentTogether(volume, own, keeper);
       return group[0] === volume && group.every((member) => isDue(member, keeper)) ? [{ keeper, volumes: group }] : [];
     });
 }
 
 /** Finds the volumes sent with this one, sorted by name. One plan naming another is enough: they change in turn. */
-function volumesSentTogether(
+function findVolumesSentTogether(
   volume: PlannedVolume,
   volumes: readonly PlannedVolume[],
   keeper: string,

@@ -12,7 +12,7 @@ import type { CopySenders } from "./copy-senders.ts";
 import { type Offer, writeLine } from "./greeting.ts";
 import { KeptVolume } from "./kept-volume.ts";
 import type { Moments } from "./moments.ts";
-import { directoryPresence, explainPassRefusal, hasRoleInPlan, type Presence } from "./plan.ts";
+import { explainPassRefusal, hasRoleInPlan, type Presence, reportDirectoryState } from "./plan.ts";
 import type { CopyContext, PlannedVolume, VolumeRecord } from "./ports.ts";
 import { planRemovals, type Removals } from "./removals/plan.ts";
 
@@ -162,7 +162,7 @@ export class VolumeDuty {
     const isThere = isSource && (await files.isThere(volume.directory));
     // A restore replaces the directory in two steps.
     if (!isSource || volume.plan.stage !== "held")
-      this.#presence = isSource ? directoryPresence(volume.plan, isThere) : {};
+      this.#presence = isSource ? reportDirectoryState(volume.plan, isThere) : {};
     await this.#options.senders.notePresence(this.#options.name, isThere);
     if (!isSource || !hasRoleInPlan(volume.plan, node)) return undefined;
     if (!isThere && volume.plan.moveTo !== undefined) throw new Error("the board has no data of the volume");

@@ -1,7 +1,4 @@
-/**
- * Files are read in segments, and compared in blocks. A block of zeros, a hole and a block past the end are all the
- * same.
- */
+/** Files are read in segments and compared in blocks. Zeros, holes and blocks past the end count as equal. */
 import { hash } from "node:crypto";
 
 export const blockBytes = 4_096;

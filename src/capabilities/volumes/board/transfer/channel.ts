@@ -38,10 +38,9 @@ export class Channel {
     this.#clock = clock;
     this.signal = AbortSignal.any([signal, this.#failure.signal]);
     this.#sendHeartbeats(Buffer.concat([greeting, Uint8Array.of(wireVersion)]));
-    this.#reading = this.#runReadLoop().catch((thrown: unknown) => this.#fail(thrown));
+    this.#reading = this.#runReadLoop().catch((thrown: unknown) => this.#abortWithError(thrown));
   }
 
-  /** Writes bytes of frames. */
   async write(bytes: Uint8Array): Promise<void> {
     this.signal.throwIfAborted();
     this.sentBytes += bytes.length;
@@ -116,13 +115,13 @@ export class Channel {
 
   #nextChunk(chunks: AsyncIterator<Uint8Array>): Promise<IteratorResult<Uint8Array>> {
     if (!this.#isClosing) {
-      const onSilence = () => this.#fail(`nothing has arrived for ${silenceMsMax / 1_000} s`);
+      const onSilence = () => this.#abortWithError(`nothing has arrived for ${silenceMsMax / 1_000} s`);
       this.#cancelSilence = deadline(this.#clock, silenceMsMax, onSilence);
     }
     return chunks.next().finally(this.#cancelSilence);
   }
 
-  #fail(thrown: unknown): void {
+  #abortWithError(thrown: unknown): void {
     this.#failure.abort(thrown instanceof CopyError ? thrown : linkLostError(thrown));
   }
 }

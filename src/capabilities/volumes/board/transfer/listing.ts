@@ -98,7 +98,6 @@ export class PageCutter {
     return pages;
   }
 
-  /** Whether there are lines for a last page. */
   get hasLines(): boolean {
     return this.#lines.length > 0;
   }

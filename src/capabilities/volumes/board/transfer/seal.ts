@@ -53,11 +53,11 @@ export function parseStatusLine(line: string): Status {
 }
 
 /** Reduces a time to the range that every file system can store: whole seconds from 1901 to 2038. */
-export function portableSeconds(seconds: number): number {
+export function clampToPortableSeconds(seconds: number): number {
   return Math.min(Math.max(seconds, -(2 ** 31)), 2 ** 31 - 1);
 }
 
-/** Describes how the entry's type or size differs from the listing; undefined if both match. */
+/** Describes how the entry's type or size differs from the listing, if at all. */
 export function typeOrSizeDifference(entry: Entry, status: Status): string | undefined {
   if (status.kind !== entry.kind) return "has another type";
   return entry.kind === "f" && status.size !== entry.size ? `has ${status.size} of ${entry.size} bytes` : undefined;
@@ -67,7 +67,7 @@ export function typeOrSizeDifference(entry: Entry, status: Status): string | und
 export function matchesListing(entry: Entry, status: Status): boolean {
   const listedSeconds = Number.parseInt(entry.stamp.slice(entry.stamp.lastIndexOf(" ") + 1), 10);
   const isLinkedRight = entry.kind !== "f" || entry.links > 1 === status.links > 1;
-  return isLinkedRight && portableSeconds(listedSeconds) === portableSeconds(status.modifiedSeconds);
+  return isLinkedRight && clampToPortableSeconds(listedSeconds) === clampToPortableSeconds(status.modifiedSeconds);
 }
 
 export interface Verdict {

@@ -1,7 +1,4 @@
-/**
- * A path within a volume is a string with one character for each byte (latin1), so that any name survives. The root is
- * "".
- */
+/** A path in a volume has one character per byte (latin1), so that any name survives. The root is "". */
 
 /** Maximum depth, because each level keeps a descriptor open. */
 export const levelsMax = 256;

@@ -2,7 +2,7 @@
 import { type Clock, pulseMs, untilNext } from "../../../../lib/clock.ts";
 import type { Part } from "../../../../lib/parts/part-loop.ts";
 import type { VolumeDirectories } from "../volume-directories.ts";
-import { isExpired, lacksReserve } from "./plan.ts";
+import { isBelowFreeSpaceReserve, isExpired } from "./plan.ts";
 
 const checkMs = 2 * pulseMs;
 
@@ -20,7 +20,8 @@ export function collectorPart({ directories: { trash, calls }, clock, discarded 
       .then(() => calls.space(disk))
       .catch(() => undefined);
     // The trash of an unavailable disk is left alone.
-    if (space !== undefined && lacksReserve(space)) await trash.removeWhile(space.device, lacksReserve);
+    if (space !== undefined && isBelowFreeSpaceReserve(space))
+      await trash.removeWhile(space.device, isBelowFreeSpaceReserve);
   }
 
   return {

@@ -43,7 +43,7 @@ export function sortForRemoval(entries: readonly TrashEntry[], monotonicMs: numb
 const reserve = { share: 0.1, bytesMax: 10e9 };
 
 /** Whether the disk lacks its reserve of bytes or of inodes, once `bytes` more are on it. */
-export function lacksReserve({ sizeBytes, freeBytes, inodes }: DiskSpace, bytes = 0): boolean {
+export function isBelowFreeSpaceReserve({ sizeBytes, freeBytes, inodes }: DiskSpace, bytes = 0): boolean {
   const lacksInodes = inodes !== undefined && inodes.free < reserve.share * inodes.total;
   return lacksInodes || freeBytes - bytes < Math.min(reserve.share * sizeBytes, reserve.bytesMax);
 }

@@ -78,7 +78,6 @@ export async function openBoardSink(
   };
 }
 
-/** Returns the error that explains why a stream has ended early. */
 async function streamEndError(stream: BoardStream, node: string): Promise<BoardStreamError> {
   const end = await stream.ended;
   if (end.type === "failed") return new BoardStreamError(end.reason, end.message);

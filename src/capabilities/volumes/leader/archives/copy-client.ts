@@ -33,7 +33,7 @@ export class ArchiveClient {
   }
 
   sendNote(note: VolumeNote): Promise<void> {
-    return this.#send(JSON.stringify(note));
+    return this.#sendMessage(JSON.stringify(note));
   }
 
   source(sizeBytes: number): ArchiveSource {
@@ -49,14 +49,14 @@ export class ArchiveClient {
   }
 
   sink(): ArchiveSink {
-    return { write: (bytes) => this.#send(bytes), finish: (whole) => this.sendNote(whole), close: () => {} };
+    return { write: (bytes) => this.#sendMessage(bytes), finish: (whole) => this.sendNote(whole), close: () => {} };
   }
 
   end(): void {
     this.#socket.close(normalClosure);
   }
 
-  #send(data: string | Uint8Array): Promise<void> {
+  #sendMessage(data: string | Uint8Array): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#socket.send(data, (error) =>
         error === undefined || error === null ? resolve() : reject(new LinkClosedError(error.message)),

@@ -163,7 +163,6 @@ export function claimsController(context: ControllerContext): Controller {
   });
 }
 
-/** The key of the claim that this claim is cloned from. */
 function cloneSourceKey(claim: PersistentVolumeClaim | undefined): string | undefined {
   if (claim === undefined) return undefined;
   const { namespace } = claim.metadata;

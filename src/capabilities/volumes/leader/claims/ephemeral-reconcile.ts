@@ -20,7 +20,7 @@ export function ephemeralClaimsController(context: ControllerContext): Controlle
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || isPodFinished(pod) || isTerminating(pod)) return done;
-    for (const claim of ephemeralClaims(pod)) {
+    for (const claim of buildEphemeralClaims(pod)) {
       if (claims.cache.get(`${claim.metadata.namespace}/${claim.metadata.name}`) !== undefined) continue;
       await client.create(persistentVolumeClaimResource, claim, signal).catch((thrown: unknown) => {
         // The cache is behind, or the name is taken: then the scheduler explains why the pod waits.
@@ -39,7 +39,7 @@ export function ephemeralClaimsController(context: ControllerContext): Controlle
   });
 }
 
-export function ephemeralClaims(pod: Pod): readonly PersistentVolumeClaim[] {
+export function buildEphemeralClaims(pod: Pod): readonly PersistentVolumeClaim[] {
   return (pod.spec.volumes ?? []).flatMap((volume) => buildEphemeralClaim(pod, volume) ?? []);
 }
 

@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-vol
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../../../../client/testing/objects.ts";
-import { ephemeralClaims } from "./ephemeral-reconcile.ts";
+import { buildEphemeralClaims } from "./ephemeral-reconcile.ts";
 import { type ClaimStep, planClaim, planVolume } from "./plan.ts";
 
 const small = makeNode("small", { status: { capacity: { "ephemeral-storage": "1Gi" } } });
@@ -390,7 +390,7 @@ describe("ephemeral volumes", () => {
     const spec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
     const volumeClaimTemplate = { metadata: { labels: { app: "web" } }, spec };
     const pod = makePod("web", { spec: { volumes: [{ name: "scratch", ephemeral: { volumeClaimTemplate } }] } });
-    const [claim, ...others] = ephemeralClaims(pod);
+    const [claim, ...others] = buildEphemeralClaims(pod);
     expect(others).toEqual([]);
     expect(claim).toMatchObject({
       metadata: {

@@ -1,7 +1,4 @@
-/**
- * Decides the next step for a claim or a volume. Each step is one write, so that another leader can continue after any
- * of them.
- */
+/** Decides the next step for a claim or volume. Each is one write, so a new leader can continue after any. */
 
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";

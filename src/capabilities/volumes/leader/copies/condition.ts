@@ -5,7 +5,7 @@ import type { ClaimName } from "../../contract/claim-groups.ts";
 import { type CopyPlan, staleAfterMs, unreadablePlanText } from "../../contract/copy-plan.ts";
 import { unreadableReportText } from "../../contract/copy-report.ts";
 import { copiesAnnotation, copyBoardsAnnotation } from "../../contract/copy-settings.ts";
-import { remedyWithoutCopy } from "../../contract/lost-data.ts";
+import { describeRemedyWithoutCopy } from "../../contract/lost-data.ts";
 import { copyDamageOn, describeSourceDamage } from "./damage.ts";
 import {
   boardReport,
@@ -17,9 +17,9 @@ import {
 } from "./facts.ts";
 import {
   areCopiesFromSameMoment,
-  boardWithoutGroupSupport,
   claimNames,
   copiedSiblings,
+  findBoardWithoutGroupSupport,
   hasPlan,
   siblingsWithCopyOn,
 } from "./group.ts";
@@ -47,15 +47,15 @@ export function unreadableReportCondition(facts: CopyFacts): CopyCondition | und
   return board === undefined ? undefined : falseCondition("Unreadable", unreadableReportText(board));
 }
 
-export function copyCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
+export function computeCopiedCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition {
   return (
     unreadableReportCondition(facts) ??
-    sourceCondition(facts, plan, claim) ??
-    adjustForSiblings(facts, plan, keepersCondition(facts, plan))
+    findSourceProblemCondition(facts, plan, claim) ??
+    adjustForSiblings(facts, plan, computeKeepersCondition(facts, plan))
   );
 }
 
-function sourceCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
+function findSourceProblemCondition(facts: CopyFacts, plan: CopyPlan, claim: ClaimName): CopyCondition | undefined {
   const { source } = plan;
   const { isMissing, problem } = boardReport(facts, source);
   const isThere = isReady(facts, source);
@@ -82,7 +82,7 @@ function describeMissingCopy(facts: CopyFacts, { source, keepers }: CopyPlan, cl
   if (hindered !== undefined)
     return `${hindered} may have a copy, but cannot read it: ${boardReport(facts, hindered).problem}. Then: bramble volume promote ${claim.name} -n ${claim.namespace}`;
   const aside = facts.asides?.find(({ board }) => isReady(facts, board));
-  return `no board has a copy. ${remedyWithoutCopy(claim, aside, isReady(facts, source))}`;
+  return `no board has a copy. ${describeRemedyWithoutCopy(claim, aside, isReady(facts, source))}`;
 }
 
 /** Adjusts the claim's own condition for the other claims of its pods. */
@@ -113,7 +113,9 @@ function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition)
       `no board keeps the copies of this claim and of ${claimNames(copied)}, which the same pods use: give all the same ${copyBoardsAnnotation}, and see their conditions`,
     );
   const earlier =
-    siblingsWithCopyOn(facts, shared).length === copied.length ? boardWithoutGroupSupport(facts, shared) : undefined;
+    siblingsWithCopyOn(facts, shared).length === copied.length
+      ? findBoardWithoutGroupSupport(facts, shared)
+      : undefined;
   if (earlier !== undefined)
     return adding(
       `the copies of ${claimNames(copied)} are from different points in time, until ${earlier} has release 0.7.0`,
@@ -124,7 +126,7 @@ function adjustForSiblings(facts: CopyFacts, plan: CopyPlan, own: CopyCondition)
   );
 }
 
-function keepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {
+function computeKeepersCondition(facts: CopyFacts, plan: CopyPlan): CopyCondition {
   const { settings } = facts;
   const keepers = plan.keepers.filter((keeper) => keeper !== plan.moveTo || plan.keepers.length <= settings.copies);
   const troubles = keepers.flatMap((keeper) => keeperProblemCondition(facts, plan, keeper) ?? []);

@@ -4,10 +4,10 @@ import { type PersistentVolume, persistentVolumeResource } from "../../../../api
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { versionsOf } from "../../../../client/define-controller.ts";
-import { boardsOfPlan, copyPlanOf, hasUnreadablePlan } from "../../contract/copy-plan.ts";
+import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 
-const byPlannedBoard = (volume: PersistentVolume) => boardsOfPlan(copyPlanOf(volume));
+const byPlannedBoard = (volume: PersistentVolume) => listOtherBoardsInPlan(copyPlanOf(volume));
 
 export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
   const volumes = informers.for(persistentVolumeResource);

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import type { CopyPlan } from "../../contract/copy-plan.ts";
 import type { KeptCopy } from "../../contract/copy-report.ts";
-import { movingTo } from "../../contract/volume-names.ts";
-import { copyCondition } from "./condition.ts";
+import { formatMoveHold } from "../../contract/volume-names.ts";
+import { computeCopiedCondition } from "./condition.ts";
 import type { CopyBoard, CopyFacts } from "./facts.ts";
 import { planCopies } from "./plan.ts";
 
@@ -40,12 +40,15 @@ function decide({ b, c, awayMs, plan, asked }: Scene) {
     ...asked,
   };
   const decision = planCopies(facts);
-  const condition = decision && copyCondition(facts, decision.plan, { namespace: "home", name: "data" });
+  const condition = decision && computeCopiedCondition(facts, decision.plan, { namespace: "home", name: "data" });
   return { ...decision?.plan, news: decision?.news?.message, condition };
 }
 
 describe("a move to b", () => {
-  const scene = { plan: { stage: "lastPass", moveTo: "b" }, asked: { moveTo: "b", copying: movingTo("b") } } as const;
+  const scene = {
+    plan: { stage: "lastPass", moveTo: "b" },
+    asked: { moveTo: "b", copying: formatMoveHold("b") },
+  } as const;
   const verified = { round: 1, verified: ["move"] };
 
   it("gives the original up only for a verified copy that is sound", () => {

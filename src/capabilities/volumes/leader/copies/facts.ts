@@ -1,5 +1,5 @@
 /** One volume and its boards, as the planners of copies see them. */
-import { boardsOfPlan, type CopyPlan } from "../../contract/copy-plan.ts";
+import { type CopyPlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import type { CopyReport } from "../../contract/copy-report.ts";
 import type { CopySettings } from "../../contract/copy-settings.ts";
 import type { AsideClaim } from "../../contract/lost-data.ts";
@@ -69,12 +69,10 @@ export function isSourceAvailable(facts: CopyFacts, { source, takeover }: CopyPl
   return isKnown && takeover === undefined && boardReport(facts, source).isMissing !== true;
 }
 
-/** Returns a board of the plan whose report cannot be read. */
 export function findBoardWithUnreadableReport({ board, plan, boards }: CopyFacts): string | undefined {
-  return [board, ...boardsOfPlan(plan)].find((name) => boards.get(name)?.isUnreadable);
+  return [board, ...listOtherBoardsInPlan(plan)].find((name) => boards.get(name)?.isUnreadable);
 }
 
-/** The keepers that have a complete copy. */
 export function keepersWithCompleteCopy(facts: Pick<CopyFacts, "boards">, { keepers }: CopyPlan): readonly string[] {
   return keepers.filter((keeper) => boardReport(facts, keeper).copy !== undefined);
 }

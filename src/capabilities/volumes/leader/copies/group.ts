@@ -30,7 +30,7 @@ export function groupIntervalMs(facts: CopyFacts): number {
 }
 
 /** Plans the volume's group. It joins the group's passes only after its first copy, which may take hours. */
-export function planGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
+export function planCopyGroup(facts: CopyFacts, plan: CopyPlan): CopyPlan["group"] {
   if (facts.siblings.length === 0) return undefined;
   const joined = [...keepersWithCompleteCopy(facts, plan), ...(plan.group?.keepers ?? [])];
   return {
@@ -44,7 +44,7 @@ export function areCopiesFromSameMoment(members: readonly CopyFacts[], keeper: s
 }
 
 /** The source or the keeper, if it runs release 0.6.0, which copies each volume separately. */
-export function boardWithoutGroupSupport({ boards, board }: CopyFacts, keeper: string): string | undefined {
+export function findBoardWithoutGroupSupport({ boards, board }: CopyFacts, keeper: string): string | undefined {
   return [board, keeper].find((name) => {
     const report = boards.get(name)?.report;
     return report !== undefined && report.format === undefined;

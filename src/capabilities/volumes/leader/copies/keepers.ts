@@ -111,7 +111,7 @@ function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: r
   const { settings } = facts;
   const { copy } = boardReport(facts, holder);
   if (chosen.includes(holder) || !isSourceAvailable(facts, plan)) return false;
-  if (settings.copies === 0) return plan.dropped.includes(holder) || hasConfirmedData(facts, plan);
+  if (settings.copies === 0) return plan.dropped.includes(holder) || hasSourceConfirmedData(facts, plan);
   // After the fleet was restored from a snapshot, a copy may be newer than the volume.
   if ((copy?.epoch ?? 0) > plan.epoch) return false;
   if (keepersWithIntactFiles(facts, plan).includes(holder)) return false;
@@ -128,7 +128,7 @@ function canDropCopy(facts: CopyFacts, plan: CopyPlan, holder: string, chosen: r
 }
 
 /** Whether the source has confirmed that it has the data, as it must before the last copy is dropped. */
-function hasConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
+function hasSourceConfirmedData({ boards }: CopyFacts, { source }: CopyPlan): boolean {
   const report = boards.get(source)?.report;
   return report !== undefined && (report.hasData === true || report.format === undefined);
 }

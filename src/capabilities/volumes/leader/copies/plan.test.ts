@@ -3,9 +3,9 @@ import { describe, expect, it } from "vitest";
 import type { Node } from "../../../../api/kinds/node.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../../../../client/testing/objects.ts";
 import { type CopyPlan, copyPlanAnnotation } from "../../contract/copy-plan.ts";
-import { type CopyReport, copyReportsText } from "../../contract/copy-report.ts";
+import { type CopyReport, serializeCopyReports } from "../../contract/copy-report.ts";
 import { copyReportsAnnotation } from "../../contract/volume-names.ts";
-import { copyCondition } from "./condition.ts";
+import { computeCopiedCondition } from "./condition.ts";
 import { gatherCopyFacts } from "./gather-facts.ts";
 import { planCopies } from "./plan.ts";
 
@@ -47,7 +47,7 @@ function nodeOf([name, { report, logs, awayMs, disk = "30Gi", labels = {}, annot
   string,
   Board,
 ]): Node {
-  const reports = copyReportsText(
+  const reports = serializeCopyReports(
     new Map([
       ["pv-data", report ?? {}],
       ["pv-logs", logs ?? {}],
@@ -125,7 +125,7 @@ function decide({
     },
   );
   const next = planCopies(facts)?.plan;
-  return { ...next, condition: next && copyCondition(facts, next, { namespace: "default", name: "data" }) };
+  return { ...next, condition: next && computeCopiedCondition(facts, next, { namespace: "default", name: "data" }) };
 }
 
 const oneCopy = { "bramble.io/copies": "1" };

@@ -6,7 +6,7 @@
 import { formatTime } from "../../../../api/meta/time.ts";
 import { type CopyPlan, createInitialPlan, type FormerBoard, staleAfterMs } from "../../contract/copy-plan.ts";
 import { forMove, isVerified } from "../../contract/copy-verification.ts";
-import { movingTo } from "../../contract/volume-names.ts";
+import { formatMoveHold } from "../../contract/volume-names.ts";
 import { copyDamageOn, moveRefusalReason } from "./damage.ts";
 import {
   boardOfflineMs,
@@ -23,7 +23,7 @@ import {
   groupIntervalMs,
   hasPlan,
   type Member,
-  planGroup,
+  planCopyGroup,
   siblingsWithCopyOn,
 } from "./group.ts";
 import { keeperLostAfterMs, planKeepers } from "./keepers.ts";
@@ -65,12 +65,12 @@ export function planCopies(facts: CopyFacts): CopyDecision | undefined {
   const asked = { copies, boards, promoteAfterMs };
   const intervalMs = groupIntervalMs(facts);
   const before = { ...(facts.plan ?? createInitialPlan(facts.board)), intervalMs, mayBeEmpty, asked };
-  const step = isDeleted ? planDeletion(before) : planSource(facts, before);
+  const step = isDeleted ? planDeletion(before) : planSourceBoard(facts, before);
   const isDone = ({ board, epoch }: FormerBoard) => (boardReport(facts, board).cleared ?? 0) >= epoch;
   const { former } = step.plan;
   const left = isDeleted && facts.isRetained ? [] : former.filter((entry) => !isDone(entry));
   const kept = { ...step.plan, ...planKeepers(facts, step.plan), former: left };
-  const plan = { ...kept, group: planGroup(facts, kept) };
+  const plan = { ...kept, group: planCopyGroup(facts, kept) };
   const asides = former.filter(
     (entry) => isDone(entry) && boardReport(facts, entry.board).aside?.includes(entry.epoch),
   );
@@ -81,14 +81,14 @@ function planDeletion(plan: CopyPlan): CopyStep {
   return { plan: { ...plan, takeover: undefined, stage: undefined, moveTo: undefined } };
 }
 
-function planSource(facts: CopyFacts, plan: CopyPlan): CopyStep {
+function planSourceBoard(facts: CopyFacts, plan: CopyPlan): CopyStep {
   if (facts.board !== plan.source) return { plan: planSourceFromLabel(facts, plan), endsRequests: true };
   return (
     planFollowingSibling(facts, plan) ??
     planTakeover(facts, plan) ??
     planPromotion(facts, plan) ??
     planMove(facts, plan) ??
-    planIdle(facts, plan)
+    planWithoutMove(facts, plan)
   );
 }
 
@@ -108,8 +108,8 @@ function planFollowingSibling(facts: CopyFacts, plan: CopyPlan): CopyStep | unde
   if (first === undefined) return undefined;
   const { source, takeover } = first.plan;
   const along = [first.claim, ...(takeover?.along ?? [])].filter((claim) => claim !== facts.claim);
-  if (plan.stage === "choosing") return promotionStep(facts, plan, source, along);
-  return plan.stage === "lastPass" && plan.moveTo === source ? moveStep(facts, plan, source, along) : undefined;
+  if (plan.stage === "choosing") return buildPromotionStep(facts, plan, source, along);
+  return plan.stage === "lastPass" && plan.moveTo === source ? buildMoveStep(facts, plan, source, along) : undefined;
 }
 
 /** Completes or undoes a takeover, for all volumes of a group alike. Until then the old board keeps its data. */
@@ -152,7 +152,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   if (plan.stage !== "choosing") return { plan: withStage({ ...plan, moveTo: undefined }, "choosing") };
   const board = findBoardWithNewestCopy(facts, plan, boards);
   if (board === undefined) return { plan };
-  return promotionStep(
+  return buildPromotionStep(
     facts,
     plan,
     board,
@@ -160,7 +160,7 @@ function planPromotion(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   );
 }
 
-function promotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
+function buildPromotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: readonly string[]): CopyStep {
   const damage = copyDamageOn(facts, board);
   const time = formatTime(boardReport(facts, board).copy?.time ?? 0);
   const siblings = facts.siblings.filter(({ claim }) => along.includes(claim));
@@ -182,21 +182,22 @@ function promotionStep(facts: CopyFacts, plan: CopyPlan, board: string, along: r
 function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
   const { moveTo, moveWith = [] } = facts;
   if (moveTo === undefined) return undefined;
-  if (moveTo === plan.source || !facts.boards.has(moveTo)) return { ...planIdle(facts, plan), endsRequests: true };
+  if (moveTo === plan.source || !facts.boards.has(moveTo))
+    return { ...planWithoutMove(facts, plan), endsRequests: true };
   const own = { ...facts, plan };
-  if (!isStoppedForMove(own, moveTo)) return { plan: { ...planIdle(facts, plan).plan, moveTo } };
+  if (!isStoppedForMove(own, moveTo)) return { plan: { ...planWithoutMove(facts, plan).plan, moveTo } };
   if (plan.stage !== "lastPass" || plan.moveTo !== moveTo)
     return { plan: { ...plan, moveTo, stage: "lastPass", round: plan.round + 1 } };
   const refusal = moveRefusalReason(facts, plan, moveTo);
   if (refusal !== undefined)
     return {
-      ...planIdle(facts, plan),
+      ...planWithoutMove(facts, plan),
       endsRequests: true,
       news: { type: "Warning", reason: "MoveRefused", message: refusal },
     };
   const siblings = facts.siblings.filter(({ claim, board }) => moveWith.includes(claim) && board !== moveTo);
   if (![own, ...siblings].every((member) => hasPlan(member) && hasReceivedLastPass(member, moveTo))) return { plan };
-  return moveStep(
+  return buildMoveStep(
     facts,
     plan,
     moveTo,
@@ -207,7 +208,7 @@ function planMove(facts: CopyFacts, plan: CopyPlan): CopyStep | undefined {
 /** Whether the claim is held for the move, its pods have stopped, and its source is available. */
 function isStoppedForMove(member: Member, to: string): boolean {
   const { moveTo, copying, usedOn, plan } = member;
-  return moveTo === to && copying === movingTo(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
+  return moveTo === to && copying === formatMoveHold(to) && usedOn.length === 0 && isSourceAvailable(member, plan);
 }
 
 /** Whether that board has received and verified the last pass. */
@@ -223,7 +224,7 @@ function hasReceivedLastPass(member: Member, to: string): boolean {
   );
 }
 
-function moveStep(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
+function buildMoveStep(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly string[]): CopyStep {
   // If files differ between the two boards, the old directory is put aside, so that both versions remain.
   const fate = boardReport(facts, to).copy?.sourceDamage === undefined ? "remove" : "aside";
   return {
@@ -233,7 +234,7 @@ function moveStep(facts: CopyFacts, plan: CopyPlan, to: string, along: readonly 
   };
 }
 
-function planIdle({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
+function planWithoutMove({ copying }: CopyFacts, plan: CopyPlan): CopyStep {
   return { plan: withStage({ ...plan, moveTo: undefined }, copying === undefined ? undefined : "held") };
 }
 

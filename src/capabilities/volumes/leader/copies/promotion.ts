@@ -12,7 +12,7 @@ import {
 } from "./facts.ts";
 import {
   areCopiesFromSameMoment,
-  boardWithoutGroupSupport,
+  findBoardWithoutGroupSupport,
   hasPlan,
   type Member,
   siblingsWithCopyOn,
@@ -76,7 +76,7 @@ function findAutomaticCandidates(own: Member): Candidates {
     [
       "the copies of its pods' claims are from different moments",
       (board) =>
-        areCopiesFromSameMoment([own, ...siblings], board) || boardWithoutGroupSupport(own, board) !== undefined,
+        areCopiesFromSameMoment([own, ...siblings], board) || findBoardWithoutGroupSupport(own, board) !== undefined,
     ],
   ];
   let left = keepersWithCompleteCopy(own, plan);

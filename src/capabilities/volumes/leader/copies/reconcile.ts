@@ -23,11 +23,11 @@ import { byClaimKey } from "../../../../controllers/indexes.ts";
 import { StatusWriter } from "../../../../controllers/status-writer.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import {
-  boardsOfPlan,
   type CopyPlan,
   copyPlanAnnotation,
   copyPlanOf,
   hasUnreadablePlan,
+  listOtherBoardsInPlan,
 } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 import { copiedCondition } from "../../contract/copy-settings.ts";
@@ -41,7 +41,7 @@ import {
 import { copiesFinalizer } from "../claims/names.ts";
 import {
   type CopyCondition,
-  copyCondition,
+  computeCopiedCondition,
   unreadablePlanCondition,
   unreadableReportCondition,
   unsupported,
@@ -99,7 +99,10 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       return writeCopiedCondition(claim, wantsCopies ? unsupported : undefined, undefined, signal);
 
     const users = claim === undefined ? [] : podsByClaim.get(objectKey(claim)).filter(mayWrite);
-    const facts = gatherCopyFacts({ volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) }, fleetObjects());
+    const facts = gatherCopyFacts(
+      { volume, claim, pods: claimUsers.get(namespace).filter(mayWrite) },
+      collectFleetObjects(),
+    );
     const decision = planCopies(facts);
     if (decision === undefined) {
       const unreadable = unreadableReportCondition(facts);
@@ -114,7 +117,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
       return again;
     }
     await deletePodsOnOtherBoards(users, facts, decision.plan, signal);
-    const condition = copyCondition(facts, decision.plan, { namespace, name: claimName });
+    const condition = computeCopiedCondition(facts, decision.plan, { namespace, name: claimName });
     // A claim that no longer asks for copies keeps them while they may be the only data left.
     const isTold = wantsCopies || (decision.plan.wasCopied && !isSourceAvailable(facts, decision.plan));
     return writeCopiedCondition(claim, isTold ? condition : undefined, decision.recheckMs, signal);
@@ -137,7 +140,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     return [spec.volumeName, origin?.spec.volumeName].flatMap((name) => name ?? []);
   }
 
-  function fleetObjects(): FleetObjects {
+  function collectFleetObjects(): FleetObjects {
     return {
       nodes: Array.from(nodes.cache.values()).sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1)),
       volumes: Array.from(volumes.cache.values()),
@@ -170,7 +173,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
     const text = canonicalJson(plan);
     const has = finalizers.includes(copiesFinalizer);
     // No finalizer can be added to an object that is being deleted.
-    const needs = boardsOfPlan(plan).some((board) => facts.boards.has(board)) && (has || !deletionTimestamp);
+    const needs = listOtherBoardsInPlan(plan).some((board) => facts.boards.has(board)) && (has || !deletionTimestamp);
     if (text === annotations?.[copyPlanAnnotation] && has === needs && !endsRequests) return false;
     const requests = endsRequests
       ? { [moveToAnnotation]: null, [moveWithAnnotation]: null, [promoteToAnnotation]: null }

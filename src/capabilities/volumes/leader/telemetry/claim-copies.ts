@@ -26,7 +26,7 @@ export function listCopiesWithAges(volume: PersistentVolume | undefined, view: C
     if (copy === undefined) return { node: keeper, state: "Copying" };
     const heard = view.ages(keeper).find((age) => age.volume === name);
     const time = heard?.time ?? copy.time;
-    const ageMs = heard?.ageMs ?? ageByClock(time, view.nowMs);
+    const ageMs = heard?.ageMs ?? ageFromTimestamp(time, view.nowMs);
     return {
       node: keeper,
       state: copy.isStale ? "Stale" : "Complete",
@@ -40,6 +40,6 @@ export function listCopiesWithAges(volume: PersistentVolume | undefined, view: C
 const clockSkewMsMax = 5_000;
 
 /** Computes an age from a timestamp. Returns undefined for a future time, which comes from a wrong clock. */
-function ageByClock(time: number | undefined, nowMs: number): number | undefined {
+function ageFromTimestamp(time: number | undefined, nowMs: number): number | undefined {
   return time === undefined || time > nowMs + clockSkewMsMax ? undefined : Math.max(0, nowMs - time);
 }

@@ -85,11 +85,11 @@ export class FileCalls implements Disposable {
 
   /** Sets owner, mode, time and extended attributes, and removes all other extended attributes. */
   async setAttributes(file: FileHandle, { uid, gid, permissions, modifiedNs, extended }: Attributes): Promise<void> {
-    await this.#runSystemCall("attributes", file, uid, gid, permissions, ...timespec(modifiedNs), extended);
+    await this.#runSystemCall("attributes", file, uid, gid, permissions, ...toTimespec(modifiedNs), extended);
   }
 
   async setTime(file: FileHandle, modifiedNs: string): Promise<void> {
-    await this.#runSystemCall("time", file, ...timespec(modifiedNs));
+    await this.#runSystemCall("time", file, ...toTimespec(modifiedNs));
   }
 
   /** The first offset from `at` on that is not in a hole. */
@@ -163,7 +163,7 @@ export class FileCalls implements Disposable {
   }
 }
 
-function timespec(ns: string): readonly [seconds: bigint, nanoseconds: bigint] {
+function toTimespec(ns: string): readonly [seconds: bigint, nanoseconds: bigint] {
   const second = 1_000_000_000n;
   const rest = ((BigInt(ns) % second) + second) % second;
   return [(BigInt(ns) - rest) / second, rest];

@@ -20,9 +20,7 @@ export class HeldTree implements AsyncDisposable {
     this.#root = root;
   }
 
-  /**
-   * Opens the path's parents. Returns undefined if one is missing or no directory, unless `makeDirectory` creates it.
-   */
+  /** Opens the path's parents. Returns undefined if one is not a directory, unless `makeDirectory` creates it. */
   async locate(path: string, makeDirectory?: (at: Buffer) => Promise<void>): Promise<Location | undefined> {
     const names = path.split("/");
     names.pop();

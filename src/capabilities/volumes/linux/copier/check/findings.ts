@@ -18,7 +18,6 @@ export class Findings {
     if (this.#examples.length < examplesMax) this.#examples.push(text);
   }
 
-  /** The findings as one line; undefined if there are none. */
   get text(): string | undefined {
     const more = this.#count - this.#examples.length;
     return [...this.#examples, ...(more > 0 ? [`and ${more} more`] : [])].join(", ") || undefined;

@@ -8,7 +8,7 @@ import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
-import { portableSeconds, type Reading, statusChecksum, unreadable } from "../../../board/transfer/seal.ts";
+import { clampToPortableSeconds, type Reading, statusChecksum, unreadable } from "../../../board/transfer/seal.ts";
 import { isVolumePath, parentOf } from "../../../board/transfer/volume-path.ts";
 import type { FileCalls } from "../file-calls.ts";
 import { readSegments } from "../file-segments.ts";
@@ -83,7 +83,7 @@ async function readEachEntry<T>(
       results.set(entry, at && held && (await read(entry, held, at)));
     } catch (thrown) {
       // A link may be replaced while it is read.
-      if (isBadBlock(thrown)) results.set(entry, failed);
+      if (isDiskDamageError(thrown)) results.set(entry, failed);
       else if (!hasErrorCode(thrown, "EINVAL")) ignoreMissingPath(thrown);
     }
   };
@@ -105,7 +105,7 @@ async function readEachEntry<T>(
 }
 
 /** Whether the error means disk damage: EIO, or EBADMSG and EUCLEAN, for which Node has no names. */
-function isBadBlock(thrown: unknown): boolean {
+function isDiskDamageError(thrown: unknown): boolean {
   const errno = thrown instanceof Error && "errno" in thrown ? thrown.errno : undefined;
   return hasErrorCode(thrown, "EIO") || errno === -74 || errno === -117;
 }
@@ -121,7 +121,7 @@ async function checksumEntry(
   const { mode, uid, gid, rdev, size, mtimeNs } = stats;
   const sum = createHash("sha256");
   sum.update(`${mode} ${uid} ${gid} ${rdev} ${withoutSecurityLabels(await reader.calls.extendedAttributes(held))}\n`);
-  if (!stats.isDirectory()) sum.update(`${portableSeconds(floorToSeconds(mtimeNs))}\n`);
+  if (!stats.isDirectory()) sum.update(`${clampToPortableSeconds(floorToSeconds(mtimeNs))}\n`);
   if (stats.isSymbolicLink()) sum.update(await readlink(at, "buffer"));
   if (stats.isFile()) {
     sum.update(`${size}\n`);

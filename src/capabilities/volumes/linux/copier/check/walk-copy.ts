@@ -41,7 +41,7 @@ export async function* walkCopy(
   const walk = startProgram("perl", ["-e", program, files], "/", signal);
   try {
     yield* splitLines(walk.child.stdout);
-    await requireSuccess(walk.problem, signal);
+    await requireProgramSuccess(walk.problem, signal);
   } finally {
     walk.child.kill();
   }
@@ -59,8 +59,8 @@ export async function* walkCopySorted(
   const feeding = pipeline(walk.child.stdout, sort.child.stdin).catch(() => {});
   try {
     for await (const lines of splitLines(sort.child.stdout)) yield* lines;
-    await requireSuccess(sort.problem, signal);
-    await requireSuccess(walk.problem, signal);
+    await requireProgramSuccess(sort.problem, signal);
+    await requireProgramSuccess(walk.problem, signal);
   } finally {
     walk.child.kill();
     sort.child.kill();
@@ -77,7 +77,7 @@ async function* splitLines(output: AsyncIterable<Buffer>): AsyncGenerator<readon
   }
 }
 
-async function requireSuccess(ending: Promise<string | undefined>, signal: AbortSignal): Promise<void> {
+async function requireProgramSuccess(ending: Promise<string | undefined>, signal: AbortSignal): Promise<void> {
   const problem = await ending;
   signal.throwIfAborted();
   if (problem !== undefined) throw new OperationalError(`cannot list the copy: ${problem}`);

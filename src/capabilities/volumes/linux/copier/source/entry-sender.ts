@@ -187,7 +187,6 @@ export class EntrySender {
     await clearUpTo(Number(stats.size) / segmentBytes);
   }
 
-  /** Queues the first message of an entry. */
   async #putFirstMessage({ entry, parent }: Opened, message: Message, payload?: Buffer): Promise<void> {
     const path = parentOf(entry.path);
     if (path !== this.#lastParent) {

@@ -5,9 +5,7 @@ import { type Extent, Scratch } from "../scratch.ts";
 
 const memoryBytes = 2 * 2 ** 20;
 
-/**
- * The pages of all listings of one copy: those of the passes, and those of the target, which are fetched when needed.
- */
+/** The listing pages of one copy: those of its passes, and those of the target, fetched when needed. */
 export class ListingPages implements AsyncDisposable {
   readonly #channel: Channel;
   readonly #scratch: Scratch;

@@ -69,7 +69,7 @@ function attributesOf({ uid, gid, mode, mtimeNs }: BigIntStats, extended: string
   return { uid: Number(uid), gid: Number(gid), permissions, modifiedNs: String(mtimeNs), extended };
 }
 
-/** Returns undefined if the path is no longer a symbolic link. */
+/** Reads a symbolic link's target. Returns undefined if the path is no longer a link. */
 function readLinkTarget(at: Buffer): Promise<Buffer | undefined> {
   return readlink(at, "buffer").catch((thrown: unknown) =>
     hasErrorCode(thrown, "EINVAL") ? undefined : ignoreMissingPath(thrown),

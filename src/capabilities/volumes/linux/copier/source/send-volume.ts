@@ -71,7 +71,7 @@ export async function sendVolume(
   using calls = new FileCalls();
   await using pages = new ListingPages(channel, scratchDirectory);
   await using hashes = new SentHashes(scratchDirectory);
-  const check = (listed: Listed) => requireFiles(listed, options.mayBeEmpty ? 0 : (copy?.files ?? 0));
+  const check = (listed: Listed) => refuseEmptySource(listed, options.mayBeEmpty ? 0 : (copy?.files ?? 0));
   const source = {
     root,
     hasReliableTimes,
@@ -95,7 +95,7 @@ export async function sendVolume(
   // Changes made while another volume was being sent must be sent before the pause.
   const hasWaited = options.all !== undefined && clock.monotonicMs() - votedMs > shortPassMs;
   const latest = hasWaited ? await runPass(source, first.pages, channel) : first;
-  const { last, heldMs } = await finishPasses(source, latest, options, all);
+  const { last, heldMs } = await runPassesUntilConsistent(source, latest, options, all);
   // Only another volume of the group has changed.
   if (isSame && !source.hasSentChanges) return await end(last, false, heldMs);
   const known = new Set(atTarget);
@@ -108,7 +108,7 @@ export async function sendVolume(
 }
 
 /** Runs passes until one gives a consistent state of the volume, pausing the pods if necessary. */
-async function finishPasses(
+async function runPassesUntilConsistent(
   source: Source,
   first: PassResult,
   options: SendOptions,
@@ -176,7 +176,7 @@ async function runPausedPass(
   return held;
 }
 
-function requireFiles(listed: Listed, filesOfCopy: number): void {
+function refuseEmptySource(listed: Listed, filesOfCopy: number): void {
   if (listed.files > 0 || filesOfCopy === 0) return;
   if (listed.problem !== undefined) throw listingError(listed);
   throw new CopyError(

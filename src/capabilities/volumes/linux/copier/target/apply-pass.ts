@@ -1,7 +1,4 @@
-/**
- * Applies one pass of a complete journal to the copy. Each step is idempotent, so the pass can be applied again after a
- * power cut.
- */
+/** Applies one pass of a complete journal. Each step is idempotent, so it can be repeated after a power cut. */
 import { randomUUID } from "node:crypto";
 import { constants, createReadStream } from "node:fs";
 import { type FileHandle, link, lstat, mkdir, open, rename, unlink } from "node:fs/promises";

@@ -75,7 +75,7 @@ export class Journal implements AsyncDisposable {
       return withPathInError(change.path, this.#stageLinkOrSpecialFile(change));
     if (change.type === "file" && change.isWhole && change.inode === undefined) return this.#stageFile(change.path);
     await this.#recordChange(change);
-    if (change.type === "file") await withPathInError(change.path, this.#addPatch());
+    if (change.type === "file") await withPathInError(change.path, this.#recordFileUpdate());
     else if (change.type === "directory")
       await withPathInError(change.path, this.#testAttributes("trial-directory", change.attributes));
     else return;
@@ -146,7 +146,7 @@ export class Journal implements AsyncDisposable {
     return this.#staged;
   }
 
-  async #addPatch(): Promise<void> {
+  async #recordFileUpdate(): Promise<void> {
     let end = 0;
     let hole: Received<"hole"> | undefined;
     for (;;) {

@@ -80,9 +80,7 @@ export class Place {
     if ((await readRecord(this.#preparedRecord))?.time === time) await rename(this.#preparedRecord, this.#nextRecord);
   }
 
-  /**
-   * Applies a complete journal and drops any other. Writes nothing without one. `onApplied` still sees the old pages.
-   */
+  /** Applies a complete journal and drops any other. Writes nothing without one. `onApplied` sees the old pages. */
   async settle(calls: FileCalls, onApplied?: (record: CopyRecord) => Promise<void>): Promise<void> {
     if (!(await exists(this.journal))) return;
     const next = await readRecord(this.#nextRecord);
