@@ -4,7 +4,7 @@ import { podSchema } from "../api/kinds/pod.ts";
 import { nextVersionAnnotation, referencesOf } from "../api/pod-references.ts";
 import { administrator, TestApi } from "../apiserver/testing/test-api.ts";
 import { pinKeysOf } from "../capabilities/images/contract/image-pins.ts";
-import { readinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
+import { buildReadinessCondition } from "../capabilities/rollouts/contract/next-version.ts";
 import { valueSlices } from "../capabilities/rollouts/leader/values/value-slices.ts";
 import { ApiClient } from "../client/api-client.ts";
 import { SharedInformers } from "../client/shared-informers.ts";
@@ -41,7 +41,7 @@ it("the pod refers to the next pod's pins and pull Secrets, beside its own", () 
 });
 
 it("the board's answer goes when the board no longer reports it", async () => {
-  const answered = podOf("one", {}, { conditions: [readinessCondition("two", { reason: "Ready", message: "" })] });
+  const answered = podOf("one", {}, { conditions: [buildReadinessCondition("two", { reason: "Ready", message: "" })] });
   expect(planPodStatusReport("b1", "one", { conditions: [] }, answered, await rolloutHooks())).toMatchObject({
     kind: "update",
     status: { conditions: [] },

@@ -1,4 +1,4 @@
-/** The kinds that extensions serve, for controllers that concern objects of all kinds. */
+/** Discovers the kinds of aggregated APIs, for controllers that handle objects of all kinds. */
 import { foreignResource } from "../api/custom/foreign-resource.ts";
 import { type ApiService, localCondition } from "../api/kinds/apiregistration/api-service.ts";
 import { apiResourceListSchema } from "../api/meta/api-resource-list.ts";
@@ -9,14 +9,14 @@ import { successBody } from "../client/reply.ts";
 import { messageOf } from "../lib/errors.ts";
 
 export interface AggregatedKinds {
-  /** Those whose objects can be listed and deleted, each in its preferred version. */
+  /** The kinds whose objects can be listed and deleted, each in its preferred version. */
   readonly kinds: readonly AnyResource[];
-  /** Why the kinds of an API are unknown, each in Kubernetes' words: `zoo.example.com/v1: …`. */
+  /** One error for each API whose discovery failed, in Kubernetes' format: `zoo.example.com/v1: …`. */
   readonly failures: readonly string[];
 }
 
-/** Asks no extension that is known to be unavailable. */
-export async function aggregatedKinds(
+/** Discovers the kinds of all aggregated APIs. An unavailable API counts as a failure, and gets no request. */
+export async function discoverAggregatedKinds(
   client: ApiClient,
   apiServices: Iterable<ApiService>,
   signal: AbortSignal,
@@ -26,7 +26,7 @@ export async function aggregatedKinds(
   const aggregated = Array.from(apiServices)
     .filter(isAggregated)
     .sort((one, other) => other.spec.versionPriority - one.spec.versionPriority);
-  const lists = await Promise.allSettled(aggregated.map((api) => kindsOf(client, api, signal)));
+  const lists = await Promise.allSettled(aggregated.map((api) => fetchApiKinds(client, api, signal)));
   signal.throwIfAborted();
   for (const [index, list] of lists.entries()) {
     const { group, version } = aggregated[index]?.spec ?? {};
@@ -36,13 +36,13 @@ export async function aggregatedKinds(
   return { kinds: [...found.values()], failures: failures.sort() };
 }
 
-/** An APIService for one of the fleet's own groups is accepted, but the API server answers itself. */
+/** Whether an extension server serves this API. False for the fleet's own groups, even if a Service is named. */
 export function isAggregated({ metadata, spec, status }: ApiService): boolean {
   const isOwn = findCondition(status.conditions, "Available")?.reason === localCondition.reason;
   return spec.service !== undefined && !isOwn && metadata.deletionTimestamp === undefined;
 }
 
-async function kindsOf(
+async function fetchApiKinds(
   client: ApiClient,
   { spec: { group = "", version = "" }, status }: ApiService,
   signal: AbortSignal,

@@ -5,7 +5,7 @@
 import { isNodeReady, type Node } from "../api/kinds/node.ts";
 
 /** The names of the Nodes that are not Ready. */
-export function boardsAway(nodes: Iterable<Node>): ReadonlySet<string> {
+export function notReadyBoardNames(nodes: Iterable<Node>): ReadonlySet<string> {
   return new Set(Array.from(nodes).flatMap((node) => (isNodeReady(node) ? [] : [node.metadata.name])));
 }
 

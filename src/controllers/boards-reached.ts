@@ -1,11 +1,11 @@
-/** How long a rollout waits for boards that vanish during it, and the condition that names them. */
+/** How long a rollout waits for boards that go offline during it, and the condition that lists them. */
 
 import { type ConditionStatus, findCondition, withCondition } from "../api/meta/condition.ts";
 import { formatTime } from "../api/meta/time.ts";
 import { allBoardsReached, waitsForBoards } from "../api/rules/daemon-set/boards-reached.ts";
 import { doublingMs } from "../lib/backoff.ts";
 
-/** A board that only restarts is back within this time. */
+/** The limits of the wait for an offline board. The minimum is long enough for a reboot. */
 const timeouts = { delayMsMin: 60_000, delayMsMax: 3_600_000 };
 const namesMax = 20;
 
@@ -18,7 +18,7 @@ export function rolloutTimeoutMs(vanished: number): number {
 }
 
 export interface UnreachedBoards {
-  /** Boards that the rollout waits for. */
+  /** Offline boards that the rollout waits for. */
   readonly awaited: readonly string[];
   /** Other boards that are away and get the update when they return. */
   readonly pending: readonly string[];
@@ -33,7 +33,7 @@ interface Condition {
   message?: string | undefined;
 }
 
-export function withBoardsReached(
+export function withBoardsReachedCondition(
   known: Condition[] | undefined,
   unreached: UnreachedBoards,
   nowMs: number,
@@ -41,20 +41,20 @@ export function withBoardsReached(
   const isReached = unreached.awaited.length + unreached.pending.length === 0;
   // A workload that never missed a board does not need the condition.
   if (isReached && findCondition(known, allBoardsReached) === undefined) return known;
-  return withCondition(known, { type: allBoardsReached, ...reached(unreached) }, formatTime(nowMs));
+  return withCondition(known, { type: allBoardsReached, ...describeUnreachedBoards(unreached) }, formatTime(nowMs));
 }
 
-function reached({ awaited, pending, timeoutMs }: UnreachedBoards) {
+function describeUnreachedBoards({ awaited, pending, timeoutMs }: UnreachedBoards) {
   if (awaited.length + pending.length === 0)
     return { status: "True" as const, reason: "AllBoardsReached", message: "every board has the current pod" };
-  const pendingMessage = `away, and updated when they return: ${namesOf(pending)}`;
+  const pendingMessage = `away, and updated when they return: ${formatBoardNames(pending)}`;
   if (awaited.length === 0) return { status: "False" as const, reason: "BoardsAway", message: pendingMessage };
-  const wait = `the rollout waits up to ${timeoutMs / 60_000} min for boards that went away during their update: ${namesOf(awaited)}`;
+  const wait = `the rollout waits up to ${timeoutMs / 60_000} min for boards that went away during their update: ${formatBoardNames(awaited)}`;
   const message = pending.length === 0 ? wait : `${wait}; ${pendingMessage}`;
   return { status: "False" as const, reason: waitsForBoards, message };
 }
 
-export function namesOf(boards: readonly string[]): string {
+export function formatBoardNames(boards: readonly string[]): string {
   const more = boards.length - namesMax;
   return `${boards.slice(0, namesMax).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

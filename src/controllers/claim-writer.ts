@@ -7,11 +7,11 @@ import type { ControllerContext } from "../client/controller-context.ts";
 import { inParallel } from "../lib/in-parallel.ts";
 import type { Claim } from "./claims.ts";
 
-/** Number of writes at the same time. */
+/** The maximum number of concurrent writes. */
 const writesMax = 32;
 
-/** Returns once the cache shows the claims. Throws a conflict if the workload or an object has changed meanwhile. */
-export async function carryOutClaims<W extends ApiObject, T extends ApiObject>(
+/** Writes the owner references and waits for the cache. Throws a conflict if the workload or an object has changed. */
+export async function writeOwnerChanges<W extends ApiObject, T extends ApiObject>(
   { client, informers }: ControllerContext,
   workload: { readonly resource: Resource<W>; readonly object: W },
   claimed: Resource<T>,
@@ -27,8 +27,8 @@ export async function carryOutClaims<W extends ApiObject, T extends ApiObject>(
   await inParallel(claims, writesMax, async ({ object: { metadata }, ownerReferences, finalizers }) => {
     const { uid, resourceVersion } = metadata;
     const changed = {
-      ownerReferences: orAbsent(ownerReferences),
-      ...(finalizers !== undefined && { finalizers: orAbsent(finalizers) }),
+      ownerReferences: nullIfEmpty(ownerReferences),
+      ...(finalizers !== undefined && { finalizers: nullIfEmpty(finalizers) }),
     };
     const patch = { metadata: { uid, resourceVersion, ...changed } };
     const written = await client.mergePatch(claimed, metadata, patch, signal);
@@ -36,7 +36,7 @@ export async function carryOutClaims<W extends ApiObject, T extends ApiObject>(
   });
 }
 
-/** As an object without owners has no list of them either. */
-function orAbsent<T>(list: readonly T[]): readonly T[] | null {
+/** Returns null for an empty list, so that the merge patch removes the field. */
+function nullIfEmpty<T>(list: readonly T[]): readonly T[] | null {
   return list.length === 0 ? null : list;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Pod } from "../api/kinds/pod.ts";
 import { makePod, makeReplicaSet } from "../client/testing/objects.ts";
-import { planClaims } from "./claims.ts";
+import { planOwnerChanges } from "./claims.ts";
 import { controllerReference } from "./pod-from-template.ts";
 
 const set = makeReplicaSet("web");
@@ -11,7 +11,7 @@ const matches = (pod: Pod) => pod.metadata.labels?.["app"] === "web";
 
 describe("planClaims", () => {
   const claims = (owned: readonly Pod[], orphans: readonly Pod[], workload = set) =>
-    planClaims(workload, owned, orphans, matches).map(({ object, ownerReferences }) => [
+    planOwnerChanges(workload, owned, orphans, matches).map(({ object, ownerReferences }) => [
       object.metadata.name,
       ownerReferences.map(({ uid }) => uid),
     ]);

@@ -7,7 +7,7 @@ export interface Claim<T extends ApiObject> {
   readonly object: T;
   /** The object's new owner references. */
   readonly ownerReferences: readonly OwnerReference[];
-  /** The finalizers that the object has afterwards, where they change with the owner. */
+  /** The object's new finalizers, if they change together with the owner. */
   readonly finalizers?: readonly string[];
 }
 
@@ -15,7 +15,7 @@ export interface Claim<T extends ApiObject> {
  * Adopts orphans that match the workload's selector, and releases its own objects that no longer match. Objects with
  * another controller are left alone, whatever their labels.
  */
-export function planClaims<T extends ApiObject>(
+export function planOwnerChanges<T extends ApiObject>(
   workload: Owner,
   owned: readonly T[],
   orphans: readonly T[],
@@ -27,12 +27,12 @@ export function planClaims<T extends ApiObject>(
   return [
     ...adopted.map((object) => ({
       object,
-      ownerReferences: [...othersOf(workload, object), controllerReference(workload)],
+      ownerReferences: [...otherOwnerReferences(workload, object), controllerReference(workload)],
     })),
-    ...released.map((object) => ({ object, ownerReferences: othersOf(workload, object) })),
+    ...released.map((object) => ({ object, ownerReferences: otherOwnerReferences(workload, object) })),
   ];
 }
 
-function othersOf(workload: Owner, object: ApiObject): readonly OwnerReference[] {
+function otherOwnerReferences(workload: Owner, object: ApiObject): readonly OwnerReference[] {
   return (object.metadata.ownerReferences ?? []).filter(({ uid }) => uid !== workload.metadata.uid);
 }

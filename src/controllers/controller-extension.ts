@@ -9,16 +9,16 @@ import type { ControllerHooks } from "./controller-hooks.ts";
 import type { ApiServersSource } from "./kubernetes-service/reconcile.ts";
 import type { PresenceSource } from "./node-lifecycle/reconcile.ts";
 
-/** Adds the facts that no API object holds. */
+/** The controller context, plus the leader's settings and state that are not stored in API objects. */
 export interface LeaderContext extends ControllerContext {
   readonly kinds: KindTable;
   readonly presence: PresenceSource;
-  /** `10.42.0.0/16` */
+  /** The address range for pods, such as `10.42.0.0/16`. */
   readonly podCidr: string;
   readonly serviceRange: ServiceRange;
-  /** Ports that boards do not forward to Services at their own addresses. */
+  /** Reserved ports: a board never forwards these from its own address to a Service. */
   readonly keptPorts: readonly number[];
-  /** The certificate by which pods verify the API server. */
+  /** The CA certificate with which pods verify the API server. */
   readonly caPem: string;
   /** The voters, which are the endpoints of the `kubernetes` Service. */
   readonly apiServers: ApiServersSource;
@@ -27,7 +27,7 @@ export interface LeaderContext extends ControllerContext {
   readonly timeZones: TimeZones;
 }
 
-/** Made once in each term, before the informers run. */
+/** The controllers and hooks of one capability. Created once in each term, before the informers start. */
 export interface ControllerExtension {
   readonly controllers: readonly Controller[];
   readonly hooks?: ControllerHooks;

@@ -3,13 +3,13 @@ import type { Service } from "../api/kinds/service.ts";
 import type { PodCreator } from "./pod-writer.ts";
 import type { UpdateGates } from "./update-gates.ts";
 
-/** Changes to Kubernetes' own controllers. Each hook may come from only one extension. */
+/** Hooks that change the built-in controllers. Only one extension may provide each hook. */
 export interface ControllerHooks {
   readonly gates?: UpdateGates;
-  /** Applies to DaemonSets, ReplicaSets, ReplicationControllers and Jobs. */
+  /** Creates the pods of DaemonSets, ReplicaSets, ReplicationControllers and Jobs. */
   readonly podCreator?: PodCreator;
   /** Whether a lost board may be in a slow planned restart. Its pods are then evicted later. */
   readonly mayRestartSlowly?: (node: Node) => boolean;
-  /** Whether the LoadBalancer Service leads to the boards' own Ingress proxies. */
+  /** Whether the LoadBalancer Service routes to the boards' own Ingress proxies. */
   readonly isProxyService?: (service: Service) => boolean;
 }

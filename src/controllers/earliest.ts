@@ -1,5 +1,5 @@
 /** The shortest of the times to wait; undefined if there is none. */
-export function earliest(waitsMs: readonly (number | undefined)[]): number | undefined {
+export function shortestWaitMs(waitsMs: readonly (number | undefined)[]): number | undefined {
   const known = waitsMs.filter((waitMs) => waitMs !== undefined);
   return known.length === 0 ? undefined : Math.min(...known);
 }

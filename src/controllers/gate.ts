@@ -1,8 +1,8 @@
-/** The part of a gate that all workloads share: see `update-gates.ts`. */
+/** A gate lets a staged rollout limit a workload's controller. These fields are common to all kinds of workloads. */
 
 export interface Gate {
   /** The versions whose revisions must not be deleted. */
   readonly versions: ReadonlySet<string>;
-  /** Time until the gate may open although no object changes. */
+  /** Returns the time after which the limits may change even if no object changes. */
   recheckMs(): number | undefined;
 }

@@ -17,12 +17,12 @@ export function byNamespace({ metadata }: ApiObject): readonly string[] {
   return [metadata.namespace ?? ""];
 }
 
-/** The namespace of an object that no controller manages. */
-export function byOrphanage(object: ApiObject): readonly string[] {
+/** Indexes objects without a controller by their namespace. */
+export function orphansByNamespace(object: ApiObject): readonly string[] {
   return controllerOf(object) === undefined ? [object.metadata.namespace ?? ""] : [];
 }
 
-/** The node that the pod is bound to. */
+/** Indexes pods by the node that they are bound to. */
 export function byNodeName(pod: Pod): readonly string[] {
   return pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName];
 }

@@ -19,7 +19,7 @@ export class KeyedBackoff {
     return Math.max(0, (this.#failures.get(key)?.untilMs ?? nowMs) - nowMs);
   }
 
-  /** Whether its last try failed. */
+  /** Whether the last attempt for `key` failed. */
   hasFailed(key: string): boolean {
     return this.#failures.has(key);
   }

@@ -1,4 +1,4 @@
-/** Events about states that last: each is recorded when the state begins, not at every look at it. */
+/** Records an event once when a state begins or changes, instead of at every reconcile. */
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import type { EventDetails, EventRecorder } from "../client/event-recorder.ts";
 import { forgetOldest } from "../lib/forget-oldest.ts";
@@ -7,14 +7,14 @@ const statesMax = 1000;
 
 export class LastingEvents {
   readonly #recorder: EventRecorder;
-  /** The message of each state that lasts, by its object's uid and reason. */
+  /** The last recorded message, by object uid and event reason. */
   readonly #messages = new Map<string, string>();
 
   constructor(recorder: EventRecorder) {
     this.#recorder = recorder;
   }
 
-  /** `message` describes the state; undefined once it is over. */
+  /** Records an event if `message` has changed. Pass undefined when the state has ended. */
   report(object: ApiObject, { type, reason }: Omit<EventDetails, "message">, message: string | undefined): void {
     const key = `${object.metadata.uid} ${reason}`;
     if (this.#messages.get(key) === message) return;

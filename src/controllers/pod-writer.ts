@@ -14,9 +14,9 @@ import { inParallel } from "../lib/in-parallel.ts";
 import type { Random } from "../lib/random.ts";
 import type { Owner } from "./pod-from-template.ts";
 
-/** Number of writes at the same time: enough for the log to store many with one write to the disk. */
+/** The maximum number of concurrent writes: enough for the Raft log to batch many into one disk write. */
 const writesMax = 32;
-/** The API shortens generated names in the same way, so that a pod's name is a valid host name. */
+/** The maximum length of a name prefix, as for `generateName`, so that a pod's name is a valid hostname. */
 const prefixLengthMax = 58;
 const failedOwnersMax = 1000;
 
@@ -65,9 +65,9 @@ export class PodWriter {
       const suffix = suffixes.shift() ?? randomSuffix(this.#context.random);
       const podNamed = (end: string) => podOf(item, podName(prefixOf(item), end));
       try {
-        const { metadata } = await this.#createNamed(owner, podNamed, suffix, signal);
+        const { metadata } = await this.#createWithFreeName(owner, podNamed, suffix, signal);
         if (versionNumber(metadata.resourceVersion) > versionNumber(latest)) latest = metadata.resourceVersion;
-        this.#record(owner, "SuccessfulCreate", `Created pod: ${metadata.name}`);
+        this.#recordEvent(owner, "SuccessfulCreate", `Created pod: ${metadata.name}`);
       } catch (error) {
         failed.push(suffix);
         throw error;
@@ -77,9 +77,9 @@ export class PodWriter {
       for (let begun = 0, size = isCautious ? 1 : items.length; begun < items.length; begun += size, size *= 2)
         await inParallel(items.slice(begun, begun + size), writesMax, createOne);
     } catch (error) {
-      // The owner is deleted together with its namespace, so this is no event.
+      // Record no event, because the owner is being deleted together with its namespace.
       if (isNamespaceTerminating(error)) return;
-      if (!signal.aborted) this.#record(owner, "FailedCreate", `Error creating: ${messageOf(error)}`);
+      if (!signal.aborted) this.#recordEvent(owner, "FailedCreate", `Error creating: ${messageOf(error)}`);
       throw error;
     } finally {
       this.#keepFailedSuffixes(owner, [...failed, ...suffixes]);
@@ -94,11 +94,11 @@ export class PodWriter {
       await inParallel(pods, writesMax, async (pod) => {
         const { name, uid } = pod.metadata;
         const isDeleted = await client.remove(podResource, pod, {}, signal);
-        if (isDeleted) this.#record(owner, "SuccessfulDelete", `Deleted pod: ${name}`);
+        if (isDeleted) this.#recordEvent(owner, "SuccessfulDelete", `Deleted pod: ${name}`);
         await waitForDeletion(informers.for(podResource), objectKey(pod), uid, signal);
       });
     } catch (error) {
-      if (!signal.aborted) this.#record(owner, "FailedDelete", `Error deleting: ${messageOf(error)}`);
+      if (!signal.aborted) this.#recordEvent(owner, "FailedDelete", `Error deleting: ${messageOf(error)}`);
       throw error;
     }
   }
@@ -119,7 +119,12 @@ export class PodWriter {
     });
   }
 
-  async #createNamed(owner: Owner, podOf: (suffix: string) => Pod, suffix: string, signal: AbortSignal): Promise<Pod> {
+  async #createWithFreeName(
+    owner: Owner,
+    podOf: (suffix: string) => Pod,
+    suffix: string,
+    signal: AbortSignal,
+  ): Promise<Pod> {
     const { client, random } = this.#context;
     const pod = podOf(suffix);
     const create = (complete: Pod) => client.create(podResource, complete, signal);
@@ -129,11 +134,11 @@ export class PodWriter {
       if (!isAlreadyExists(error)) throw error;
       const holder = await client.find(podResource, pod.metadata, signal);
       if (holder !== undefined && controllerOf(holder)?.uid === owner.metadata.uid) return holder;
-      return this.#createNamed(owner, podOf, randomSuffix(random), signal);
+      return this.#createWithFreeName(owner, podOf, randomSuffix(random), signal);
     }
   }
 
-  /** Leaves out names of pods that the cache shows by now, because those were created after all. */
+  /** Returns the suffixes of failed creations for reuse, except those whose pod has appeared in the cache. */
   #takeFailedSuffixes({ metadata: { uid = "", name, namespace } }: Owner): string[] {
     const { cache } = this.#context.informers.for(podResource);
     const suffixes = this.#failedSuffixes.get(uid) ?? [];
@@ -148,7 +153,7 @@ export class PodWriter {
     forgetOldest(this.#failedSuffixes, failedOwnersMax);
   }
 
-  #record(owner: Owner, reason: string, message: string): void {
+  #recordEvent(owner: Owner, reason: string, message: string): void {
     this.#recorder.record(owner, { type: reason.startsWith("Failed") ? "Warning" : "Normal", reason, message });
   }
 }

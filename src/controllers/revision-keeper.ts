@@ -12,9 +12,9 @@ import type { ControllerContext } from "../client/controller-context.ts";
 import type { Informer } from "../client/informer.ts";
 import { objectKey } from "../client/object-cache.ts";
 import { waitForDeletion } from "../client/wait-for-deletion.ts";
-import { carryOutClaims } from "./claim-writer.ts";
-import { planClaims } from "./claims.ts";
-import { byControllerUid, byOrphanage } from "./indexes.ts";
+import { writeOwnerChanges } from "./claim-writer.ts";
+import { planOwnerChanges } from "./claims.ts";
+import { byControllerUid, orphansByNamespace } from "./indexes.ts";
 import { planRevisions, type Revised } from "./template-revisions.ts";
 
 type Selecting = ApiObject & Revised & { readonly spec: { readonly selector: LabelSelector } };
@@ -42,19 +42,21 @@ export class RevisionKeeper<T extends Selecting> {
     this.#revisions = context.informers.for(controllerRevisionResource);
   }
 
-  #ownedBy({ metadata: { uid = "" } }: T): readonly ControllerRevision[] {
+  #revisionsOwnedBy({ metadata: { uid = "" } }: T): readonly ControllerRevision[] {
     return this.#revisions.cache.indexBy(byControllerUid).get(uid);
   }
 
   /** The name and the template of the revision with this hash. */
   find(workload: T, hash: string): { readonly name: string; readonly template: PodTemplateSpec } | undefined {
-    const revision = this.#ownedBy(workload).find(({ metadata }) => metadata.labels?.[this.#hashLabel] === hash);
+    const revision = this.#revisionsOwnedBy(workload).find(
+      ({ metadata }) => metadata.labels?.[this.#hashLabel] === hash,
+    );
     return revision && { name: revision.metadata.name, template: templateOf(revision) };
   }
 
   /**
-   * Returns once the cache shows the revisions. `hash` names the current template; revisions that `isInUse` are kept
-   * beyond the limit.
+   * Writes the workload's revisions, and waits for the cache. `hash` identifies the current template. Revisions for
+   * which `isInUse` is true are kept beyond the history limit.
    */
   async keep(
     workload: T,
@@ -62,9 +64,9 @@ export class RevisionKeeper<T extends Selecting> {
     isInUse: (revision: ControllerRevision) => boolean,
     signal: AbortSignal,
   ): Promise<KeptRevisions> {
-    await this.#adopt(workload, signal);
-    const collisions = await this.#write(workload, hash, isInUse, signal);
-    const owned = this.#ownedBy(workload);
+    await this.#adoptOrphans(workload, signal);
+    const collisions = await this.#writeRevisions(workload, hash, isInUse, signal);
+    const owned = this.#revisionsOwnedBy(workload);
     const current = owned.find(({ metadata }) => metadata.labels?.[this.#hashLabel] === hash);
     if (current === undefined)
       throw ApiError.conflict(controllerRevisionResource, workload.metadata.name, "its revision was deleted meanwhile");
@@ -72,15 +74,15 @@ export class RevisionKeeper<T extends Selecting> {
   }
 
   /** Adopts the revisions of an earlier workload with the same selector, which was deleted without its dependents. */
-  #adopt(workload: T, signal: AbortSignal): Promise<void> {
-    const orphans = this.#revisions.cache.indexBy(byOrphanage).get(workload.metadata.namespace ?? "");
+  #adoptOrphans(workload: T, signal: AbortSignal): Promise<void> {
+    const orphans = this.#revisions.cache.indexBy(orphansByNamespace).get(workload.metadata.namespace ?? "");
     const matches = ({ metadata }: ApiObject) => matchesLabelSelector(workload.spec.selector, metadata.labels);
-    const claims = planClaims(workload, [], orphans, matches);
+    const claims = planOwnerChanges(workload, [], orphans, matches);
     const claimant = { resource: this.#resource, object: workload };
-    return carryOutClaims(this.#context, claimant, controllerRevisionResource, claims, signal);
+    return writeOwnerChanges(this.#context, claimant, controllerRevisionResource, claims, signal);
   }
 
-  async #write(
+  async #writeRevisions(
     workload: T,
     hash: string,
     isInUse: (revision: ControllerRevision) => boolean,
@@ -92,7 +94,7 @@ export class RevisionKeeper<T extends Selecting> {
       workload,
       hash,
       hashLabel: this.#hashLabel,
-      owned: this.#ownedBy(workload),
+      owned: this.#revisionsOwnedBy(workload),
       isInUse,
       isTaken: (name) => {
         const holder = this.#revisions.cache.get(objectKey({ metadata: { name, namespace } }));

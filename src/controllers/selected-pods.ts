@@ -10,18 +10,18 @@ import type { SharedInformers } from "../client/shared-informers.ts";
 export interface SelectedPods {
   /** The pods that the Service selects. */
   podsOf(service: Service): readonly Pod[];
-  /** Wake with the key of every Service that changes or whose pods do, those it selected before included. */
+  /** Watches that wake a Service when it changes, or when a pod that it selects or selected changes. */
   readonly watches: readonly Watch[];
 }
 
-/** `gatherMs`: how long after a change its Services are reconciled. */
+/** Indexes the pods that Services select. `gatherMs` is the delay between a change and the reconcile. */
 export function followSelectedPods(informers: SharedInformers, gatherMs = 0): SelectedPods {
   const services = informers.for(serviceResource);
   const pods = informers.for(podResource);
-  const podsByLabel = pods.cache.indexBy(byLabel);
+  const podsByLabel = pods.cache.indexBy(labelIndexKeys);
   const servicesByLabel = services.cache.indexBy(byFirstSelectedLabel);
   const keysOfServices = (pod: Pod) =>
-    byLabel(pod)
+    labelIndexKeys(pod)
       .flatMap((label) => servicesByLabel.get(label))
       .filter(({ spec }) => isSelected(spec, pod))
       .map(objectKey);
@@ -36,7 +36,7 @@ export function followSelectedPods(informers: SharedInformers, gatherMs = 0): Se
   return { podsOf, watches };
 }
 
-function byLabel({ metadata: { namespace = "", labels = {} } }: ApiObject): readonly string[] {
+function labelIndexKeys({ metadata: { namespace = "", labels = {} } }: ApiObject): readonly string[] {
   return Object.entries(labels).map(([key, value]) => `${namespace}/${key}=${value}`);
 }
 

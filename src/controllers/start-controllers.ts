@@ -42,7 +42,7 @@ export function makeControllers(
   extensions: readonly ControllerExtension[],
 ): readonly Controller[] {
   const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs, timeZones } = context;
-  const hooks = hooksOf(extensions);
+  const hooks = mergeHooks(extensions);
   return [
     daemonSetController(context, hooks),
     deploymentController(context, hooks),
@@ -76,7 +76,7 @@ export function makeControllers(
   ];
 }
 
-function hooksOf(extensions: readonly ControllerExtension[]): ControllerHooks {
+function mergeHooks(extensions: readonly ControllerExtension[]): ControllerHooks {
   const names = extensions.flatMap(({ hooks = {} }) => Object.keys(hooks));
   assert(new Set(names).size === names.length, "only one extension gives each hook");
   return Object.assign({}, ...extensions.map(({ hooks }) => hooks));

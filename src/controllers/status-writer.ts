@@ -21,9 +21,7 @@ export class StatusWriter<T extends WithStatus> {
     this.#informer = informers.for(resource);
   }
 
-  /**
-   * Returns once the cache shows the new status. `recheckMs`: time until the next reconcile, even if nothing changes.
-   */
+  /** Writes a changed status and waits for the cache. `recheckMs` is the time until the next reconcile. */
   async write(object: T, status: T["status"], recheckMs: number | undefined, signal: AbortSignal): Promise<Outcome> {
     if (!sameJson(object.status, status)) {
       const written = await this.#client.updateStatus(this.#resource, { ...object, status }, signal);

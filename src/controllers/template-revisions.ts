@@ -42,17 +42,17 @@ export function planRevisions(snapshot: RevisionsSnapshot): RevisionsPlan {
   const old = owned
     .filter((revision) => revision !== current && !snapshot.isInUse(revision))
     .toSorted((one, other) => one.revision - other.revision);
-  const { name, collisions } = freeName(snapshot);
+  const { name, collisions } = findFreeRevisionName(snapshot);
   return {
-    create: current === undefined ? revisionOf(snapshot, name, latest + 1) : undefined,
+    create: current === undefined ? buildRevision(snapshot, name, latest + 1) : undefined,
     promote: current !== undefined && current.revision < latest ? { ...current, revision: latest + 1 } : undefined,
     remove: old.slice(0, Math.max(0, old.length - workload.spec.revisionHistoryLimit)),
     collisions: current === undefined ? collisions : 0,
   };
 }
 
-/** A DaemonSet and a StatefulSet of the same name can have the same template. */
-function freeName({ workload, hash, isTaken }: RevisionsSnapshot) {
+/** Finds an unused revision name. A DaemonSet and a StatefulSet with the same name and template would collide. */
+function findFreeRevisionName({ workload, hash, isTaken }: RevisionsSnapshot) {
   const nameAfter = (collisions: number) =>
     `${workload.metadata.name}-${collisions === 0 ? hash : hashName(`${hash} ${collisions}`)}`;
   let collisions = 0;
@@ -60,8 +60,8 @@ function freeName({ workload, hash, isTaken }: RevisionsSnapshot) {
   return { name: nameAfter(collisions), collisions };
 }
 
-/** `data` is a strategic merge patch, which a rollback applies to the workload. */
-function revisionOf({ workload, hash, hashLabel }: RevisionsSnapshot, name: string, revision: number) {
+/** Builds a ControllerRevision. Its `data` is a strategic merge patch, which a rollback applies to the workload. */
+function buildRevision({ workload, hash, hashLabel }: RevisionsSnapshot, name: string, revision: number) {
   const { namespace, annotations } = workload.metadata;
   const cause = annotations?.[changeCauseKey];
   return {

@@ -37,7 +37,7 @@ export interface UpdateGates {
 }
 
 export interface DaemonSetGate extends Gate, DaemonSetRules {
-  /** The set's pods without those that the gate itself creates and deletes. */
+  /** The DaemonSet's pods, except those that the gate creates and deletes itself. */
   readonly pods: readonly Pod[];
   /** Changes each pod before it is created. */
   completePod(pod: Pod): Pod;

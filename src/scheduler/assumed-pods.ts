@@ -4,14 +4,14 @@
 import type { Pod } from "../api/kinds/pod.ts";
 
 interface Board {
-  /** By uid. */
+  /** The pods assumed to be on the board, by uid. */
   readonly assumed: Map<string, Pod>;
-  /** Kept until the pods of the board change. */
+  /** The cached result of `join`, valid until the board's pods change. */
   joined: { readonly here: readonly Pod[]; readonly all: readonly Pod[] } | undefined;
 }
 
 export class AssumedPods {
-  /** Boards with assumed pods only. */
+  /** The boards that have assumed pods, by name. */
   readonly #boards = new Map<string, Board>();
   readonly #boardNames = new Map<string, string>();
 
@@ -42,7 +42,7 @@ export class AssumedPods {
     return this.#boards.values().some(({ assumed }) => assumed.values().some(holds));
   }
 
-  /** `here` and the pods assumed on the board. Returns the same list until either changes. */
+  /** Returns the board's pods `here` plus its assumed pods. Returns the same array until either changes. */
   join(nodeName: string, here: readonly Pod[]): readonly Pod[] {
     const board = this.#boards.get(nodeName);
     if (board === undefined) return here;

@@ -23,10 +23,10 @@ export interface Placement {
   readonly filters?: readonly Filter[];
 }
 
-/** Claims that get a volume on the board of their first pod: one that a person made, or a new one. */
+/** Claims that get their volume on the board of their first pod: an existing volume, or a new one. */
 export interface UnboundClaims {
   readonly newVolumes: readonly NewVolume[];
-  /** Volumes that serve no claim. */
+  /** Volumes that are not bound to any claim. */
   readonly freeVolumes: readonly PersistentVolume[];
   /** The size of all volumes that Bramble has created on the disk with the board's data. */
   readonly claimedBytes: (node: string) => number;

@@ -18,7 +18,7 @@ export interface ClaimLookup {
   storageClass(name: string | undefined): StorageClass | undefined;
   /** Pods that have a board and use the claim. */
   users(namespace: string, claim: string): readonly Pod[];
-  /** See `SchedulerPlugin`. */
+  /** Whether the claim is filled only after its pod has a board, so that scheduling must not wait for the data. */
   isFilledOnBoard?(claim: PersistentVolumeClaim): boolean;
 }
 
@@ -31,10 +31,10 @@ export type ClaimsDecision =
   | { readonly kind: "wait"; readonly message: string };
 
 /**
- * A claim with the mode `WaitForFirstConsumer` restricts the pod only to boards that can have its volume: the volume is
- * created there.
+ * Finds the volumes of the pod's claims, or why the pod must wait. A `WaitForFirstConsumer` claim only restricts the
+ * pod to boards where its volume can be created.
  */
-export function claimsOf(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
+export function resolvePodClaims(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
   const volumes: PersistentVolume[] = [];
   const newVolumes: NewVolume[] = [];
   const namespace = pod.metadata.namespace ?? "";
@@ -47,7 +47,7 @@ export function claimsOf(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
         : `persistentvolumeclaim "${name}" not found.`;
       return { kind: "wait", message };
     }
-    const why = whyNotUsable(pod, claim, lookup) ?? foreignClaim(pod, podClaim, claim);
+    const why = whyClaimUnusable(pod, claim, lookup) ?? foreignClaim(pod, podClaim, claim);
     if (why !== undefined) return { kind: "wait", message: `${why}.` };
     const { volumeName } = claim.spec;
     const storageClass = lookup.storageClass(claim.spec.storageClassName);
@@ -58,9 +58,9 @@ export function claimsOf(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
         return { kind: "wait", message: `${notServedText(claim, volume)}.` };
       volumes.push(volume);
     } else if (storageClass?.volumeBindingMode === "WaitForFirstConsumer") {
-      const origin = originOf(claim, lookup);
+      const origin = findSourceVolume(claim, lookup);
       if (typeof origin === "string") return { kind: "wait", message: `${origin}.` };
-      // The copy is made on the board with the data.
+      // A clone is made on the board of its source volume.
       if (origin !== undefined) volumes.push(origin);
       newVolumes.push({ claim, storageClass });
     } else {
@@ -70,8 +70,8 @@ export function claimsOf(pod: Pod, lookup: ClaimLookup): ClaimsDecision {
   return { kind: "volumes", volumes, newVolumes };
 }
 
-/** The volume whose data the claim begins with, or why the pod must wait for it. */
-function originOf(
+/** Returns the volume that the claim is cloned from, or a message if the pod must wait for it. */
+function findSourceVolume(
   { metadata, spec }: PersistentVolumeClaim,
   lookup: ClaimLookup,
 ): PersistentVolume | string | undefined {
@@ -82,7 +82,7 @@ function originOf(
   return volume ?? `persistentvolumeclaim "${metadata.name}" waits for its data source "${source.claim}" to be bound`;
 }
 
-function whyNotUsable(pod: Pod, claim: PersistentVolumeClaim, lookup: ClaimLookup): string | undefined {
+function whyClaimUnusable(pod: Pod, claim: PersistentVolumeClaim, lookup: ClaimLookup): string | undefined {
   const { metadata, spec } = claim;
   const { name, namespace = "", deletionTimestamp, annotations } = metadata;
   if (deletionTimestamp !== undefined) return `persistentvolumeclaim "${name}" is being deleted`;

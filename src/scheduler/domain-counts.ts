@@ -12,7 +12,7 @@ export class DomainCounts {
     return this.#byKey.size === 0;
   }
 
-  /** A board without the label belongs to no domain. */
+  /** Adds `amount` to the board's domain. Does nothing if the board lacks the label. */
   add({ metadata }: Node, topologyKey: string, amount: number): void {
     const place = ownValue(metadata.labels, topologyKey);
     if (place === undefined) return;
@@ -21,7 +21,7 @@ export class DomainCounts {
     counts.set(place, (counts.get(place) ?? 0) + amount);
   }
 
-  /** 0 if nothing was counted. */
+  /** Returns the count of the board's domain; 0 if nothing was counted there. */
   at({ metadata }: Node, topologyKey: string): number {
     const place = ownValue(metadata.labels, topologyKey);
     return (place !== undefined && this.#byKey.get(topologyKey)?.get(place)) || 0;

@@ -3,14 +3,14 @@ import type { Node } from "../api/kinds/node.ts";
 import { matchingVolume, storageBytes } from "../api/rules/volumes/matching-volume.ts";
 import type { NewVolume, UnboundClaims } from "./candidate.ts";
 
-/** Of the claims without a volume, those that no free volume suits. */
+/** Returns the unbound claims that need a new volume on this board, because no free volume matches. */
 export function volumesToCreate({ freeVolumes, newVolumes }: UnboundClaims, node: Node): readonly NewVolume[] {
   return newVolumes.filter(
     ({ claim, storageClass }) => matchingVolume(claim, storageClass.metadata.name, freeVolumes, node) === undefined,
   );
 }
 
-/** Their size on the disk with the board's data. The size of other disks is unknown. */
+/** Sums the sizes of the new volumes on the board's data disk. Ignores other disks, whose size is unknown. */
 export function bytesToCreate(volumes: readonly NewVolume[]): number {
   return volumes
     .filter(({ storageClass }) => storageClass.parameters?.["path"] === undefined)

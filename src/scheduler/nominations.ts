@@ -1,9 +1,9 @@
-/** Boards that are reserved for pods while less important pods end there. */
+/** Tracks the boards that are reserved for pods while preempted pods terminate there. */
 import type { Pod } from "../api/kinds/pod.ts";
 import { priorityOf } from "./preemption.ts";
 
 export class Nominations {
-  /** By uid. The pods are stored as if they were already bound. */
+  /** The nominated pods by uid, stored as if they were already bound. */
   readonly #pods = new Map<string, Pod>();
 
   set(pod: Pod, nodeName: string): void {

@@ -29,7 +29,7 @@ export function hasNewLabels({ old, object }: Extract<Change<Pod>, { type: "upda
   return !sameJson(old.metadata.labels ?? {}, object.metadata.labels ?? {});
 }
 
-/** Spread constraints count pods from their binding to their deletion. */
-export function isNewNeighbour(old: Pod, { metadata }: Pod): boolean {
+/** Whether the pod was just bound or marked for deletion, which changes the counts of spread constraints. */
+export function changesSpreadCounts(old: Pod, { metadata }: Pod): boolean {
   return old.spec.nodeName === undefined || old.metadata.deletionTimestamp !== metadata.deletionTimestamp;
 }

@@ -7,7 +7,7 @@ import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
 import { demandOfAll, nodeAllocatable } from "../api/rules/scheduling/resource-demand.ts";
 import { readRestoreRequest } from "../capabilities/backups/contract/restoring.ts";
 import { makeClaim, makeNode, makePod, makeStorageClass, makeVolume } from "../client/testing/objects.ts";
-import { claimsOf } from "./claims.ts";
+import { resolvePodClaims } from "./claims.ts";
 import { planPlacement } from "./plan.ts";
 
 /** What is decided for `pod`, in one line; `on` is what runs where already. */
@@ -302,7 +302,7 @@ describe("claimsOf", () => {
       expected: "",
     },
   ])("$story", ({ claim, origin, claimRef, classes, expected }) => {
-    const decision = claimsOf(user, {
+    const decision = resolvePodClaims(user, {
       claim: (_, name) => (name === "origin" ? makeClaim(name, { spec: { volumeName: origin } }) : claim),
       volume: () => ({
         ...pinnedVolume,

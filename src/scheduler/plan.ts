@@ -19,9 +19,7 @@ import { preferredPods } from "./scores/preferred-pods.ts";
 import { preferredSpread } from "./scores/preferred-spread.ts";
 import { spreadByOwner } from "./scores/spread-by-owner.ts";
 
-/**
- * Cheap and selective filters come first. Of each board, only the reasons of the first filter that fails are reported.
- */
+/** Returns the filters, cheap and selective ones first. For each board, only the first failing filter is reported. */
 function filtersFor({ filters = [] }: Placement): readonly Filter[] {
   return [
     schedulable,
@@ -67,7 +65,7 @@ export function planPlacement(placement: Placement, candidates: readonly Candida
  * Whether the board may run the pod. `fleet` is every board with its pods, including this one. Without it, rules about
  * pods on other boards are ignored.
  */
-export function fits(placement: Placement, candidate: Candidate, fleet?: readonly Candidate[]): boolean {
+export function fitsOnBoard(placement: Placement, candidate: Candidate, fleet?: readonly Candidate[]): boolean {
   const filters = filtersFor(placement);
   const rules = fleet === undefined ? filters : withFleetRules(filters, fleetFilters, placement, fleet);
   return rules.every((rule) => rule.check(placement, candidate));
@@ -82,18 +80,19 @@ function withFleetRules<Rule extends Filter | Score>(
   return [...always, ...made.flatMap((make) => make(placement, fleet) ?? [])];
 }
 
-/** `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) didn't match Pod's node affinity/selector.` */
+/** Builds a message such as `0/3 nodes are available: 1 Insufficient cpu, 2 node(s) were unschedulable.` */
 function explainNoFit(placement: Placement, candidates: readonly Candidate[], rules: readonly Filter[]): string {
   if (candidates.length === 0) return "no nodes available to schedule pods";
   const counts = new Map<string, number>();
   for (const candidate of candidates) {
-    for (const reason of firstReasons(placement, candidate, rules)) counts.set(reason, (counts.get(reason) ?? 0) + 1);
+    for (const reason of firstFailureReasons(placement, candidate, rules))
+      counts.set(reason, (counts.get(reason) ?? 0) + 1);
   }
   const reasons = Array.from(counts, ([reason, count]) => `${count} ${reason}`).sort();
   return `0/${candidates.length} nodes are available: ${reasons.join(", ")}.`;
 }
 
-function firstReasons(placement: Placement, candidate: Candidate, rules: readonly Filter[]): readonly string[] {
+function firstFailureReasons(placement: Placement, candidate: Candidate, rules: readonly Filter[]): readonly string[] {
   for (const rule of rules) {
     const reasons = rule.explain(placement, candidate);
     if (reasons.length > 0) return reasons;

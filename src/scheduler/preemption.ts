@@ -4,7 +4,7 @@ import type { PodDisruptionBudget } from "../api/kinds/policy/pod-disruption-bud
 import { areRelated } from "../api/rules/scheduling/other-pods.ts";
 import { matchesLabelSelector } from "../api/selectors/label-selector.ts";
 import type { Candidate, Placement } from "./candidate.ts";
-import { fits } from "./plan.ts";
+import { fitsOnBoard } from "./plan.ts";
 
 export interface Preemption {
   readonly nodeName: string;
@@ -13,7 +13,7 @@ export interface Preemption {
 }
 
 interface Choice extends Preemption {
-  /** Number of victims whose PodDisruptionBudgets do not allow their end. */
+  /** The number of victims whose eviction would violate a PodDisruptionBudget. */
   readonly violations: number;
 }
 
@@ -24,7 +24,7 @@ export function priorityOf({ spec }: Pod): number {
 /** Largest number of boards that are compared, as in Kubernetes. */
 const choicesMax = 100;
 
-/** Undefined if ending less important pods would not help. */
+/** Chooses a board and the pods to evict there; undefined if evicting lower-priority pods would not help. */
 export function planPreemption(
   placement: Placement,
   fleet: readonly Candidate[],
@@ -58,16 +58,16 @@ function preemptionChoiceOn(
   if (less.length === 0) return undefined;
   const fitsInFleet = (beside: readonly Pod[]) => {
     const candidate = { node, pods: beside };
-    return fits(placement, candidate, related.with(index, candidate));
+    return fitsOnBoard(placement, candidate, related.with(index, candidate));
   };
   let staying = pods.filter((other) => !isLess(other));
-  if (!fits(placement, { node, pods: staying }) || !fitsInFleet(staying)) return undefined;
+  if (!fitsOnBoard(placement, { node, pods: staying }) || !fitsInFleet(staying)) return undefined;
   const relatedHere = new Set(related[index]?.pods);
-  const kept = keptByBudgets(less, budgets);
+  const kept = podsProtectedByBudgets(less, budgets);
   const victims: Pod[] = [];
   for (const one of [...kept, ...less.filter((other) => !kept.has(other))]) {
     const beside = [...staying, one];
-    const mayStay = relatedHere.has(one) ? fitsInFleet(beside) : fits(placement, { node, pods: beside });
+    const mayStay = relatedHere.has(one) ? fitsInFleet(beside) : fitsOnBoard(placement, { node, pods: beside });
     if (mayStay) staying = beside;
     else victims.push(one);
   }
@@ -75,8 +75,8 @@ function preemptionChoiceOn(
   return { nodeName: node.metadata.name, victims: victims.toSorted(compareImportance), violations };
 }
 
-/** Pods that their budgets do not allow to end after the more important ones have ended. */
-function keptByBudgets(pods: readonly Pod[], budgets: readonly PodDisruptionBudget[]): ReadonlySet<Pod> {
+/** Returns the pods whose eviction would violate a PodDisruptionBudget, if the pods are evicted in this order. */
+function podsProtectedByBudgets(pods: readonly Pod[], budgets: readonly PodDisruptionBudget[]): ReadonlySet<Pod> {
   const allowed = new Map(budgets.map((budget) => [budget, budget.status.disruptionsAllowed]));
   const kept = new Set<Pod>();
   for (const pod of pods) {
@@ -84,7 +84,7 @@ function keptByBudgets(pods: readonly Pod[], budgets: readonly PodDisruptionBudg
     for (const [budget, left] of allowed) {
       const { metadata, spec, status } = budget;
       if (metadata.namespace !== namespace || !matchesLabelSelector(spec.selector, labels)) continue;
-      // The budget has already been charged for its eviction.
+      // The budget already counts this pod's eviction.
       if (Object.hasOwn(status.disruptedPods ?? {}, name)) continue;
       allowed.set(budget, left - 1);
       if (left <= 0) kept.add(pod);

@@ -28,14 +28,14 @@ import { isConflict, isNotFound } from "../client/refusal.ts";
 import { sameJson } from "../lib/same-json.ts";
 import { AssumedPods } from "./assumed-pods.ts";
 import type { Candidate, NewVolume, Placement } from "./candidate.ts";
-import { type ClaimLookup, claimsOf } from "./claims.ts";
+import { type ClaimLookup, resolvePodClaims } from "./claims.ts";
 import { Nominations } from "./nominations.ts";
 import {
+  changesSpreadCounts,
   freesSpace,
   hasNewLabels,
   hasRequiredAntiAffinity,
   hasRulesAboutPods,
-  isNewNeighbour,
   needsOtherPods,
 } from "./other-pods.ts";
 import { planPlacement } from "./plan.ts";
@@ -43,7 +43,7 @@ import { planPreemption, priorityOf } from "./preemption.ts";
 import type { SchedulerExtension } from "./scheduler-plugin.ts";
 
 const schedulerName = "default-scheduler";
-/** Number of bindings at the same time: enough for the log to store many with one write to the disk. */
+/** The maximum number of concurrent bindings: enough for the Raft log to batch many into one disk write. */
 const bindingsMax = 32;
 const defaultClassAnnotation = "storageclass.kubernetes.io/is-default-class";
 
@@ -52,12 +52,12 @@ const byBoard = (pod: Pod): readonly string[] =>
 
 type Waiting = "for anything" | "for pods";
 
-const pending = (pod: Pod): readonly Waiting[] => {
+const pendingIndexKeys = (pod: Pod): readonly Waiting[] => {
   if (!isPending(pod)) return [];
   return needsOtherPods(pod) ? ["for anything", "for pods"] : ["for anything"];
 };
 
-const withAntiAffinity = (pod: Pod): readonly string[] =>
+const antiAffinityIndexKeys = (pod: Pod): readonly string[] =>
   hasRequiredAntiAffinity(pod) && byBoard(pod).length > 0 ? ["anti-affinity"] : [];
 
 /** The scheduler as a controller. It runs beside the others, on the same informers. */
@@ -75,10 +75,10 @@ export function schedulerController(
   const namespaces = informers.for(namespaceResource);
   const budgets = informers.for(podDisruptionBudgetResource);
   const podsByBoard = pods.cache.indexBy(byBoard);
-  const pendingPods = pods.cache.indexBy(pending);
+  const pendingPods = pods.cache.indexBy(pendingIndexKeys);
   const podsByClaim = pods.cache.indexBy(byClaim);
-  const volumesByBoard = volumes.cache.indexBy(byDisk);
-  const antiAffinityPods = pods.cache.indexBy(withAntiAffinity);
+  const volumesByBoard = volumes.cache.indexBy(dataDiskIndexKeys);
+  const antiAffinityPods = pods.cache.indexBy(antiAffinityIndexKeys);
   const recorder = new EventRecorder(context, schedulerName);
   const assumed = new AssumedPods();
   const nominations = new Nominations();
@@ -112,25 +112,25 @@ export function schedulerController(
     if (pod === undefined || !isPending(pod)) return done;
     const preparing = plugins.flatMap((plugin) => plugin.prepare?.(pod, signal) ?? []);
     if (preparing.length > 0) await Promise.allSettled(preparing);
-    return place(key, signal);
+    return schedulePod(key, signal);
   }
 
-  async function place(key: string, signal: AbortSignal): Promise<Outcome> {
+  async function schedulePod(key: string, signal: AbortSignal): Promise<Outcome> {
     const pod = pods.cache.get(key);
     if (pod === undefined || !isPending(pod)) return done;
     const [waits] = plugins.flatMap((plugin) => plugin.whyWaits?.(pod) ?? []);
-    if (waits !== undefined) return report(pod, waits, signal);
-    const claimed = claimsOf(pod, lookup);
-    if (claimed.kind === "wait") return report(pod, claimed.message, signal);
+    if (waits !== undefined) return reportUnschedulable(pod, waits, signal);
+    const claimed = resolvePodClaims(pod, lookup);
+    if (claimed.kind === "wait") return reportUnschedulable(pod, claimed.message, signal);
     // No `await` from here to `assumed.add`: otherwise another decision could see the board without this pod.
     const filters = plugins.flatMap((plugin) => plugin.filterFor?.(pod) ?? []);
     const placement = { pod, namespaceLabels, filters, volumes: claimed.volumes, ...unboundClaims(claimed.newVolumes) };
-    const fleet = candidates(pod);
+    const fleet = listCandidateBoards(pod);
     const decision = planPlacement(placement, fleet);
     if (decision.kind === "unschedulable") {
       const promised = await preempt(placement, fleet, signal);
       const advice = plugins.flatMap((plugin) => plugin.advice?.(pod, fleet) ?? []);
-      return report(pod, [decision.message, ...advice].join(" "), signal, promised);
+      return reportUnschedulable(pod, [decision.message, ...advice].join(" "), signal, promised);
     }
     nominations.forget(pod);
     assumed.add(pod, decision.nodeName);
@@ -178,7 +178,7 @@ export function schedulerController(
    * The boards to choose from. A daemon pod names its board, so that only this one is examined, unless there are rules
    * about pods on other boards. If the pod does not fit there, all boards are examined and counted in the message.
    */
-  function candidates(pod: Pod): Candidate[] {
+  function listCandidateBoards(pod: Pod): Candidate[] {
     const pinned = pinnedBoard(pod);
     const only = pinned === undefined ? undefined : nodes.cache.get(pinned);
     if (only !== undefined && !hasRulesAboutPods(pod) && !anyHasAntiAffinity()) {
@@ -200,7 +200,12 @@ export function schedulerController(
   }
 
   /** Records in the pod's condition and in an event why the pod waits, if the reason has changed. */
-  async function report(pod: Pod, message: string, signal: AbortSignal, promised?: string): Promise<Outcome> {
+  async function reportUnschedulable(
+    pod: Pod,
+    message: string,
+    signal: AbortSignal,
+    promised?: string,
+  ): Promise<Outcome> {
     const current = findCondition(pod.status.conditions, "PodScheduled");
     const { nominatedNodeName, ...status } = pod.status;
     const isKnown = current?.status === "False" && current.message === message;
@@ -229,36 +234,38 @@ export function schedulerController(
     if (isBound || type === "deleted") assumed.delete(object);
     const promised = object.status.nominatedNodeName;
     if (type !== "deleted" && isPending(object)) {
-      // An earlier leader reserved the board.
+      // Restore a reservation that an earlier leader made.
       if (type === "added" && promised !== undefined) nominations.set(object, promised);
     } else if (nominations.forget(object) && !isBound) keys.push(...waitingPods("for anything"));
     if (isBound) {
       if (freesSpace(change)) keys.push(...waitingPods("for anything"));
-      else if (type === "updated" && isNewNeighbour(change.old, object)) keys.push(...waitingPods("for pods"));
+      else if (type === "updated" && changesSpreadCounts(change.old, object)) keys.push(...waitingPods("for pods"));
     }
-    if (isPending(object) && isNews(change)) keys.push(key);
+    if (isPending(object) && needsNewAttempt(change)) keys.push(key);
     return keys;
   };
-  const anyWaiting = () => waitingPods("for anything");
+  const allWaitingPodKeys = () => waitingPods("for anything");
   return defineController(context, {
     name: "scheduler",
     concurrency: bindingsMax,
     watches: [
       watch(pods, podsToSchedule),
-      watch(nodes, anyWaiting),
-      watch(claims, anyWaiting),
-      watch(volumes, anyWaiting),
-      watch(classes, anyWaiting),
-      watch(namespaces, anyWaiting),
-      ...plugins.flatMap(({ retriesOn = [] }) => retriesOn).map((kind) => watch(informers.for(kind), anyWaiting)),
+      watch(nodes, allWaitingPodKeys),
+      watch(claims, allWaitingPodKeys),
+      watch(volumes, allWaitingPodKeys),
+      watch(classes, allWaitingPodKeys),
+      watch(namespaces, allWaitingPodKeys),
+      ...plugins
+        .flatMap(({ retriesOn = [] }) => retriesOn)
+        .map((kind) => watch(informers.for(kind), allWaitingPodKeys)),
       ...plugins.flatMap(({ watches = [] }) => watches),
     ],
     reconcile,
   });
 }
 
-/** The condition that the scheduler writes itself is no reason to look at the pod again. */
-function isNews(change: Change<Pod>): boolean {
+/** Whether a change requires scheduling the pod again. Ignores status changes, which the scheduler writes itself. */
+function needsNewAttempt(change: Change<Pod>): boolean {
   if (change.type !== "updated") return change.type === "added";
   const { old, object } = change;
   return (
@@ -293,15 +300,15 @@ function pinnedBoard(pod: Pod): string | undefined {
   return names.length > 0 && names.every((name) => name === names[0]) ? names[0] : undefined;
 }
 
-/** `<namespace>/<claim>` of pods that have a board. */
+/** Indexes bound pods by the `<namespace>/<claim>` of each claim that they use. */
 function byClaim(pod: Pod): readonly string[] {
   if (pod.spec.nodeName === undefined) return [];
   return claimsOfPod(pod).map(({ name }) => `${pod.metadata.namespace ?? ""}/${name}`);
 }
 
-/** The board, for volumes on the disk with its data. */
-function byDisk({ metadata, spec }: PersistentVolume): readonly string[] {
+/** Indexes volumes by board, if they are on the board's data disk. */
+function dataDiskIndexKeys({ metadata, spec }: PersistentVolume): readonly string[] {
   const board = metadata.labels?.[boardLabel];
-  // A path names another disk.
+  // A path with a slash is on another disk.
   return board === undefined || spec.local?.path.includes("/") === true ? [] : [board];
 }

@@ -13,7 +13,7 @@ import { DomainCounts } from "./domain-counts.ts";
  * Only boards that have the labels of all `constraints` are counted, and only those that the pod could run on if the
  * constraint asks for that.
  */
-export function spreadCounts(
+export function countPodsByDomain(
   constraint: TopologySpreadConstraint,
   constraints: readonly TopologySpreadConstraint[],
   pod: Pod,
@@ -21,18 +21,18 @@ export function spreadCounts(
 ): DomainCounts {
   const counts = new DomainCounts();
   for (const { node, pods } of fleet) {
-    if (!hasDomains(node, constraints) || !isIncluded(node, constraint, pod)) continue;
+    if (!hasTopologyLabels(node, constraints) || !passesNodePolicies(node, constraint, pod)) continue;
     counts.add(node, constraint.topologyKey, pods.filter((other) => isSpreadAmong(constraint, pod, other)).length);
   }
   return counts;
 }
 
 /** Whether the board has the label of every constraint. */
-export function hasDomains({ metadata }: Node, constraints: readonly TopologySpreadConstraint[]): boolean {
+export function hasTopologyLabels({ metadata }: Node, constraints: readonly TopologySpreadConstraint[]): boolean {
   return constraints.every(({ topologyKey }) => ownValue(metadata.labels, topologyKey) !== undefined);
 }
 
-function isIncluded(
+function passesNodePolicies(
   node: Node,
   { nodeAffinityPolicy = "Honor", nodeTaintsPolicy = "Ignore" }: TopologySpreadConstraint,
   { spec }: Pod,

@@ -5,10 +5,10 @@ import type { CustomResourceDefinition } from "../../api/kinds/apiextensions/cus
 import type { ApiService } from "../../api/kinds/apiregistration/api-service.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 
-/** Marks the fleet's own: `onstart` for built-in kinds, `true` for those of definitions. */
+/** The label of automatically managed APIServices: `onstart` for built-in kinds, `true` for custom kinds. */
 const managedLabel = "kube-aggregator.kubernetes.io/automanaged";
 
-/** Kubernetes' priorities of its groups. */
+/** The `groupPriorityMinimum` of each built-in API group, as in Kubernetes. */
 const groupPriorities: Readonly<Record<string, number>> = {
   "": 18_000,
   "events.k8s.io": 17_750,
@@ -33,8 +33,8 @@ const otherGroupPriority = 16_000;
 const customPriorities = { groupPriorityMinimum: 1_000, versionPriority: 100 };
 
 /**
- * Not listed: the registrations' own group, as in Kubernetes, and the metrics, whose APIService belongs to an add-on in
- * Kubernetes; its chart could not create one that exists.
+ * Groups that get no APIService: `apiregistration.k8s.io`, as in Kubernetes, and the metrics API, because an add-on's
+ * chart creates that APIService and would fail if it existed.
  */
 const unlisted = new Set(["apiregistration.k8s.io", "metrics.k8s.io"]);
 
@@ -43,7 +43,7 @@ function builtInApiServices({ resources }: KindTable): readonly ApiService[] {
   return resources
     .filter(({ group, isHidden }) => !isHidden && !unlisted.has(group))
     .map(({ group, version }) =>
-      localApiService(group, version, "onstart", {
+      buildLocalApiService(group, version, "onstart", {
         groupPriorityMinimum: groupPriorities[group] ?? otherGroupPriority,
         versionPriority: version.includes("alpha") ? 1 : version.includes("beta") ? 9 : 15,
       }),
@@ -55,7 +55,7 @@ export interface LocalPlan {
   readonly remove: readonly ApiService[];
 }
 
-/** Pure. An APIService that somebody else has written under one of the names stays as it is. */
+/** Plans which local APIServices to create and delete. Never changes an APIService that a user wrote. Pure. */
 export function planLocalApiServices(
   existing: ReadonlyMap<string, ApiService>,
   definitions: Iterable<CustomResourceDefinition>,
@@ -64,7 +64,9 @@ export function planLocalApiServices(
   const custom = Array.from(definitions)
     .filter(({ metadata, status }) => !metadata.deletionTimestamp && isConditionTrue(status.conditions, "Established"))
     .flatMap(({ spec: { group, versions } }) =>
-      versions.filter(({ served }) => served).map(({ name }) => localApiService(group, name, "true", customPriorities)),
+      versions
+        .filter(({ served }) => served)
+        .map(({ name }) => buildLocalApiService(group, name, "true", customPriorities)),
     );
   const wanted = new Map([...builtInApiServices(kinds), ...custom].map((each) => [each.metadata.name, each]));
   return {
@@ -85,7 +87,7 @@ function isManaged(labels: Readonly<Record<string, string>> = {}): boolean {
   return labels[managedLabel] !== undefined;
 }
 
-function localApiService(
+function buildLocalApiService(
   group: string,
   version: string,
   managed: string,

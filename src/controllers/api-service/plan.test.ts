@@ -6,7 +6,7 @@ import { serviceResource } from "../../api/kinds/service.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
 import { builtInKinds } from "../../daemon/lists/kinds.ts";
 import { planLocalApiServices } from "./local-api-services.ts";
-import { judgeApiService } from "./plan.ts";
+import { checkApiServiceAvailability } from "./plan.ts";
 
 const metadata = { name: "zoo", namespace: "default" };
 function apiService(group: string): ApiService {
@@ -65,15 +65,17 @@ describe("an API of an extension", () => {
       'endpoints for service/zoo in "default" have no addresses with port name "api"',
     ],
   ])("cannot be used: %s", (reason, service, found, message) => {
-    expect(judgeApiService(apiService("example.com"), { service, endpoints: found }, builtInKinds)).toEqual({
-      type: "decided",
-      condition: { type: "Available", status: "False", reason, message },
-    });
+    expect(checkApiServiceAvailability(apiService("example.com"), { service, endpoints: found }, builtInKinds)).toEqual(
+      {
+        type: "decided",
+        condition: { type: "Available", status: "False", reason, message },
+      },
+    );
   });
 
   it("is not asked for what the API server serves itself", () => {
     expect(
-      judgeApiService(apiService("apps"), { service: undefined, endpoints: undefined }, builtInKinds),
+      checkApiServiceAvailability(apiService("apps"), { service: undefined, endpoints: undefined }, builtInKinds),
     ).toMatchObject({
       condition: { status: "True", reason: "Local" },
     });

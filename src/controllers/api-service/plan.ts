@@ -1,4 +1,4 @@
-/** Judges whether an aggregated API can be used, with Kubernetes' reasons and messages. */
+/** Decides whether an aggregated API is available, with Kubernetes' reasons and messages. Pure. */
 
 import type { KindTable } from "../../api/kind-table.ts";
 import {
@@ -17,13 +17,12 @@ export interface ExtensionFacts {
 
 export type Judgement =
   | { readonly type: "decided"; readonly condition: ApiServiceCondition }
-  /** Nothing speaks against it: its list of kinds must be read. */
+  /** The Service and its endpoints exist, so a discovery request must decide. */
   | { readonly type: "ask" };
 
 const kind = { type: "Available" } as const;
 
-/** Pure. */
-export function judgeApiService(
+export function checkApiServiceAvailability(
   { spec }: ApiService,
   { service, endpoints }: ExtensionFacts,
   kinds: KindTable,
@@ -37,22 +36,22 @@ export function judgeApiService(
   }
   const { namespace = "", name = "", port } = reference;
   const place = `service/${name} in ${JSON.stringify(namespace)}`;
-  if (service === undefined) return unavailable("ServiceNotFound", `${place} is not present`);
+  if (service === undefined) return unavailableResult("ServiceNotFound", `${place} is not present`);
   const served = service.spec.ports?.find((each) => each.port === port);
-  if (served === undefined) return unavailable("ServicePortError", `${place} is not listening on port ${port}`);
-  if (endpoints === undefined) return unavailable("EndpointsNotFound", `cannot find endpoints for ${place}`);
+  if (served === undefined) return unavailableResult("ServicePortError", `${place} is not listening on port ${port}`);
+  if (endpoints === undefined) return unavailableResult("EndpointsNotFound", `cannot find endpoints for ${place}`);
   const { name: portName = "" } = served;
   const hasAddress = endpoints.subsets?.some(
     ({ addresses = [], ports = [] }) => addresses.length > 0 && ports.some((each) => (each.name ?? "") === portName),
   );
   if (hasAddress === true) return { type: "ask" };
-  return unavailable(
+  return unavailableResult(
     "MissingEndpoints",
     `endpoints for ${place} have no addresses with port name ${JSON.stringify(portName)}`,
   );
 }
 
-function unavailable(reason: string, message: string): Judgement {
+function unavailableResult(reason: string, message: string): Judgement {
   return { type: "decided", condition: { ...kind, status: "False", reason, message } };
 }
 
@@ -63,16 +62,16 @@ export const passedCondition: ApiServiceCondition = {
   message: "all checks passed",
 };
 
-/** `why` says what came instead of the list of kinds. */
-export function failedCondition({ spec }: ApiService, why: string): ApiServiceCondition {
+/** Returns the condition for a failed discovery request. `why` is the error message. */
+export function failedDiscoveryCondition({ spec }: ApiService, why: string): ApiServiceCondition {
   const { service, group, version } = spec;
   const url = `https://${service?.name}.${service?.namespace}.svc:${service?.port}/apis/${group}/${version}`;
   const message = `failing or missing response from ${url}: ${why}`;
   return { ...kind, status: "False", reason: "FailedDiscoveryCheck", message };
 }
 
-/** Whether the condition is worth a write. The message alone is not: it may name another pod each time. */
-export function isNews({ status }: ApiService, next: ApiServiceCondition): boolean {
+/** Whether the status or reason has changed. Ignores the message, which may name a different pod each time. */
+export function hasConditionChanged({ status }: ApiService, next: ApiServiceCondition): boolean {
   const known = findCondition(status.conditions, next.type);
   return known?.status !== next.status || known.reason !== next.reason;
 }

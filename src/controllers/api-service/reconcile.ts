@@ -1,6 +1,6 @@
 /**
- * Keeps the APIServices: lists the APIs that the API server itself serves, and finds out whether those of extensions can be
- * used. Also publishes how extensions recognize the API server.
+ * Creates APIServices for the API server's own APIs, and checks whether aggregated APIs are available. Also publishes
+ * the ConfigMap with which extension servers authenticate the API server.
  */
 
 import type { KindTable } from "../../api/kind-table.ts";
@@ -25,12 +25,12 @@ import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { planLocalApiServices } from "./local-api-services.ts";
-import { failedCondition, isNews, judgeApiService, passedCondition } from "./plan.ts";
+import { checkApiServiceAvailability, failedDiscoveryCondition, hasConditionChanged, passedCondition } from "./plan.ts";
 
-/** No APIService has this name: it stands for all of the fleet's own. */
+/** The queue key for all of the API server's own APIs. No APIService can have this name. */
 const own = "own APIs";
 const writesMax = 16;
-/** As often as Kubernetes. One that has failed may be about to start. */
+/** The check interval by availability: as in Kubernetes, but shorter for a failed API, which may be starting. */
 const checkMs = { True: 30_000, False: 5_000, Unknown: 5_000 };
 
 export function apiServiceController(context: ControllerContext, caPem: string, builtInKinds: KindTable): Controller {
@@ -44,35 +44,35 @@ export function apiServiceController(context: ControllerContext, caPem: string, 
   const authenticationKey = objectKey(authentication);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    if (key === own) return keepOwn(signal);
+    if (key === own) return reconcileLocalApis(signal);
     const api = apiServices.cache.get(key);
     if (api === undefined || api.metadata.deletionTimestamp !== undefined) return done;
     const { namespace = "", name = "" } = api.spec.service ?? {};
     const place = `${namespace}/${name}`;
     const facts = { service: services.cache.get(place), endpoints: endpoints.cache.get(place) };
-    const judgement = judgeApiService(api, facts, builtInKinds);
-    const condition = judgement.type === "ask" ? await ask(api, signal) : judgement.condition;
-    if (isNews(api, condition)) await report(api, condition, signal);
+    const judgement = checkApiServiceAvailability(api, facts, builtInKinds);
+    const condition = judgement.type === "ask" ? await probeDiscovery(api, signal) : judgement.condition;
+    if (hasConditionChanged(api, condition)) await writeCondition(api, condition, signal);
     return judgement.type === "ask" ? { kind: "after", delayMs: checkMs[condition.status] } : done;
   }
 
-  async function ask(api: ApiService, signal: AbortSignal): Promise<ApiServiceCondition> {
+  async function probeDiscovery(api: ApiService, signal: AbortSignal): Promise<ApiServiceCondition> {
     const path = `/apis/${api.spec.group}/${api.spec.version}`;
     try {
       successBody(await client.transport.request({ method: "GET", path }, signal));
       return passedCondition;
     } catch (error) {
       signal.throwIfAborted();
-      return failedCondition(api, messageOf(error));
+      return failedDiscoveryCondition(api, messageOf(error));
     }
   }
 
-  async function report(api: ApiService, condition: ApiServiceCondition, signal: AbortSignal): Promise<void> {
+  async function writeCondition(api: ApiService, condition: ApiServiceCondition, signal: AbortSignal): Promise<void> {
     const conditions = withCondition(api.status.conditions, condition, formatTime(clock.nowMs()));
     await client.updateStatus(apiServiceResource, { ...api, status: { ...api.status, conditions } }, signal);
   }
 
-  async function keepOwn(signal: AbortSignal): Promise<Outcome> {
+  async function reconcileLocalApis(signal: AbortSignal): Promise<Outcome> {
     const published = configMaps.cache.get(authenticationKey);
     if (published === undefined) await client.create(configMapResource, authentication, signal);
     else if (!sameJson(published.data, authentication.data))
@@ -88,13 +88,13 @@ export function apiServiceController(context: ControllerContext, caPem: string, 
     return done;
   }
 
-  const usersOf = ({ key }: { readonly key: string }) =>
+  const apiServicesUsingService = ({ key }: { readonly key: string }) =>
     Array.from(apiServices.cache.values())
       .filter(({ spec: { service } }) => service !== undefined && `${service.namespace}/${service.name}` === key)
       .map(({ metadata }) => metadata.name);
   return defineController(context, {
     name: "api-service",
-    // One extension that does not answer delays the check of no other.
+    // Check in parallel, so that one unresponsive API does not delay the others.
     concurrency: 4,
     for: apiServiceResource,
     watches: [
@@ -102,8 +102,8 @@ export function apiServiceController(context: ControllerContext, caPem: string, 
       watch(apiServices, ({ type }) => (type === "deleted" ? [own] : [])),
       watch(definitions, () => [own]),
       watch(configMaps, ({ key }) => (key === authenticationKey ? [own] : [])),
-      watch(services, usersOf),
-      watch(endpoints, usersOf),
+      watch(services, apiServicesUsingService),
+      watch(endpoints, apiServicesUsingService),
     ],
     reconcile,
   });

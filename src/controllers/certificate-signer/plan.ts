@@ -9,7 +9,7 @@ export type SigningStep =
   /** The request can never be signed. */
   | { readonly step: "fail"; readonly reason: string; readonly message: string }
   | { readonly step: "remove" }
-  /** Nothing to do until then. */
+  /** The request needs no action for `delayMs`. */
   | { readonly step: "wait"; readonly delayMs: number };
 
 export const clientSigner = "kubernetes.io/kube-apiserver-client";
@@ -20,12 +20,13 @@ const pendingMsMax = 24 * hourMs;
 const requiredUsage = "client auth";
 const allowedUsages = new Set([requiredUsage, "digital signature", "key encipherment"]);
 
-/** Pure. Requests for other signers are only deleted when they are old. */
+/** Plans the next step for a request. Requests for other signers are only deleted when they are old. Pure. */
 export function planSigning(request: CertificateSigningRequest, nowMs: number): SigningStep {
   const { conditions = [], certificate } = request.status;
   const types = new Set(conditions.map(({ type }) => type));
   const isApproved = types.has("Approved") && !types.has("Denied") && !types.has("Failed");
-  if (isApproved && certificate === undefined && request.spec.signerName === clientSigner) return signable(request);
+  if (isApproved && certificate === undefined && request.spec.signerName === clientSigner)
+    return planApprovedRequest(request);
   const ageMsMax = types.size === 0 ? pendingMsMax : decidedMsMax;
   // Another signer finishes the requests that were approved for it.
   const isOpen = isApproved && certificate === undefined;
@@ -33,7 +34,7 @@ export function planSigning(request: CertificateSigningRequest, nowMs: number): 
   return leftMs <= 0 ? { step: "remove" } : { step: "wait", delayMs: leftMs };
 }
 
-function signable({ spec: { usages = [] } }: CertificateSigningRequest): SigningStep {
+function planApprovedRequest({ spec: { usages = [] } }: CertificateSigningRequest): SigningStep {
   const odd = usages.filter((usage) => !allowedUsages.has(usage));
   if (usages.includes(requiredUsage) && odd.length === 0) return { step: "sign" };
   return {

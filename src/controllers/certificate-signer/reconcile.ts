@@ -10,7 +10,7 @@ import { defineController } from "../../client/define-controller.ts";
 import { TerminalError } from "../../lib/errors.ts";
 import { planSigning } from "./plan.ts";
 
-/** Signs client certificates with the fleet's CA. Texts are base64 of PEM. */
+/** Signs client certificates with the fleet's CA. Requests and certificates are base64-encoded PEM. */
 export interface ClientSigner {
   /**
    * Throws `TerminalError` for a request that can never be signed: an invalid one, or one for the name of a board or
@@ -19,7 +19,6 @@ export interface ClientSigner {
   sign(request: string, lifetimeSeconds: number | undefined): Promise<string>;
 }
 
-/** Calls `signer` only for approved requests. */
 export function certificateSignerController(context: ControllerContext, signer: ClientSigner): Controller {
   const { client, informers, clock } = context;
   const requests = informers.for(certificateSigningRequestResource);
@@ -36,33 +35,37 @@ export function certificateSignerController(context: ControllerContext, signer: 
         await client.delete(certificateSigningRequestResource, request.metadata, { preconditions: { uid } }, signal);
         return done;
       case "fail":
-        await report(failed(request, plan.reason, plan.message), signal);
+        await writeStatus(withFailedCondition(request, plan.reason, plan.message), signal);
         return done;
       case "sign":
-        await report(await signed(request), signal);
+        await writeStatus(await signRequest(request), signal);
         return done;
     }
   }
 
-  async function signed(request: CertificateSigningRequest): Promise<CertificateSigningRequest> {
+  async function signRequest(request: CertificateSigningRequest): Promise<CertificateSigningRequest> {
     const { spec, status } = request;
     try {
       const certificate = await signer.sign(spec.request, spec.expirationSeconds);
       return { ...request, status: { ...status, certificate } };
     } catch (error) {
-      if (error instanceof TerminalError) return failed(request, "SignerValidationFailure", error.message);
+      if (error instanceof TerminalError) return withFailedCondition(request, "SignerValidationFailure", error.message);
       throw error;
     }
   }
 
-  function failed(request: CertificateSigningRequest, reason: string, message: string): CertificateSigningRequest {
+  function withFailedCondition(
+    request: CertificateSigningRequest,
+    reason: string,
+    message: string,
+  ): CertificateSigningRequest {
     const now = formatTime(clock.nowMs());
     const times = { lastUpdateTime: now, lastTransitionTime: now };
     const condition = { type: "Failed", status: "True" as const, reason, message, ...times };
     return { ...request, status: { ...request.status, conditions: [...(request.status.conditions ?? []), condition] } };
   }
 
-  async function report(request: CertificateSigningRequest, signal: AbortSignal): Promise<void> {
+  async function writeStatus(request: CertificateSigningRequest, signal: AbortSignal): Promise<void> {
     await client.updateStatus(certificateSigningRequestResource, request, signal);
   }
 

@@ -20,7 +20,7 @@ export function planAggregation(role: ClusterRole, all: Iterable<ClusterRole>): 
   return sameJson(rules, role.rules ?? []) ? undefined : rules;
 }
 
-/** Sorted, so that the same roles always give the same rules and no write is repeated. */
+/** Sorts the roles, so that the same roles always give the same rules and cause no needless write. */
 function sortedByName(roles: Iterable<ClusterRole>): ClusterRole[] {
   return [...roles].sort((one, other) => (one.metadata.name < other.metadata.name ? -1 : 1));
 }

@@ -17,14 +17,14 @@ export function clusterRoleAggregationController(context: ControllerContext): Co
     return done;
   }
 
-  const aggregated = () =>
+  const aggregatedRoleNames = () =>
     Array.from(roles.cache.values())
       .filter(({ aggregationRule }) => aggregationRule !== undefined)
       .map(({ metadata }) => metadata.name);
   return defineController(context, {
     name: "cluster-role-aggregation",
-    // Any role may be part of any aggregated one, and there are few of those.
-    watches: [watch(roles, aggregated)],
+    // Wake all aggregated roles on any change: each may select the changed role, and they are few.
+    watches: [watch(roles, aggregatedRoleNames)],
     reconcile,
   });
 }

@@ -6,7 +6,7 @@ import { parseTime } from "../../api/meta/time.ts";
 import { SmallFleet } from "../../boards/testing/small-fleet.ts";
 import { makeCronJob } from "../../client/testing/objects.ts";
 import { seededRandom } from "../../lib/random.ts";
-import { scheduledMs } from "./owned-jobs.ts";
+import { scheduledTimeMs } from "./owned-jobs.ts";
 
 const tick = { namespace: "default", name: "tick" };
 const minuteMs = 60_000;
@@ -73,7 +73,7 @@ describe("a CronJob of every minute", () => {
         const minute = Math.floor((clock.nowMs() + aheadMs) / minuteMs);
         stepsShown.set(minute, (stepsShown.get(minute) ?? 0) + 1);
         for (const { metadata, ...job } of await jobs())
-          runs.set(metadata.uid ?? "", (scheduledMs({ metadata, ...job }) ?? 0) / minuteMs);
+          runs.set(metadata.uid ?? "", (scheduledTimeMs({ metadata, ...job }) ?? 0) / minuteMs);
         if (step === changeStep) await fleet.changeLeader();
         step += 1;
       });

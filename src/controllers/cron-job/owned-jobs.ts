@@ -9,8 +9,8 @@ import { controllerReference } from "../pod-from-template.ts";
 
 const scheduledKey = "batch.kubernetes.io/cronjob-scheduled-timestamp";
 
-/** The scheduled time of the Job; undefined for Jobs that people created from the CronJob. */
-export function scheduledMs({ metadata }: Job): number | undefined {
+/** Returns the Job's scheduled time; undefined for a Job that was created manually from the CronJob. */
+export function scheduledTimeMs({ metadata }: Job): number | undefined {
   return parseTime(ownValue(metadata.annotations, scheduledKey) ?? "");
 }
 
@@ -22,13 +22,13 @@ export function hasFailed({ status }: Job): boolean {
   return isConditionTrue(status.conditions, "Failed");
 }
 
-/** Jobs that still run. A Job that is being deleted does not count, even if its pods take a while to end. */
+/** Whether the Job is still running. False once it is being deleted, even if its pods have not ended yet. */
 export function isActive(job: Job): boolean {
   return !hasSucceeded(job) && !hasFailed(job) && job.metadata.deletionTimestamp === undefined;
 }
 
 /** Finished Jobs beyond the CronJob's history limits, the oldest first. */
-export function surplusOfHistory({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
+export function jobsBeyondHistoryLimit({ spec }: CronJob, jobs: readonly Job[]): readonly Job[] {
   const age = ({ status, metadata }: Job) => `${status.startTime ?? ""} ${metadata.name}`;
   const beyond = (some: readonly Job[], kept: number) =>
     some
@@ -41,8 +41,8 @@ export function surplusOfHistory({ spec }: CronJob, jobs: readonly Job[]): reado
   ];
 }
 
-/** The Job for this time. Its name is derived from the time, so that another leader cannot create it again. */
-export function jobAt(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job {
+/** Builds the Job for a scheduled time. The name is derived from the time, so a new leader creates no duplicate. */
+export function buildScheduledJob(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job {
   const { metadata, spec } = cronJob;
   const { labels, annotations } = spec.jobTemplate.metadata;
   return {
@@ -52,7 +52,7 @@ export function jobAt(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job
       name: `${metadata.name}-${Math.floor(atMs / 60_000)}`,
       ...(metadata.namespace !== undefined && { namespace: metadata.namespace }),
       ...(labels !== undefined && { labels }),
-      annotations: { ...annotations, [scheduledKey]: localTime(atMs, timeZones(spec.timeZone ?? "UTC")(atMs)) },
+      annotations: { ...annotations, [scheduledKey]: formatLocalTime(atMs, timeZones(spec.timeZone ?? "UTC")(atMs)) },
       ownerReferences: [controllerReference(cronJob)],
     },
     spec: spec.jobTemplate.spec,
@@ -60,8 +60,8 @@ export function jobAt(cronJob: CronJob, atMs: number, timeZones: TimeZones): Job
   };
 }
 
-/** `2026-01-01T02:00:00+01:00` */
-function localTime(atMs: number, offsetMs: number): string {
+/** Formats a time with its offset, such as `2026-01-01T02:00:00+01:00`. */
+function formatLocalTime(atMs: number, offsetMs: number): string {
   const offset = new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
   return formatTime(atMs + offsetMs).replace("Z", offsetMs === 0 ? "Z" : `${offsetMs < 0 ? "-" : "+"}${offset}`);
 }

@@ -3,9 +3,9 @@ import type { Job } from "../../api/kinds/batch/job.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../api/rules/cron-job/time-zone.ts";
 import { makeCronJob, makeJob } from "../../client/testing/objects.ts";
-import { jobAt } from "./owned-jobs.ts";
+import { buildScheduledJob } from "./owned-jobs.ts";
 import { planCronJob } from "./plan.ts";
-import { eventsOf } from "./status.ts";
+import { eventsForEndedJobs } from "./status.ts";
 
 const created = "2026-01-01T00:00:30Z";
 const ms = (time: string) => Date.parse(`2026-01-01T${time}Z`);
@@ -14,7 +14,7 @@ const cron = (spec = {}, status = {}) =>
 const lastAt = (time: string) => ({ lastScheduleTime: `2026-01-01T${time}Z` });
 
 function made(time: string, end?: "Complete" | "Failed"): Job {
-  const job = jobAt(cron(), ms(time), runtimeTimeZone);
+  const job = buildScheduledJob(cron(), ms(time), runtimeTimeZone);
   const condition = { type: end ?? "", status: "True" as const };
   const startTime = formatTime(ms(time));
   const status = end === undefined ? {} : { startTime, completionTime: startTime, conditions: [condition] };
@@ -32,7 +32,7 @@ describe("a CronJob", () => {
       timeZone: "Asia/Kolkata",
       jobTemplate: { metadata: { labels: { a: "b" } }, spec: makeJob("x").spec },
     };
-    expect(jobAt(cron(spec), ms("00:01:00"), runtimeTimeZone).metadata).toMatchObject({
+    expect(buildScheduledJob(cron(spec), ms("00:01:00"), runtimeTimeZone).metadata).toMatchObject({
       name: "tick-29453761",
       labels: { a: "b" },
       annotations: { "batch.kubernetes.io/cronjob-scheduled-timestamp": "2026-01-01T05:31:00+05:30" },
@@ -55,7 +55,7 @@ describe("a CronJob", () => {
   it("tells what has become of them", () => {
     const active = ["00:01:00", "00:02:00", "00:03:00"].map((time) => made(time).metadata);
     const jobs = [made("00:01:00", "Failed"), made("00:02:00")];
-    expect(eventsOf(cron({}, { active }), jobs).map(({ message }) => message)).toEqual([
+    expect(eventsForEndedJobs(cron({}, { active }), jobs).map(({ message }) => message)).toEqual([
       "Saw completed job: tick-29453761, condition: Failed",
       "Active job went missing: tick-29453763",
     ]);

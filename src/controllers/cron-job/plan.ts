@@ -7,7 +7,7 @@ import { nextTime, passedTimes } from "../../api/rules/cron-job/schedule-times.t
 import type { TimeZones } from "../../api/rules/cron-job/time-zone.ts";
 import type { EventDetails } from "../../client/event-recorder.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { isActive, scheduledMs, surplusOfHistory } from "./owned-jobs.ts";
+import { isActive, jobsBeyondHistoryLimit, scheduledTimeMs } from "./owned-jobs.ts";
 import { nextStatus } from "./status.ts";
 
 export interface CronJobSnapshot {
@@ -30,20 +30,20 @@ export type CronJobStep =
   | { readonly type: "start"; readonly atMs: number; readonly notice: Notice | undefined }
   | { readonly type: "rest"; readonly recheckMs: number | undefined; readonly notice: Notice | undefined };
 
-/** The longest time until the next reconcile, because no timer notices when the wall clock is set. */
+/** The longest time until the next reconcile, because timers do not react to changes of the wall clock. */
 const recheckMsMax = 10_000;
 
 export function planCronJob(snapshot: CronJobSnapshot): CronJobStep {
   const { cronJob, jobs, nowMs } = snapshot;
   const status = nextStatus(cronJob, jobs, nowMs);
   if (!sameJson(status, cronJob.status)) return { type: "record", status };
-  const surplus = surplusOfHistory(cronJob, jobs);
+  const surplus = jobsBeyondHistoryLimit(cronJob, jobs);
   if (surplus.length > 0) return { type: "remove", jobs: surplus };
-  if (cronJob.spec.suspend || cronJob.metadata.deletionTimestamp !== undefined) return rest(undefined);
+  if (cronJob.spec.suspend || cronJob.metadata.deletionTimestamp !== undefined) return waitStep(undefined);
   if (nowMs === undefined)
-    return rest(
+    return waitStep(
       recheckMsMax,
-      warning(
+      warningEvent(
         "ClockNotSet",
         "no Job is started while the clock may be wrong; connect the boards to a time server, or set the clock with date -s",
       ),
@@ -56,17 +56,17 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
   const timeZone = timeZones(cronJob.spec.timeZone ?? "UTC");
   const schedule = parseCronSchedule(text);
   if (typeof schedule === "string")
-    return rest(
+    return waitStep(
       undefined,
-      warning("UnparseableSchedule", `unparseable schedule: ${JSON.stringify(text)} : ${schedule}`),
+      warningEvent("UnparseableSchedule", `unparseable schedule: ${JSON.stringify(text)} : ${schedule}`),
     );
   const nextMs = nextTime(schedule, timeZone, nowMs);
   if (nextMs === undefined)
-    return rest(
+    return waitStep(
       undefined,
-      warning("InvalidSchedule", `invalid schedule: ${text} : it matches no date; correct spec.schedule`),
+      warningEvent("InvalidSchedule", `invalid schedule: ${text} : it matches no date; correct spec.schedule`),
     );
-  const untilNext = (notice?: Notice) => rest(Math.min(recheckMsMax, nextMs - nowMs), notice);
+  const untilNext = (notice?: Notice) => waitStep(Math.min(recheckMsMax, nextMs - nowMs), notice);
 
   const { lastScheduleTime } = cronJob.status;
   const lastMs = parseTime(lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? "") ?? nowMs;
@@ -74,9 +74,9 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
   const { latestMs, areMany } = passedTimes(schedule, timeZone, Math.max(lastMs, openMs), nowMs);
   if (latestMs === undefined) {
     const { latestMs: missedMs } = passedTimes(schedule, timeZone, lastMs, Math.min(openMs, nowMs));
-    return untilNext(missedMs === undefined ? undefined : missed(missedMs));
+    return untilNext(missedMs === undefined ? undefined : missedScheduleEvent(missedMs));
   }
-  const active = jobs.filter((job) => isActive(job) && scheduledMs(job) !== undefined);
+  const active = jobs.filter((job) => isActive(job) && scheduledTimeMs(job) !== undefined);
   if (active.length > 0 && concurrencyPolicy === "Replace") return { type: "remove", jobs: active };
   if (active.length > 0 && concurrencyPolicy === "Forbid")
     return untilNext({
@@ -86,18 +86,18 @@ function planStart({ cronJob, jobs, timeZones }: CronJobSnapshot, nowMs: number)
       aboutMs: latestMs,
     });
   const tooMany = "too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew";
-  return { type: "start", atMs: latestMs, notice: areMany ? warning("TooManyMissedTimes", tooMany) : undefined };
+  return { type: "start", atMs: latestMs, notice: areMany ? warningEvent("TooManyMissedTimes", tooMany) : undefined };
 }
 
-function rest(recheckMs: number | undefined, notice?: Notice): CronJobStep {
+function waitStep(recheckMs: number | undefined, notice?: Notice): CronJobStep {
   return { type: "rest", recheckMs, notice };
 }
 
-function missed(aboutMs: number): Notice {
+function missedScheduleEvent(aboutMs: number): Notice {
   const time = new Date(aboutMs).toUTCString().replace("GMT", "+0000");
-  return { ...warning("MissSchedule", `Missed scheduled time to start a job: ${time}`), aboutMs };
+  return { ...warningEvent("MissSchedule", `Missed scheduled time to start a job: ${time}`), aboutMs };
 }
 
-function warning(reason: string, message: string): Notice {
+function warningEvent(reason: string, message: string): Notice {
   return { type: "Warning", reason, message };
 }

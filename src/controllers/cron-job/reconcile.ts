@@ -11,11 +11,11 @@ import { isNamespaceTerminating } from "../../client/refusal.ts";
 import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { byControllerUid } from "../indexes.ts";
-import { isActive, jobAt } from "./owned-jobs.ts";
+import { buildScheduledJob, isActive } from "./owned-jobs.ts";
 import { type CronJobStep, type Notice, planCronJob } from "./plan.ts";
-import { eventsOf } from "./status.ts";
+import { eventsForEndedJobs } from "./status.ts";
 
-/** Largest number of steps in one reconcile. Then other CronJobs can continue. */
+/** The maximum number of steps in one reconcile, so that other CronJobs are not starved. */
 const stepsMax = 20;
 
 /** `fleetTimeMs` returns undefined while the time may be wrong: then no Job is started. */
@@ -41,14 +41,14 @@ export function cronJobController(
       }
       const owned = jobsByController.get(cronJob.metadata.uid ?? "");
       const step = planCronJob({ cronJob, jobs: owned, nowMs: fleetTimeMs(), timeZones });
-      if (step.type === "rest" || step.type === "start") tell(key, cronJob, step.notice);
+      if (step.type === "rest" || step.type === "start") recordEventOnce(key, cronJob, step.notice);
       if (step.type === "rest") return step.recheckMs === undefined ? done : { kind: "after", delayMs: step.recheckMs };
-      await take(cronJob, owned, step, signal);
+      await executeStep(cronJob, owned, step, signal);
     }
     return { kind: "after", delayMs: 0 };
   }
 
-  async function take(
+  async function executeStep(
     cronJob: CronJob,
     owned: readonly Job[],
     step: Exclude<CronJobStep, { type: "rest" }>,
@@ -57,20 +57,20 @@ export function cronJobController(
     switch (step.type) {
       case "record": {
         const written = await client.updateStatus(cronJobResource, { ...cronJob, status: step.status }, signal);
-        for (const event of eventsOf(cronJob, owned)) recorder.record(cronJob, event);
+        for (const event of eventsForEndedJobs(cronJob, owned)) recorder.record(cronJob, event);
         return cronJobs.caughtUp(written.metadata.resourceVersion, signal);
       }
       case "remove":
-        for (const job of step.jobs) await remove(cronJob, job, signal);
+        for (const job of step.jobs) await deleteJob(cronJob, job, signal);
         return;
       case "start":
-        return start(cronJob, step.atMs, signal);
+        return createJob(cronJob, step.atMs, signal);
     }
   }
 
-  async function start(cronJob: CronJob, atMs: number, signal: AbortSignal): Promise<void> {
+  async function createJob(cronJob: CronJob, atMs: number, signal: AbortSignal): Promise<void> {
     try {
-      const { metadata } = await client.create(jobResource, jobAt(cronJob, atMs, timeZones), signal);
+      const { metadata } = await client.create(jobResource, buildScheduledJob(cronJob, atMs, timeZones), signal);
       const message = `Created job ${metadata.name}`;
       recorder.record(cronJob, { type: "Normal", reason: "SuccessfulCreate", message });
       await jobs.caughtUp(metadata.resourceVersion, signal);
@@ -82,8 +82,8 @@ export function cronJobController(
     }
   }
 
-  /** A running Job stays until its pods have ended. Otherwise it would be reported as missing. */
-  async function remove(cronJob: CronJob, job: Job, signal: AbortSignal): Promise<void> {
+  /** Deletes a Job. A running Job is deleted in the foreground, so that it is not reported as missing. */
+  async function deleteJob(cronJob: CronJob, job: Job, signal: AbortSignal): Promise<void> {
     const propagationPolicy = isActive(job) ? "Foreground" : "Background";
     if (await client.remove(jobResource, job, { propagationPolicy }, signal)) {
       const message = `Deleted job ${job.metadata.name}`;
@@ -92,7 +92,7 @@ export function cronJobController(
     await waitForDeletion(jobs, objectKey(job), job.metadata.uid, signal);
   }
 
-  function tell(key: string, cronJob: CronJob, notice: Notice | undefined): void {
+  function recordEventOnce(key: string, cronJob: CronJob, notice: Notice | undefined): void {
     if (notice === undefined) return;
     const { aboutMs, ...event } = notice;
     const text = `${cronJob.metadata.generation} ${aboutMs} ${event.message}`;

@@ -1,21 +1,21 @@
-/** Computes a CronJob's status from its Jobs. It stays when they are deleted. */
+/** Computes a CronJob's status from its Jobs. The times in the status remain after the Jobs are deleted. */
 import type { CronJob } from "../../api/kinds/batch/cron-job.ts";
 import type { Job } from "../../api/kinds/batch/job.ts";
 import { formatTime, parseTime } from "../../api/meta/time.ts";
 import type { EventDetails } from "../../client/event-recorder.ts";
-import { hasFailed, hasSucceeded, isActive, scheduledMs } from "./owned-jobs.ts";
+import { hasFailed, hasSucceeded, isActive, scheduledTimeMs } from "./owned-jobs.ts";
 
-/** A time further ahead than this was written by a wrong clock. */
+/** A timestamp that lies further in the future than this was written by a wrong clock. */
 const aheadMsMax = 24 * 3_600_000;
 
 export function nextStatus({ status }: CronJob, jobs: readonly Job[], nowMs: number | undefined): CronJob["status"] {
   const active = jobs
-    .filter((job) => isActive(job) && scheduledMs(job) !== undefined)
-    .toSorted((one, other) => (scheduledMs(one) ?? 0) - (scheduledMs(other) ?? 0))
+    .filter((job) => isActive(job) && scheduledTimeMs(job) !== undefined)
+    .toSorted((one, other) => (scheduledTimeMs(one) ?? 0) - (scheduledTimeMs(other) ?? 0))
     .map(({ apiVersion, kind, metadata: { name, namespace, uid } }) => ({ apiVersion, kind, name, namespace, uid }));
-  const scheduled = latest(status.lastScheduleTime, jobs.map(scheduledMs), nowMs);
+  const scheduled = latestPlausibleTime(status.lastScheduleTime, jobs.map(scheduledTimeMs), nowMs);
   const ends = jobs.filter(hasSucceeded).map((job) => parseTime(job.status.completionTime ?? ""));
-  const successful = latest(status.lastSuccessfulTime, ends, nowMs);
+  const successful = latestPlausibleTime(status.lastSuccessfulTime, ends, nowMs);
   return {
     ...(active.length > 0 && { active }),
     ...(scheduled !== undefined && { lastScheduleTime: scheduled }),
@@ -23,8 +23,8 @@ export function nextStatus({ status }: CronJob, jobs: readonly Job[], nowMs: num
   };
 }
 
-/** The latest time, which never decreases, unless it is too far ahead: then nothing would run until that time. */
-function latest(
+/** Returns the latest time. Ignores times far in the future, which would stop all Jobs until then. */
+function latestPlausibleTime(
   known: string | undefined,
   times: readonly (number | undefined)[],
   nowMs: number | undefined,
@@ -36,7 +36,7 @@ function latest(
 }
 
 /** Events about the Jobs that the status lists as active and that have ended or are missing. */
-export function eventsOf({ status }: CronJob, jobs: readonly Job[]): readonly EventDetails[] {
+export function eventsForEndedJobs({ status }: CronJob, jobs: readonly Job[]): readonly EventDetails[] {
   return (status.active ?? []).flatMap(({ name = "", uid }): EventDetails[] => {
     const job = jobs.find(({ metadata }) => metadata.uid === uid);
     if (job === undefined)

@@ -20,7 +20,7 @@ export type DefinitionStep =
 type Status = CustomResourceDefinition["status"];
 type Condition = NonNullable<Status["conditions"]>[number];
 
-/** `others` are all existing definitions; `now` is a timestamp. */
+/** Plans the next step for a definition. `others` are all existing definitions; `now` is a timestamp. */
 export function planDefinition(
   definition: CustomResourceDefinition,
   others: Iterable<CustomResourceDefinition>,
@@ -32,24 +32,28 @@ export function planDefinition(
     if (!isGuarded) return { step: "none" };
     const { status } = definition;
     if (!isConditionTrue(status.conditions, "Terminating"))
-      return { step: "report", status: terminating(status, now, "InstanceDeletionInProgress", deleting) };
+      return { step: "report", status: withTerminatingCondition(status, now, "InstanceDeletionInProgress", deleting) };
     return { step: "empty", finalizers: finalizers.filter((name) => name !== cleanupFinalizer) };
   }
   if (!isGuarded) return { step: "guard", finalizers: [...finalizers, cleanupFinalizer] };
-  const status = statusOf(definition, conflictOf(definition, others), now);
+  const status = computeDefinitionStatus(definition, findNameConflict(definition, others), now);
   return sameJson(status, definition.status) ? { step: "none" } : { step: "report", status };
 }
 
 const deleting = "CustomResource deletion is in progress";
 
-/** The condition that explains why a deleted definition is still there. */
-export function terminating(status: Status, now: string, reason: string, message: string): Status {
+/** Adds the `Terminating` condition, which explains why a deleted definition still exists. */
+export function withTerminatingCondition(status: Status, now: string, reason: string, message: string): Status {
   const condition: Condition = { type: "Terminating", status: "True", reason, message };
   return { ...status, conditions: withCondition(status.conditions, condition, now) };
 }
 
-/** A definition whose names are already in use is not served, unless it has been served before. */
-function statusOf({ spec, status }: CustomResourceDefinition, conflict: Conflict | undefined, now: string): Status {
+/** Computes the status. A definition with conflicting names is not served, unless it was served before. */
+function computeDefinitionStatus(
+  { spec, status }: CustomResourceDefinition,
+  conflict: Conflict | undefined,
+  now: string,
+): Status {
   const { plural, singular, shortNames, kind, listKind, categories } = spec.names;
   const names: Condition =
     conflict === undefined
@@ -85,7 +89,7 @@ interface Conflict {
   readonly message: string;
 }
 
-function conflictOf(
+function findNameConflict(
   { metadata, spec }: CustomResourceDefinition,
   others: Iterable<CustomResourceDefinition>,
 ): Conflict | undefined {

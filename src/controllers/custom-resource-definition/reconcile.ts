@@ -13,7 +13,7 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { planDefinition, terminating } from "./plan.ts";
+import { planDefinition, withTerminatingCondition } from "./plan.ts";
 
 const writesMax = 16;
 
@@ -35,7 +35,7 @@ export function customResourceDefinitionController(context: ControllerContext): 
         await client.updateStatus(customResourceDefinitionResource, { ...definition, status: plan.status }, signal);
         return done;
       case "empty":
-        if ((await emptiedOrReported(definition, signal)) > 0)
+        if ((await deleteObjectsOrReportFailure(definition, signal)) > 0)
           return { kind: "retry", why: "its objects are being deleted" };
         await setFinalizers(definition, plan.finalizers, signal);
         return done;
@@ -51,14 +51,22 @@ export function customResourceDefinitionController(context: ControllerContext): 
     await client.mergePatch(customResourceDefinitionResource, metadata, patch, signal);
   }
 
-  /** As `emptied`; a failure also becomes a condition. */
-  async function emptiedOrReported(definition: CustomResourceDefinition, signal: AbortSignal): Promise<number> {
+  /** Deletes all objects of the kind, and records a failure in the definition's `Terminating` condition. */
+  async function deleteObjectsOrReportFailure(
+    definition: CustomResourceDefinition,
+    signal: AbortSignal,
+  ): Promise<number> {
     try {
-      return await emptied(definition, signal);
+      return await deleteAllObjects(definition, signal);
     } catch (thrown) {
       signal.throwIfAborted();
       const why = `could not delete all objects: ${messageOf(thrown)}`;
-      const status = terminating(definition.status, formatTime(clock.nowMs()), "InstanceDeletionFailed", why);
+      const status = withTerminatingCondition(
+        definition.status,
+        formatTime(clock.nowMs()),
+        "InstanceDeletionFailed",
+        why,
+      );
       if (!sameJson(status, definition.status))
         await client.updateStatus(customResourceDefinitionResource, { ...definition, status }, signal);
       throw thrown;
@@ -66,7 +74,7 @@ export function customResourceDefinitionController(context: ControllerContext): 
   }
 
   /** Deletes all objects of the kind. Returns how many there were, including those already being deleted. */
-  async function emptied(definition: CustomResourceDefinition, signal: AbortSignal): Promise<number> {
+  async function deleteAllObjects(definition: CustomResourceDefinition, signal: AbortSignal): Promise<number> {
     // A kind that was never served has no objects. One version lists the objects of all versions.
     const resource = mainResource(definition);
     if (resource === undefined) return 0;

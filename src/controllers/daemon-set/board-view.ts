@@ -16,13 +16,13 @@ export interface BoardView {
   readonly placement: Placement;
   /** Whether the board is not Ready. Such a board is skipped, and gets its pod or update when it returns. */
   readonly away: boolean;
-  /** How long the board has been away; 0 if it is not. */
+  /** How long the board has been not Ready; 0 if it is Ready. */
   readonly awayMs: number;
   /** Every pod of the set that is bound to the board or will be, the oldest first. */
   readonly pods: readonly Pod[];
-  /** Those of `pods` that have not ended and are not being deleted. */
+  /** The board's pods that have not ended and are not being deleted. */
   readonly live: readonly Pod[];
-  /** The oldest live pod of the target's template. */
+  /** The oldest live pod that has the board's target version. */
   readonly updated: Pod | undefined;
   /** Milliseconds until `updated` is available if it stays ready: 0 when it is, undefined while it is not ready. */
   readonly updatedAvailableInMs: number | undefined;
@@ -42,27 +42,27 @@ export interface Times {
   readonly awayMs: ReadonlyMap<string, number>;
 }
 
-/** The boards by name, and the pods of boards that no longer exist. */
-export function viewBoards(
+/** Returns the state of each board, sorted by name, and the pods whose board no longer exists. */
+export function buildBoardViews(
   targetOf: TargetOf,
   nodes: readonly Node[],
   pods: readonly Pod[],
   { nowMs, awayMs }: Times,
 ): { readonly boards: readonly BoardView[]; readonly withoutBoard: readonly Pod[] } {
   const byBoard = Map.groupBy(pods, boardOfPod);
-  const boards = byName(nodes).map((node) =>
-    viewBoard(targetOf, node, byBoard.get(node.metadata.name)?.sort(byAge) ?? [], { nowMs, awayMs }),
+  const boards = sortNodesByName(nodes).map((node) =>
+    buildBoardView(targetOf, node, byBoard.get(node.metadata.name)?.sort(compareByAge) ?? [], { nowMs, awayMs }),
   );
   const known = new Set(nodes.map((node) => node.metadata.name));
   const withoutBoard = pods.filter((pod) => !known.has(boardOfPod(pod) ?? ""));
   return { boards, withoutBoard };
 }
 
-const byName = memoize((nodes: readonly Node[]) =>
+const sortNodesByName = memoize((nodes: readonly Node[]) =>
   nodes.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1)),
 );
 
-function viewBoard(targetOf: TargetOf, node: Node, pods: readonly Pod[], times: Times): BoardView {
+function buildBoardView(targetOf: TargetOf, node: Node, pods: readonly Pod[], times: Times): BoardView {
   const target = targetOf(node, pods);
   const { set, hash } = target;
   const live = pods.filter((pod) => !isPodFinished(pod) && !isTerminating(pod));
@@ -98,7 +98,7 @@ function isMidUpdate(pod: Pod, hash: string): boolean {
   return isCurrent && pod.spec.nodeName !== undefined && !hasRun;
 }
 
-function byAge(a: Pod, b: Pod): number {
+function compareByAge(a: Pod, b: Pod): number {
   const left = `${a.metadata.creationTimestamp ?? ""} ${a.metadata.name}`;
   const right = `${b.metadata.creationTimestamp ?? ""} ${b.metadata.name}`;
   return left < right ? -1 : left > right ? 1 : 0;

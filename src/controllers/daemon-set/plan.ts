@@ -8,11 +8,11 @@ import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { PodTemplateSpec } from "../../api/kinds/pod-template.ts";
 import { templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import { unreachable } from "../../lib/assert.ts";
-import { type BoardView, type Times, viewBoards } from "./board-view.ts";
+import { type BoardView, buildBoardViews, type Times } from "./board-view.ts";
 import { canSurge, isSurging, planRollout } from "./rollout.ts";
 import type { DaemonSetRules } from "./rules.ts";
 import { daemonSetStatus } from "./status.ts";
-import { targetsOf } from "./targets.ts";
+import { createTargetSelector } from "./targets.ts";
 
 export interface DaemonSetSnapshot extends Times {
   readonly set: DaemonSet;
@@ -22,7 +22,7 @@ export interface DaemonSetSnapshot extends Times {
   /** How much longer each board keeps its failed pod, so that a pod that cannot run is not recreated in a loop. */
   readonly failedPodsWaitMs: ReadonlyMap<string, number>;
   readonly gate?: DaemonSetRules | undefined;
-  /** Finds the template of an earlier version that the gate chooses. */
+  /** Returns the pod template of an earlier version, for boards that a staged rollout keeps on that version. */
   readonly templateOf?: (version: string) => PodTemplateSpec | undefined;
 }
 
@@ -42,7 +42,12 @@ export interface DaemonSetPlan {
 export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   const { set, nodes, pods, gate, templateOf } = snapshot;
   const hash = templateHash(set);
-  const { boards, withoutBoard } = viewBoards(targetsOf(set, hash, gate, templateOf), nodes, pods, snapshot);
+  const { boards, withoutBoard } = buildBoardViews(
+    createTargetSelector(set, hash, gate, templateOf),
+    nodes,
+    pods,
+    snapshot,
+  );
   const create: string[] = [];
   const failed: string[] = [];
   // The pod garbage collector removes bound pods of boards that no longer exist.
@@ -55,7 +60,7 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
     switch (board.placement) {
       case "run": {
         if (board.pods.length === 0 && !board.away) create.push(board.name);
-        remove.push(...board.live.filter((pod) => !keepers(board, canSurge(set)).includes(pod)));
+        remove.push(...board.live.filter((pod) => !choosePodsToKeep(board, canSurge(set)).includes(pod)));
         const waitMs = snapshot.failedPodsWaitMs.get(board.name) ?? 0;
         const finished = finishedPods(board).filter((pod) => !gate?.keepsFinished(board, pod));
         if (finished.length > 0 && waitMs > 0) waitsMs.push(waitMs);
@@ -91,16 +96,16 @@ export function planDaemonSet(snapshot: DaemonSetSnapshot): DaemonSetPlan {
   };
 }
 
-/** Of several live pods on a board, those to keep: one, or an old one beside the new one that will replace it. */
-function keepers(board: BoardView, surges: boolean): readonly (Pod | undefined)[] {
+/** Chooses the pods to keep on a board: one pod, or during a surge the new pod and one old pod. */
+function choosePodsToKeep(board: BoardView, surges: boolean): readonly (Pod | undefined)[] {
   const { updated, live } = board;
-  if (!surges || !isSurging(board)) return [keeper(updated, live)];
+  if (!surges || !isSurging(board)) return [choosePodToKeep(updated, live)];
   const old = live.filter((pod) => pod !== updated);
-  return [updated, keeper(undefined, old)];
+  return [updated, choosePodToKeep(undefined, old)];
 }
 
-/** Prefers a working pod, then one with the current template. */
-function keeper(updated: Pod | undefined, live: readonly Pod[]): Pod | undefined {
+/** Chooses one pod to keep. Prefers a Ready pod, then one with the current template. */
+function choosePodToKeep(updated: Pod | undefined, live: readonly Pod[]): Pod | undefined {
   if (updated !== undefined && isPodReady(updated)) return updated;
   return live.find(isPodReady) ?? updated ?? live[0];
 }

@@ -16,7 +16,11 @@ export function podForBoard(set: DaemonSet, nodeName: string, hash: string, name
   return {
     ...pod,
     metadata: { ...pod.metadata, labels: { ...pod.metadata.labels, [hashLabel]: hash } },
-    spec: { ...pod.spec, affinity: pinned(pod.spec.affinity, nodeName), tolerations: daemonPodTolerations(set) },
+    spec: {
+      ...pod.spec,
+      affinity: pinAffinityToBoard(pod.spec.affinity, nodeName),
+      tolerations: daemonPodTolerations(set),
+    },
   };
 }
 
@@ -32,8 +36,8 @@ export function boardOfPod(pod: Pod): string | undefined {
   return undefined;
 }
 
-/** Adds the board's name to every term, in place of the template's own fields: terms are alternatives. */
-function pinned(affinity: Affinity | undefined, nodeName: string): Affinity {
+/** Sets the board's name as `matchFields` in every affinity term, because a node needs to match only one term. */
+function pinAffinityToBoard(affinity: Affinity | undefined, nodeName: string): Affinity {
   const matchFields = [{ key: "metadata.name", operator: "In" as const, values: [nodeName] }];
   const own = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [];
   const nodeSelectorTerms: NodeSelectorTerm[] =

@@ -14,11 +14,11 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
-import { carryOutClaims } from "../claim-writer.ts";
-import { planClaims } from "../claims.ts";
+import { writeOwnerChanges } from "../claim-writer.ts";
+import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { earliest } from "../earliest.ts";
-import { byControllerUid, byOrphanage } from "../indexes.ts";
+import { shortestWaitMs } from "../earliest.ts";
+import { byControllerUid, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -35,7 +35,7 @@ const failedPodBackoff = { delayMsMin: 1000, delayMsMax: 900_000 };
  * Delay after changes of pods and Nodes. Each reconcile visits all boards, so the delay grows with their number.
  * Planning then takes the same share of the time in a fleet of any size.
  */
-const gatherMsOf = (boardCount: number) => Math.max(20, boardCount / 5);
+const debounceMsForFleetSize = (boardCount: number) => Math.max(20, boardCount / 5);
 
 export function daemonSetController(
   context: ControllerContext,
@@ -46,7 +46,7 @@ export function daemonSetController(
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
-  const orphans = pods.cache.indexBy(byOrphanage);
+  const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "daemonset-controller");
   const lasting = new LastingEvents(recorder);
   const podWriter = new PodWriter(context, recorder, podCreator);
@@ -79,8 +79,8 @@ export function daemonSetController(
     for (const board of plan.failed) backoff.failed(`${uid} ${board}`, clock.monotonicMs());
     let collisionCount = {};
     try {
-      await carryOut(set, plan, gate, signal);
-      const { collisions } = await keepRevisions(set, plan, gate, signal);
+      await applyPodChanges(set, plan, gate, signal);
+      const { collisions } = await syncRevisions(set, plan, gate, signal);
       await gate?.after(plan, podWriter, lasting, signal);
       if (collisions > 0) collisionCount = { collisionCount: collisions };
     } catch (error) {
@@ -89,11 +89,16 @@ export function daemonSetController(
       throw error;
     }
     const isBehind = plan.status.updatedNumberScheduled !== plan.status.desiredNumberScheduled;
-    const recheckMs = earliest([plan.recheckMs, isBehind ? gate?.recheckMs() : undefined]);
+    const recheckMs = shortestWaitMs([plan.recheckMs, isBehind ? gate?.recheckMs() : undefined]);
     return statusWriter.write(set, { ...plan.status, ...collisionCount }, recheckMs, signal);
   }
 
-  async function carryOut(set: DaemonSet, plan: DaemonSetPlan, gate: DaemonSetGate | undefined, signal: AbortSignal) {
+  async function applyPodChanges(
+    set: DaemonSet,
+    plan: DaemonSetPlan,
+    gate: DaemonSetGate | undefined,
+    signal: AbortSignal,
+  ) {
     await gate?.before(plan, podWriter, signal);
     await podWriter.remove(set, plan.remove, signal);
     const byName = new Map(plan.boards.map((board) => [board.name, board]));
@@ -109,11 +114,11 @@ export function daemonSetController(
     const { uid = "", namespace = "" } = set.metadata;
     const matches = ({ metadata }: ApiObject) => matchesLabelSelector(set.spec.selector, metadata.labels);
     const staying = (some: readonly Pod[]) => some.filter((pod) => !isTerminating(pod));
-    const claims = planClaims(set, staying(podsByController.get(uid)), staying(orphans.get(namespace)), matches);
-    return carryOutClaims(context, { resource: daemonSetResource, object: set }, podResource, claims, signal);
+    const claims = planOwnerChanges(set, staying(podsByController.get(uid)), staying(orphans.get(namespace)), matches);
+    return writeOwnerChanges(context, { resource: daemonSetResource, object: set }, podResource, claims, signal);
   }
 
-  function keepRevisions(
+  function syncRevisions(
     set: DaemonSet,
     { hash }: DaemonSetPlan,
     gate: DaemonSetGate | undefined,
@@ -126,7 +131,7 @@ export function daemonSetController(
     return revisions.keep(set, hash, (revision) => needed.has(versionOfPod(revision)), signal);
   }
 
-  const gatherMs = () => gatherMsOf(nodes.cache.size);
+  const gatherMs = () => debounceMsForFleetSize(nodes.cache.size);
   nodes.onChange((change) => {
     away.note(change.key, change.type === "deleted" ? undefined : change.object, clock.monotonicMs());
   });

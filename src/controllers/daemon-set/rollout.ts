@@ -18,9 +18,9 @@ export interface Rollout {
   readonly surge: readonly string[];
   /** The boards that the rollout waits for. */
   readonly awaited: readonly BoardView[];
-  /** How long the rollout waits for each of them, from the moment when it went away. */
+  /** How long the rollout waits for each offline board, counted from when the board went offline. */
   readonly timeoutMs: number;
-  /** Time until the rollout stops waiting for the first of them. */
+  /** Time until the first of these waits ends. */
   readonly recheckMs: number | undefined;
 }
 
@@ -42,7 +42,7 @@ export function planRollout(set: DaemonSet, boards: readonly BoardView[], gate: 
   const awaited = vanished.filter((board) => board.awayMs < timeoutMs);
   const surges = wanted.every(({ target }) => canSurge(target.set)) && canSurge(set);
   const busy = reachable.filter((board) => (surges ? isSurging(board) : !board.available)).length + awaited.length;
-  const budget = Math.max(0, boardsMax(set, reachable.length) - busy);
+  const budget = Math.max(0, maxConcurrentUpdates(set, reachable.length) - busy);
   // Replacing a pod that does not work makes no further board unavailable.
   const next = [...broken, ...working.slice(0, budget)];
   const begun = surges
@@ -78,7 +78,7 @@ export function isSurging({ updated, updatedAvailableInMs, live }: BoardView): b
 }
 
 /** How many boards may be updated at the same time: at least one, even if both limits are 0 or cannot be used. */
-function boardsMax(set: DaemonSet, boardCount: number): number {
+function maxConcurrentUpdates(set: DaemonSet, boardCount: number): number {
   const { maxSurge = 0, maxUnavailable = 1 } = set.spec.updateStrategy.rollingUpdate ?? {};
   return Math.max(1, scaledValue(canSurge(set) ? maxSurge : maxUnavailable, boardCount, "up") ?? 1);
 }

@@ -2,7 +2,7 @@
 import type { DaemonSet } from "../../api/kinds/apps/daemon-set.ts";
 import type { DaemonSetStatus } from "../../api/kinds/apps/daemon-set-spec.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
-import { withBoardsReached } from "../boards-reached.ts";
+import { withBoardsReachedCondition } from "../boards-reached.ts";
 import type { BoardView } from "./board-view.ts";
 import { isSurging, type Rollout } from "./rollout.ts";
 
@@ -19,7 +19,7 @@ export function daemonSetStatus(
   const wanted = boards.filter((board) => board.placement === "run");
   const reachable = wanted.filter((board) => !board.away);
   const available = reachable.filter((board) => board.available).length;
-  const conditions = conditionsOf(set, wanted, rollout, nowMs);
+  const conditions = computeConditions(set, wanted, rollout, nowMs);
   const { collisionCount } = set.status;
   return {
     currentNumberScheduled: reachable.filter((board) => board.live.length > 0).length,
@@ -35,7 +35,7 @@ export function daemonSetStatus(
   };
 }
 
-function conditionsOf(
+function computeConditions(
   set: DaemonSet,
   wanted: readonly BoardView[],
   { awaited, timeoutMs }: Rollout,
@@ -43,7 +43,7 @@ function conditionsOf(
 ): DaemonSetStatus["conditions"] {
   const unreached = wanted.filter((board) => board.away && (!isUpdated(board) || board.vanishedDuringUpdate));
   const pending = unreached.filter((board) => !awaited.includes(board));
-  return withBoardsReached(
+  return withBoardsReachedCondition(
     set.status.conditions,
     { awaited: awaited.map(({ name }) => name), pending: pending.map(({ name }) => name), timeoutMs },
     nowMs,

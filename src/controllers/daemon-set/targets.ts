@@ -20,8 +20,8 @@ export interface Target {
 
 export type TargetOf = (node: Node, pods: readonly Pod[]) => Target;
 
-/** `templateOf` returns undefined if the version's revision is gone. */
-export function targetsOf(
+/** Returns a function that picks each board's version. Falls back to the current one if a revision is gone. */
+export function createTargetSelector(
   set: DaemonSet,
   hash: string,
   gate: VersionRule | undefined,

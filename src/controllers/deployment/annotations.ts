@@ -7,7 +7,7 @@ import { failureAnnotation, revisionKey } from "../../api/rules/deployment/names
 export const revisionHistoryKey = "deployment.kubernetes.io/revision-history";
 /** The Deployment's number of replicas when the ReplicaSet got its size. */
 export const desiredReplicasKey = "deployment.kubernetes.io/desired-replicas";
-/** The largest number of pods allowed at that time, including `maxSurge`. */
+/** The maximum number of pods, including `maxSurge`, when the ReplicaSet got its size. */
 export const maxReplicasKey = "deployment.kubernetes.io/max-replicas";
 
 /** Annotations of a Deployment that are not copied to its ReplicaSets. */
@@ -31,14 +31,14 @@ export function withoutAnnotations<T extends ApiObject>(object: T, keys: readonl
   return { ...object, metadata: { ...object.metadata, annotations: Object.fromEntries(kept) } };
 }
 
-/** 0 if the ReplicaSet has no valid revision number. Kubernetes counts in 64 bits. */
+/** Returns the ReplicaSet's revision number, a 64-bit integer as in Kubernetes; 0 if it is missing or invalid. */
 export function revisionOf({ metadata }: ReplicaSet): bigint {
   const text = metadata.annotations?.[revisionKey] ?? "";
   return /^\d{1,19}$/.test(text) ? BigInt(text) : 0n;
 }
 
-/** An annotation's value as a whole number; undefined if it is none, since people can edit annotations. */
-export function countIn({ metadata }: ReplicaSet, key: string): number | undefined {
+/** Reads an annotation as a whole number; undefined if it is missing or invalid, since users can edit it. */
+export function readCountAnnotation({ metadata }: ReplicaSet, key: string): number | undefined {
   const text = metadata.annotations?.[key] ?? "";
   return /^\d{1,10}$/.test(text) ? Number(text) : undefined;
 }

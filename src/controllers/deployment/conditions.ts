@@ -6,10 +6,10 @@ import { rolloutLimits } from "./limits.ts";
 
 export type DeploymentCondition = NonNullable<DeploymentStatus["conditions"]>[number];
 
-/** A condition without its times. */
+/** A condition without its timestamps. */
 export type Fact = Pick<DeploymentCondition, "type" | "status" | "reason" | "message">;
 
-export function availability(deployment: Deployment, availableReplicas: number): Fact {
+export function availableCondition(deployment: Deployment, availableReplicas: number): Fact {
   return availableReplicas >= rolloutLimits(deployment).minAvailable
     ? {
         type: "Available",
@@ -28,7 +28,7 @@ export function availability(deployment: Deployment, availableReplicas: number):
 /**
  * The condition that reports why pods could not be created or deleted, taken from the first ReplicaSet that has it.
  */
-export function replicaFailure(sets: readonly ReplicaSet[]): Fact | undefined {
+export function findReplicaFailure(sets: readonly ReplicaSet[]): Fact | undefined {
   for (const { status } of sets) {
     const failure = findCondition(status.conditions, "ReplicaFailure");
     if (failure !== undefined) {
@@ -39,8 +39,8 @@ export function replicaFailure(sets: readonly ReplicaSet[]): Fact | undefined {
   return undefined;
 }
 
-/** The condition with the time of its last update: unchanged if nothing else about it changed, else `now`. */
-export function dated(known: DeploymentCondition | undefined, fact: Fact, now: string): DeploymentCondition {
+/** Adds timestamps to a condition. Returns `known` unchanged if status, reason and message are the same. */
+export function withTimestamps(known: DeploymentCondition | undefined, fact: Fact, now: string): DeploymentCondition {
   const { type, status, reason, message } = fact;
   if (known?.status === status && known.reason === reason && known.message === message) return known;
   const lastTransitionTime = known?.status === status ? (known.lastTransitionTime ?? now) : now;

@@ -3,9 +3,9 @@ import type { Gate } from "../gate.ts";
 import type { Sizes } from "./sizes.ts";
 
 export interface DeploymentGate extends Gate {
-  /** Whether the gate waits on purpose, so that `progressDeadlineSeconds` does not apply. */
+  /** Whether the rollout is waiting on purpose, so that `progressDeadlineSeconds` does not apply. */
   readonly suspendsDeadline: boolean;
-  /** Whether this old ReplicaSet is emptied before the others. */
+  /** Whether this old ReplicaSet is scaled down before the others. */
   emptiesFirst(set: ReplicaSet): boolean;
   /** The sizes that the ReplicaSets may have now. */
   limit(step: StrategyStep): Sizes;

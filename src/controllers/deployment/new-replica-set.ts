@@ -4,18 +4,16 @@ import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { templateHashLabel } from "../../api/rules/deployment/names.ts";
 import { hashName } from "../../lib/hash-name.ts";
 import { controllerReference } from "../pod-from-template.ts";
-import { templateText } from "./template-text.ts";
+import { canonicalTemplateText } from "./template-text.ts";
 
 const nameLengthMax = 253;
 
-/**
- * The set has no pods and no annotations yet. Its name is derived from the template, so that no set is created twice.
- */
+/** Builds a ReplicaSet with no replicas or annotations. The name is derived from the template, to avoid duplicates. */
 export function newReplicaSet(deployment: Deployment): ReplicaSet {
   const { metadata, spec, status } = deployment;
   const { template, selector, minReadySeconds } = spec;
   // If another template already has the name, `collisionCount` gives the next one.
-  const text = `${templateText(template)}${status.collisionCount ?? ""}`;
+  const text = `${canonicalTemplateText(template)}${status.collisionCount ?? ""}`;
   const hash = hashName(text);
   const hashed = { [templateHashLabel]: hash };
   const labels = { ...template.metadata.labels, ...hashed };

@@ -5,17 +5,17 @@ import { parseTime } from "../../api/meta/time.ts";
 
 export interface OldPods {
   readonly mayRun: boolean;
-  /** Time until the grace period of a pod on an absent board is over. Then the rollout stops waiting for the pod. */
+  /** Time until the grace period of a pod on an offline board ends. The rollout then stops waiting for the pod. */
   readonly recheckMs: number | undefined;
 }
 
-/** `boardsAway` are the nodes that are not Ready. */
+/** Checks whether any of the pods may still be running. `boardsAway` are the nodes that are not Ready. */
 export function observeOldPods(pods: readonly Pod[], boardsAway: ReadonlySet<string>, nowMs: number): OldPods {
   let mayRun = false;
   let recheckMs: number | undefined;
   for (const pod of pods) {
     if (isPodFinished(pod)) continue;
-    const endsAtMs = boardsAway.has(pod.spec.nodeName ?? "") ? endOf(pod) : undefined;
+    const endsAtMs = boardsAway.has(pod.spec.nodeName ?? "") ? deletionTimeMs(pod) : undefined;
     if (endsAtMs !== undefined && endsAtMs <= nowMs) continue;
     mayRun = true;
     if (endsAtMs !== undefined) recheckMs = Math.min(recheckMs ?? Number.POSITIVE_INFINITY, endsAtMs - nowMs);
@@ -23,6 +23,6 @@ export function observeOldPods(pods: readonly Pod[], boardsAway: ReadonlySet<str
   return { mayRun, recheckMs };
 }
 
-function endOf({ metadata }: Pod): number | undefined {
+function deletionTimeMs({ metadata }: Pod): number | undefined {
   return parseTime(metadata.deletionTimestamp ?? "");
 }

@@ -5,24 +5,24 @@ import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
-import { earliest } from "../earliest.ts";
+import { shortestWaitMs } from "../earliest.ts";
 import type { DeploymentGate } from "./gate.ts";
 import { newReplicaSet } from "./new-replica-set.ts";
 import { observeOldPods } from "./old-pods.ts";
-import { isComplete, progressOf } from "./progress.ts";
-import { generationsOf, surplusSets } from "./revisions.ts";
+import { computeProgress, isComplete } from "./progress.ts";
+import { setsBeyondHistoryLimit, splitCurrentAndOldSets } from "./revisions.ts";
 import { recreatedSizes, rollingSizes } from "./rollout.ts";
 import { isRescaled, rescaledSizes } from "./scaling.ts";
-import { changesOf, type SetChange, sizedReplicaSet } from "./set-changes.ts";
-import { isIdle } from "./sizes.ts";
-import { deploymentStatus, figuresOf } from "./status.ts";
+import { planReplicaSetChanges, type SetChange, withSizeAndAnnotations } from "./set-changes.ts";
+import { isScaledToZero } from "./sizes.ts";
+import { countPods, deploymentStatus } from "./status.ts";
 import { templateVersion } from "./template-text.ts";
 
 export interface DeploymentSnapshot {
   readonly deployment: Deployment;
   /** ReplicaSets that this Deployment controls. */
   readonly sets: readonly ReplicaSet[];
-  /** The pods of those sets; needed only for the strategy `Recreate`. */
+  /** The pods of the ReplicaSets; needed only for the strategy `Recreate`. */
   readonly pods: readonly Pod[];
   readonly boardsAway: ReadonlySet<string>;
   /** How long the rollout has made no progress, by a monotonic clock. */
@@ -39,7 +39,7 @@ export interface DeploymentPlan {
   /** The Deployment's current revision, if it has one. */
   readonly revision: string | undefined;
   readonly isMoving: boolean;
-  /** Milliseconds until the rollout counts as failed, while a deadline runs. */
+  /** Time until the progress deadline; undefined if none is running. */
   readonly deadlineInMs: number | undefined;
   /** Time until the next reconcile, even if nothing changes. */
   readonly recheckMs: number | undefined;
@@ -49,13 +49,13 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   const { deployment, sets, nowMs, gate } = snapshot;
   const stalledMs = gate?.suspendsDeadline ? 0 : snapshot.stalledMs;
   const { paused: isPaused = false, strategy } = deployment.spec;
-  const { current, old } = generationsOf(deployment, sets);
+  const { current, old } = splitCurrentAndOldSets(deployment, sets);
   const isRolling = strategy.type === "RollingUpdate";
   // Scaling comes first and uses the existing templates. The rollout continues once every set has the new number.
   const standsStill = isPaused || (isRolling && isRescaled(deployment, sets));
 
-  const oldPods = observeOldPods(podsOf(old, snapshot.pods), snapshot.boardsAway, nowMs);
-  const isClear = isRolling || (!oldPods.mayRun && old.every(isIdle));
+  const oldPods = observeOldPods(podsOwnedBy(old, snapshot.pods), snapshot.boardsAway, nowMs);
+  const isClear = isRolling || (!oldPods.mayRun && old.every(isScaledToZero));
   const draft = current ?? newReplicaSet(deployment);
   const rank = (set: ReplicaSet) => (gate?.emptiesFirst(set) ? 0 : 1);
   const inEmptyingOrder = old.toSorted((one, other) => rank(one) - rank(other));
@@ -67,29 +67,34 @@ export function planDeployment(snapshot: DeploymentSnapshot): DeploymentPlan {
   const sizes =
     gate?.limit({ current: draft, old, sizes: wanted, isRescaling: isRescaled(deployment, sets) }) ?? wanted;
   const isNew = current === undefined && !standsStill && isClear;
-  const create = isNew ? sizedReplicaSet(deployment, draft, old, sizes.get(draft) ?? 0) : undefined;
-  const change = changesOf(deployment, current, new Map([...sizes].filter(([set]) => sets.includes(set))), standsStill);
+  const create = isNew ? withSizeAndAnnotations(deployment, draft, old, sizes.get(draft) ?? 0) : undefined;
+  const change = planReplicaSetChanges(
+    deployment,
+    current,
+    new Map([...sizes].filter(([set]) => sets.includes(set))),
+    standsStill,
+  );
 
   const promoted = change.find(({ set }) => set === current)?.annotations[revisionKey];
-  const figures = figuresOf(sets, current);
+  const figures = countPods(sets, current);
   const newSet = isNew ? "created" : promoted === undefined ? undefined : "found";
-  const progress = progressOf(deployment, { current: current ?? create, newSet, figures, stalledMs });
+  const progress = computeProgress(deployment, { current: current ?? create, newSet, figures, stalledMs });
   const isSettled = isPaused || isComplete(deployment, figures);
   return {
     create,
     change,
     remove: isSettled
-      ? surplusSets(deployment, old).filter((set) => !gate?.versions.has(templateVersion(set.spec.template)))
+      ? setsBeyondHistoryLimit(deployment, old).filter((set) => !gate?.versions.has(templateVersion(set.spec.template)))
       : [],
     status: deploymentStatus(deployment, sizes, figures, progress, nowMs),
     revision: promoted ?? (create ?? current ?? deployment).metadata.annotations?.[revisionKey],
     isMoving: progress.isMoving,
     deadlineInMs: progress.deadlineInMs,
-    recheckMs: earliest([progress.deadlineInMs, oldPods.recheckMs]),
+    recheckMs: shortestWaitMs([progress.deadlineInMs, oldPods.recheckMs]),
   };
 }
 
-function podsOf(sets: readonly ReplicaSet[], pods: readonly Pod[]): Pod[] {
+function podsOwnedBy(sets: readonly ReplicaSet[], pods: readonly Pod[]): Pod[] {
   const uids = new Set(sets.map(({ metadata }) => metadata.uid));
   return pods.filter((pod) => uids.has(controllerOf(pod)?.uid));
 }

@@ -7,7 +7,7 @@ import type { Fact } from "./conditions.ts";
 /** The value of `progressDeadlineSeconds` that means no deadline. */
 const int32Max = 2 ** 31 - 1;
 
-/** Numbers of a Deployment's pods. */
+/** The pod counts in a Deployment's status. */
 export interface Figures {
   readonly replicas: number;
   readonly updatedReplicas: number;
@@ -25,15 +25,15 @@ export interface Step {
 }
 
 export interface Progress {
-  /** Undefined if the Deployment has no deadline. */
+  /** The `Progressing` condition; undefined if the Deployment has no deadline. */
   readonly fact: Fact | undefined;
   /** Whether there has been progress since the status was written: then the deadline starts again. */
   readonly isMoving: boolean;
-  /** Milliseconds until the deadline, while one runs. */
+  /** Time until the progress deadline; undefined if none is running. */
   readonly deadlineInMs: number | undefined;
 }
 
-export function progressOf(deployment: Deployment, step: Step): Progress {
+export function computeProgress(deployment: Deployment, step: Step): Progress {
   const { progressDeadlineSeconds, paused } = deployment.spec;
   const { current, newSet, figures, stalledMs } = step;
   const known = findCondition(deployment.status.conditions, "Progressing");
@@ -43,25 +43,32 @@ export function progressOf(deployment: Deployment, step: Step): Progress {
   if (progressDeadlineSeconds === int32Max) return rest(undefined);
   if (paused === true)
     return rest(
-      known?.reason === "ProgressDeadlineExceeded" ? known : unknown("DeploymentPaused", "Deployment is paused"),
+      known?.reason === "ProgressDeadlineExceeded"
+        ? known
+        : unknownProgressCondition("DeploymentPaused", "Deployment is paused"),
     );
   // Scaling after a completed rollout needs no progress.
   const isRolledOut = known?.reason === "NewReplicaSetAvailable" && figures.replicas === figures.updatedReplicas;
   if (isRolledOut && newSet === undefined) return rest(known);
   if (isComplete(deployment, figures))
-    return rest(holds("NewReplicaSetAvailable", `${name} has successfully progressed.`));
+    return rest(progressingCondition("NewReplicaSetAvailable", `${name} has successfully progressed.`));
 
   const deadlineMs = progressDeadlineSeconds * 1000;
   const move = (fact: Fact): Progress => ({ fact, isMoving: true, deadlineInMs: deadlineMs });
   if (newSet === "created")
-    return move(holds("NewReplicaSetCreated", `Created new replica set "${current?.metadata.name}"`));
+    return move(progressingCondition("NewReplicaSetCreated", `Created new replica set "${current?.metadata.name}"`));
   if (newSet === "found" || (known === undefined && current !== undefined))
-    return move(holds("FoundNewReplicaSet", `Found new replica set "${current?.metadata.name}"`));
-  if (hasMoved(deployment.status, figures)) return move(holds("ReplicaSetUpdated", `${name} is progressing.`));
-  if (known?.reason === "DeploymentPaused") return move(unknown("DeploymentResumed", "Deployment is resumed"));
+    return move(progressingCondition("FoundNewReplicaSet", `Found new replica set "${current?.metadata.name}"`));
+  if (hasProgressed(deployment.status, figures))
+    return move(progressingCondition("ReplicaSetUpdated", `${name} is progressing.`));
+  if (known?.reason === "DeploymentPaused")
+    return move(unknownProgressCondition("DeploymentResumed", "Deployment is resumed"));
   if (known?.reason === "ProgressDeadlineExceeded") return rest(known);
   if (stalledMs < deadlineMs) return { fact: known, isMoving: false, deadlineInMs: deadlineMs - stalledMs };
-  return rest({ ...holds("ProgressDeadlineExceeded", `${name} has timed out progressing.`), status: "False" });
+  return rest({
+    ...progressingCondition("ProgressDeadlineExceeded", `${name} has timed out progressing.`),
+    status: "False",
+  });
 }
 
 /** Whether all pods are of the current template and available, and no others are left. */
@@ -69,7 +76,7 @@ export function isComplete({ spec }: Deployment, figures: Figures): boolean {
   return [figures.updatedReplicas, figures.replicas, figures.availableReplicas].every((pods) => pods === spec.replicas);
 }
 
-function hasMoved(before: DeploymentStatus, now: Figures): boolean {
+function hasProgressed(before: DeploymentStatus, now: Figures): boolean {
   const { replicas = 0, updatedReplicas = 0, readyReplicas = 0, availableReplicas = 0 } = before;
   return (
     now.updatedReplicas > updatedReplicas ||
@@ -79,10 +86,10 @@ function hasMoved(before: DeploymentStatus, now: Figures): boolean {
   );
 }
 
-function holds(reason: string, message: string): Fact {
+function progressingCondition(reason: string, message: string): Fact {
   return { type: "Progressing", status: "True", reason, message };
 }
 
-function unknown(reason: string, message: string): Fact {
+function unknownProgressCondition(reason: string, message: string): Fact {
   return { type: "Progressing", status: "Unknown", reason, message };
 }

@@ -10,19 +10,19 @@ import { type Controller, done, type Outcome } from "../../client/controller.ts"
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
 import { isAlreadyExists } from "../../client/refusal.ts";
-import { boardsAway } from "../away-boards.ts";
-import { carryOutClaims } from "../claim-writer.ts";
-import { planClaims } from "../claims.ts";
+import { notReadyBoardNames } from "../away-boards.ts";
+import { writeOwnerChanges } from "../claim-writer.ts";
+import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { earliest } from "../earliest.ts";
-import { byControllerUid, byOrphanage } from "../indexes.ts";
+import { shortestWaitMs } from "../earliest.ts";
+import { byControllerUid, orphansByNamespace } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { withoutAnnotations } from "./annotations.ts";
 import { type DeploymentPlan, planDeployment } from "./plan.ts";
-import { selects, watchForRecreate } from "./recreate-watches.ts";
+import { selectsReplicaSet, watchForRecreate } from "./recreate-watches.ts";
 import { ReplicaSetWriter } from "./replica-set-writer.ts";
 import { RolloutTimes } from "./rollout-times.ts";
-import { failedCreation } from "./status.ts";
+import { statusAfterFailedCreation } from "./status.ts";
 
 export function deploymentController(context: ControllerContext, { gates }: ControllerHooks = {}): Controller {
   const { informers, clock } = context;
@@ -31,7 +31,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const setsByController = sets.cache.indexBy(byControllerUid);
-  const orphans = sets.cache.indexBy(byOrphanage);
+  const orphans = sets.cache.indexBy(orphansByNamespace);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const setWriter = new ReplicaSetWriter(context);
   const statusWriter = new StatusWriter(context, deploymentResource);
@@ -45,10 +45,10 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
       return done;
     }
     const { uid = "", namespace = "" } = deployment.metadata;
-    const matches = (set: ReplicaSet) => selects(deployment, set);
-    const claims = planClaims(deployment, setsByController.get(uid), orphans.get(namespace), matches);
+    const matches = (set: ReplicaSet) => selectsReplicaSet(deployment, set);
+    const claims = planOwnerChanges(deployment, setsByController.get(uid), orphans.get(namespace), matches);
     const workload = { resource: deploymentResource, object: deployment };
-    await carryOutClaims(context, workload, replicaSetResource, claims, signal);
+    await writeOwnerChanges(context, workload, replicaSetResource, claims, signal);
 
     const owned = setsByController.get(uid);
     const gate = gates?.deployment(deployment, owned);
@@ -58,39 +58,40 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
       deployment: withoutAnnotations(deployment, gates?.annotations ?? []),
       sets: owned,
       pods: isRecreated ? owned.flatMap(({ metadata }) => podsByController.get(metadata.uid ?? "")) : [],
-      boardsAway: isRecreated ? boardsAway(nodes.cache.values()) : new Set(),
+      boardsAway: isRecreated ? notReadyBoardNames(nodes.cache.values()) : new Set(),
       stalledMs: times.stalledMs(key, uid, clock.monotonicMs()),
       nowMs: clock.nowMs(),
       gate,
     });
     await setWriter.change(deployment, plan.change, signal);
     await setWriter.remove(plan.remove, signal);
-    const refusal = plan.create && (await create(deployment, plan.create, signal));
+    const refusal = plan.create && (await createReplicaSet(deployment, plan.create, signal));
     if (refusal !== undefined) return refusal;
     const waitMs = times.statusWaitMs(key, deployment.status, plan, clock.monotonicMs());
     if (waitMs > 0) return { kind: "after", delayMs: waitMs };
-    const recheckMs = earliest([plan.recheckMs, gate?.recheckMs()]);
+    const recheckMs = shortestWaitMs([plan.recheckMs, gate?.recheckMs()]);
     return writeStatus(deployment, { ...plan, recheckMs }, signal);
   }
 
-  /** Returns the outcome if the API refuses the ReplicaSet. */
-  async function create(deployment: Deployment, set: ReplicaSet, signal: AbortSignal): Promise<Outcome | undefined> {
+  /** Creates the ReplicaSet. Returns the reconcile's outcome only if the API refuses the ReplicaSet. */
+  async function createReplicaSet(
+    deployment: Deployment,
+    set: ReplicaSet,
+    signal: AbortSignal,
+  ): Promise<Outcome | undefined> {
     try {
       await setWriter.create(deployment, set, signal);
       return undefined;
     } catch (error) {
       if (signal.aborted || !(error instanceof ApiError)) throw error;
       return isAlreadyExists(error)
-        ? nextName(deployment, signal)
+        ? incrementCollisionCount(deployment, signal)
         : reportFailure(deployment, set.metadata.name, error, signal);
     }
   }
 
-  /**
-   * The name belongs to another template, or to a ReplicaSet with another controller: `collisionCount` gives the next
-   * name.
-   */
-  async function nextName(deployment: Deployment, signal: AbortSignal): Promise<Outcome> {
+  /** Increments `collisionCount`, which changes the new ReplicaSet's name, because another ReplicaSet has that name. */
+  async function incrementCollisionCount(deployment: Deployment, signal: AbortSignal): Promise<Outcome> {
     const status = { ...deployment.status, collisionCount: (deployment.status.collisionCount ?? 0) + 1 };
     await statusWriter.write(deployment, status, undefined, signal);
     return { kind: "retry", why: "the name of the new ReplicaSet was taken" };
@@ -102,7 +103,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
     error: ApiError,
     signal: AbortSignal,
   ): Promise<Outcome> {
-    const status = failedCreation(deployment, name, error.message, clock.nowMs());
+    const status = statusAfterFailedCreation(deployment, name, error.message, clock.nowMs());
     setWriter.warn(deployment, "ReplicaSetCreateError", `Failed to create new replica set "${name}": ${error.message}`);
     await statusWriter.write(deployment, status, undefined, signal);
     return { kind: "retry", why: error.message };
@@ -123,7 +124,7 @@ export function deploymentController(context: ControllerContext, { gates }: Cont
     concurrency: 4,
     for: deploymentResource,
     owns: [replicaSetResource],
-    adopts: selects,
+    adopts: selectsReplicaSet,
     watches: [
       ...watchForRecreate({ deployments, sets, pods, nodes }),
       ...(gates?.watches(deploymentResource.kind, deployments) ?? []),

@@ -36,6 +36,6 @@ export function watchForRecreate({ deployments, sets, pods, nodes }: Followed): 
   ];
 }
 
-export function selects({ spec }: Deployment, set: ApiObject): boolean {
+export function selectsReplicaSet({ spec }: Deployment, set: ApiObject): boolean {
   return matchesLabelSelector(spec.selector, set.metadata.labels);
 }

@@ -10,7 +10,7 @@ import { waitForDeletion } from "../../client/wait-for-deletion.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { SetChange } from "./set-changes.ts";
 
-/** Number of writes at the same time. */
+/** The maximum number of concurrent writes. */
 const writesMax = 8;
 
 /** Each method returns once the cache shows the change. */
@@ -27,16 +27,16 @@ export class ReplicaSetWriter {
   async create(deployment: Deployment, set: ReplicaSet, signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;
     const created = await client.create(replicaSetResource, set, signal);
-    this.#scaled(deployment, set.metadata.name, 0, set.spec.replicas);
+    this.#recordScalingEvent(deployment, set.metadata.name, 0, set.spec.replicas);
     await informers.for(replicaSetResource).caughtUp(created.metadata.resourceVersion, signal);
   }
 
   /** Scales down before it scales up, so that there are never more pods than the Deployment allows. */
   async change(deployment: Deployment, changes: readonly SetChange[], signal: AbortSignal): Promise<void> {
     const shrinks = ({ set, replicas }: SetChange) => replicas < set.spec.replicas;
-    await inParallel(changes.filter(shrinks), writesMax, (change) => this.#change(deployment, change, signal));
+    await inParallel(changes.filter(shrinks), writesMax, (change) => this.#patchReplicaSet(deployment, change, signal));
     const others = changes.filter((change) => !shrinks(change));
-    await inParallel(others, writesMax, (change) => this.#change(deployment, change, signal));
+    await inParallel(others, writesMax, (change) => this.#patchReplicaSet(deployment, change, signal));
   }
 
   async remove(sets: readonly ReplicaSet[], signal: AbortSignal): Promise<void> {
@@ -51,18 +51,17 @@ export class ReplicaSetWriter {
     this.#recorder.record(deployment, { type: "Warning", reason, message });
   }
 
-  async #change(deployment: Deployment, change: SetChange, signal: AbortSignal): Promise<void> {
+  async #patchReplicaSet(deployment: Deployment, change: SetChange, signal: AbortSignal): Promise<void> {
     const { set, replicas, minReadySeconds, annotations } = change;
     const { client, informers } = this.#context;
-    // The patch names no version, because the ReplicaSet's own controller updates the status often and that is no
-    // conflict.
+    // The patch has no resourceVersion, so that the frequent status updates of the ReplicaSet cause no conflict.
     const patch = { metadata: { uid: set.metadata.uid, annotations }, spec: { replicas, minReadySeconds } };
     const written = await client.mergePatch(replicaSetResource, set.metadata, patch, signal);
-    this.#scaled(deployment, set.metadata.name, set.spec.replicas, replicas);
+    this.#recordScalingEvent(deployment, set.metadata.name, set.spec.replicas, replicas);
     await informers.for(replicaSetResource).caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  #scaled(deployment: Deployment, name: string, from: number, to: number): void {
+  #recordScalingEvent(deployment: Deployment, name: string, from: number, to: number): void {
     if (from === to) return;
     const message = `Scaled ${from < to ? "up" : "down"} replica set ${name} from ${from} to ${to}`;
     this.#recorder.record(deployment, { type: "Normal", reason: "ScalingReplicaSet", message });

@@ -3,15 +3,18 @@ import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { revisionKey } from "../../api/rules/deployment/names.ts";
 import { revisionHistoryKey, revisionOf } from "./annotations.ts";
-import { isIdle } from "./sizes.ts";
-import { templateText } from "./template-text.ts";
+import { isScaledToZero } from "./sizes.ts";
+import { canonicalTemplateText } from "./template-text.ts";
 
 const historyMax = 100;
 /** The value of `revisionHistoryLimit` that means no limit. */
 const int32Max = 2 ** 31 - 1;
 
 /** The annotations that make `current` the latest revision and record its previous number. `old` is sorted. */
-export function promotion(current: ReplicaSet, old: readonly ReplicaSet[]): Readonly<Record<string, string>> {
+export function latestRevisionAnnotations(
+  current: ReplicaSet,
+  old: readonly ReplicaSet[],
+): Readonly<Record<string, string>> {
   const latest = old.at(-1);
   const next = (latest === undefined ? 0n : revisionOf(latest)) + 1n;
   const before = revisionOf(current);
@@ -22,36 +25,36 @@ export function promotion(current: ReplicaSet, old: readonly ReplicaSet[]): Read
 }
 
 /** Old sets beyond `revisionHistoryLimit`, the oldest revisions first. Sets that still have pods are kept. */
-export function surplusSets({ spec }: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
+export function setsBeyondHistoryLimit({ spec }: Deployment, old: readonly ReplicaSet[]): ReplicaSet[] {
   const { revisionHistoryLimit } = spec;
   const kept = old.filter((set) => set.metadata.deletionTimestamp === undefined);
   if (revisionHistoryLimit === int32Max) return [];
-  return kept.slice(0, Math.max(0, kept.length - revisionHistoryLimit)).filter(isIdle);
+  return kept.slice(0, Math.max(0, kept.length - revisionHistoryLimit)).filter(isScaledToZero);
 }
 
 export interface Generations {
   /** The ReplicaSet with the Deployment's template, if there is one. */
   readonly current: ReplicaSet | undefined;
-  /** All others, from the oldest revision to the newest. */
+  /** All other ReplicaSets, from the oldest revision to the newest. */
   readonly old: readonly ReplicaSet[];
 }
 
-export function generationsOf({ spec }: Deployment, sets: readonly ReplicaSet[]): Generations {
-  const text = templateText(spec.template);
+export function splitCurrentAndOldSets({ spec }: Deployment, sets: readonly ReplicaSet[]): Generations {
+  const text = canonicalTemplateText(spec.template);
   // An adopted set can have the same template as another one. The older one counts as current, as in `kubectl
   // describe`.
-  const current = sets.toSorted(byAge).find((set) => templateText(set.spec.template) === text);
-  return { current, old: sets.filter((set) => set !== current).sort(byRevision) };
+  const current = sets.toSorted(compareByAge).find((set) => canonicalTemplateText(set.spec.template) === text);
+  return { current, old: sets.filter((set) => set !== current).sort(compareByRevision) };
 }
 
 /** Sorts by revision before time, because a board's clock may have jumped between two ReplicaSets. */
-function byRevision(a: ReplicaSet, b: ReplicaSet): number {
+function compareByRevision(a: ReplicaSet, b: ReplicaSet): number {
   const one = revisionOf(a);
   const other = revisionOf(b);
-  return one === other ? byAge(a, b) : one < other ? -1 : 1;
+  return one === other ? compareByAge(a, b) : one < other ? -1 : 1;
 }
 
-function byAge({ metadata: a }: ReplicaSet, { metadata: b }: ReplicaSet): number {
+function compareByAge({ metadata: a }: ReplicaSet, { metadata: b }: ReplicaSet): number {
   const [one, other] = [a, b].map(({ creationTimestamp = "", name }) => `${creationTimestamp} ${name}`);
   return (one ?? "") < (other ?? "") ? -1 : 1;
 }

@@ -1,12 +1,9 @@
-/**
- * What the leader keeps in memory about each rollout: since when it has made no progress, and when its status was
- * written.
- */
+/** Tracks in memory when each rollout last made progress, and when its status was last written. */
 import type { DeploymentStatus } from "../../api/kinds/apps/deployment.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { DeploymentPlan } from "./plan.ts";
 
-/** Shortest time between status updates that only count pods: each write costs every voter's disk one, too. */
+/** The minimum time between status updates that change only pod counts: each one writes to every voter's disk. */
 const figuresEveryMs = 1000;
 
 interface Rollout {
@@ -30,13 +27,15 @@ export class RolloutTimes {
     return 0;
   }
 
-  /** How long the write of the status may wait; 0 if people or programs wait for it. */
+  /** Returns how long to delay the status write; 0 unless only the pod counts of an unfinished rollout changed. */
   statusWaitMs(key: string, known: DeploymentStatus, plan: DeploymentPlan, nowMs: number): number {
     const rollout = this.#rollouts.get(key);
     if (rollout === undefined) return 0;
     if (plan.isMoving) rollout.movedMs = nowMs;
     if (sameJson(known, plan.status)) return 0;
-    const waitMs = isInterim(known, plan.status) ? Math.max(0, rollout.writtenMs + figuresEveryMs - nowMs) : 0;
+    const waitMs = differsOnlyInPodCounts(known, plan.status)
+      ? Math.max(0, rollout.writtenMs + figuresEveryMs - nowMs)
+      : 0;
     if (waitMs === 0) rollout.writtenMs = nowMs;
     return waitMs;
   }
@@ -47,11 +46,15 @@ export class RolloutTimes {
 }
 
 /** Whether the status differs only in its numbers of pods. */
-function isInterim(known: DeploymentStatus, next: DeploymentStatus): boolean {
+function differsOnlyInPodCounts(known: DeploymentStatus, next: DeploymentStatus): boolean {
   const isDone = next.unavailableReplicas === undefined && next.replicas === next.updatedReplicas;
-  return !isDone && next.observedGeneration === known.observedGeneration && sameJson(factsOf(known), factsOf(next));
+  return (
+    !isDone &&
+    next.observedGeneration === known.observedGeneration &&
+    sameJson(conditionStates(known), conditionStates(next))
+  );
 }
 
-function factsOf({ conditions = [] }: DeploymentStatus) {
+function conditionStates({ conditions = [] }: DeploymentStatus) {
   return conditions.map(({ type, status, reason }) => ({ type, status, reason }));
 }

@@ -2,7 +2,7 @@
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { rolloutLimits } from "./limits.ts";
-import { availablePods, presentSizes, type Sizes, sum } from "./sizes.ts";
+import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";
 
 /**
  * Removes as many old pods as the limits allow, starting with those that do not work, and adds new ones in their place.
@@ -11,7 +11,7 @@ import { availablePods, presentSizes, type Sizes, sum } from "./sizes.ts";
 export function rollingSizes(deployment: Deployment, current: ReplicaSet, old: readonly ReplicaSet[]): Sizes {
   const { replicas } = deployment.spec;
   const { maxSurge, minAvailable } = rolloutLimits(deployment);
-  const sizes = presentSizes([...old, current]);
+  const sizes = currentSizes([...old, current]);
   const shrink = (set: ReplicaSet, countMax: number): number => {
     const size = sizes.get(set) ?? 0;
     const count = Math.max(0, Math.min(size, countMax));

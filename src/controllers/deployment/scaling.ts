@@ -1,14 +1,14 @@
 /** Computes the sizes of the ReplicaSets after `replicas` was changed. The rollout pauses for this step. */
 import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
-import { countIn, desiredReplicasKey, maxReplicasKey } from "./annotations.ts";
+import { desiredReplicasKey, maxReplicasKey, readCountAnnotation } from "./annotations.ts";
 import { rolloutLimits } from "./limits.ts";
-import { availablePods, presentSizes, type Sizes, sum } from "./sizes.ts";
+import { availablePods, currentSizes, type Sizes, sum } from "./sizes.ts";
 
 /** Whether `replicas` has changed since the sets got their sizes. */
 export function isRescaled({ spec }: Deployment, sets: readonly ReplicaSet[]): boolean {
   return sets.some((set) => {
-    const desired = countIn(set, desiredReplicasKey);
+    const desired = readCountAnnotation(set, desiredReplicasKey);
     return set.spec.replicas > 0 && desired !== undefined && desired !== spec.replicas;
   });
 }
@@ -25,21 +25,21 @@ export function rescaledSizes(
   const { replicas, strategy } = deployment.spec;
   const sets = current === undefined ? old : [...old, current];
   const active = sets.filter((set) => set.spec.replicas > 0);
-  const sizes = presentSizes(sets);
+  const sizes = currentSizes(sets);
   const only = active.length > 1 ? undefined : (active[0] ?? sets.at(-1));
   if (only !== undefined) return sizes.set(only, replicas);
   if (current !== undefined && isFull(deployment, current)) {
     for (const set of old) sizes.set(set, 0);
     return sizes;
   }
-  return strategy.type === "RollingUpdate" ? new Map([...sizes, ...sharedSizes(deployment, active)]) : sizes;
+  return strategy.type === "RollingUpdate" ? new Map([...sizes, ...proportionalSizes(deployment, active)]) : sizes;
 }
 
 /**
  * `active` starts with the oldest set. The remainder of rounding goes to the largest set, or to the newest of equally
  * large ones.
  */
-function sharedSizes(deployment: Deployment, active: readonly ReplicaSet[]): Sizes {
+function proportionalSizes(deployment: Deployment, active: readonly ReplicaSet[]): Sizes {
   const { replicas } = deployment.spec;
   const podsMax = replicas === 0 ? 0 : replicas + rolloutLimits(deployment).maxSurge;
   const missing = podsMax - sum(active.map((set) => set.spec.replicas));
@@ -48,7 +48,7 @@ function sharedSizes(deployment: Deployment, active: readonly ReplicaSet[]): Siz
   const sizes = new Map<ReplicaSet, number>();
   let left = missing;
   for (const set of inTurn) {
-    const podsMaxBefore = countIn(set, maxReplicasKey) || deployment.status.replicas || podsMax;
+    const podsMaxBefore = readCountAnnotation(set, maxReplicasKey) || deployment.status.replicas || podsMax;
     const share = Math.round((set.spec.replicas * podsMax) / podsMaxBefore) - set.spec.replicas;
     const change = missing > 0 ? Math.min(Math.max(0, share), left) : Math.max(Math.min(0, share), left);
     sizes.set(set, set.spec.replicas + change);
@@ -62,7 +62,7 @@ function sharedSizes(deployment: Deployment, active: readonly ReplicaSet[]): Siz
 function isFull({ spec }: Deployment, set: ReplicaSet): boolean {
   return (
     set.spec.replicas === spec.replicas &&
-    countIn(set, desiredReplicasKey) === spec.replicas &&
+    readCountAnnotation(set, desiredReplicasKey) === spec.replicas &&
     availablePods(set) === spec.replicas
   );
 }

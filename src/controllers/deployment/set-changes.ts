@@ -3,7 +3,7 @@ import type { Deployment } from "../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { desiredReplicasKey, inheritedAnnotations, maxReplicasKey } from "./annotations.ts";
 import { rolloutLimits } from "./limits.ts";
-import { promotion } from "./revisions.ts";
+import { latestRevisionAnnotations } from "./revisions.ts";
 import type { Sizes } from "./sizes.ts";
 
 type Annotations = Readonly<Record<string, string>>;
@@ -12,12 +12,12 @@ export interface SetChange {
   readonly set: ReplicaSet;
   readonly replicas: number;
   readonly minReadySeconds: number;
-  /** Sets that change. */
+  /** The annotations whose values change. */
   readonly annotations: Annotations;
 }
 
-/** The ReplicaSet to create. */
-export function sizedReplicaSet(
+/** Returns the new ReplicaSet with its size and annotations, ready to be created. */
+export function withSizeAndAnnotations(
   deployment: Deployment,
   draft: ReplicaSet,
   old: readonly ReplicaSet[],
@@ -25,17 +25,17 @@ export function sizedReplicaSet(
 ): ReplicaSet {
   const annotations = {
     ...inheritedAnnotations(deployment),
-    ...promotion(draft, old),
+    ...latestRevisionAnnotations(draft, old),
     ...sizeAnnotations(deployment),
   };
   return { ...draft, metadata: { ...draft.metadata, annotations }, spec: { ...draft.spec, replicas } };
 }
 
 /**
- * `isRescaled`: every set's annotations get the Deployment's current number of replicas, even if its size does not
- * change.
+ * Lists the ReplicaSets that need a write. With `isRescaled`, a set with pods gets new size annotations even if its
+ * size stays the same.
  */
-export function changesOf(
+export function planReplicaSetChanges(
   deployment: Deployment,
   current: ReplicaSet | undefined,
   sizes: Sizes,
@@ -45,11 +45,16 @@ export function changesOf(
   const changes = Array.from(sizes, ([set, replicas]): SetChange => {
     const isSized = replicas !== set.spec.replicas || (isRescaled && replicas > 0);
     const annotations = {
-      ...(set === current && { ...inheritedAnnotations(deployment), ...promotion(set, old) }),
+      ...(set === current && { ...inheritedAnnotations(deployment), ...latestRevisionAnnotations(set, old) }),
       ...(isSized && sizeAnnotations(deployment)),
     };
     const minReadySeconds = (set === current ? deployment : set).spec.minReadySeconds ?? 0;
-    return { set, replicas, minReadySeconds, annotations: changed(annotations, set.metadata.annotations ?? {}) };
+    return {
+      set,
+      replicas,
+      minReadySeconds,
+      annotations: changedAnnotations(annotations, set.metadata.annotations ?? {}),
+    };
   });
   return changes.filter(
     ({ set, replicas, minReadySeconds, annotations }) =>
@@ -65,6 +70,6 @@ function sizeAnnotations(deployment: Deployment): Annotations {
   return { [desiredReplicasKey]: `${replicas}`, [maxReplicasKey]: `${podsMax}` };
 }
 
-function changed(next: Annotations, present: Annotations): Annotations {
+function changedAnnotations(next: Annotations, present: Annotations): Annotations {
   return Object.fromEntries(Object.entries(next).filter(([key, value]) => present[key] !== value));
 }

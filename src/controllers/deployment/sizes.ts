@@ -1,10 +1,10 @@
 /** The current and the desired number of pods of each ReplicaSet of a Deployment. */
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 
-/** Every ReplicaSet that takes part, with its size. */
+/** The number of replicas for each ReplicaSet. */
 export type Sizes = ReadonlyMap<ReplicaSet, number>;
 
-export function presentSizes(sets: readonly ReplicaSet[]): Map<ReplicaSet, number> {
+export function currentSizes(sets: readonly ReplicaSet[]): Map<ReplicaSet, number> {
   return new Map(sets.map((set) => [set, set.spec.replicas]));
 }
 
@@ -16,7 +16,7 @@ export function availablePods({ spec, status }: ReplicaSet): number {
 }
 
 /** Whether the set has no pods and will create none. */
-export function isIdle({ metadata, spec, status }: ReplicaSet): boolean {
+export function isScaledToZero({ metadata, spec, status }: ReplicaSet): boolean {
   const isObserved = (status.observedGeneration ?? 0) >= (metadata.generation ?? 0);
   return isObserved && spec.replicas === 0 && status.replicas === 0;
 }

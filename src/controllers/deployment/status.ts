@@ -3,11 +3,17 @@ import type { Deployment, DeploymentStatus } from "../../api/kinds/apps/deployme
 import type { ReplicaSet } from "../../api/kinds/apps/replica-set.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { availability, type DeploymentCondition, dated, type Fact, replicaFailure } from "./conditions.ts";
+import {
+  availableCondition,
+  type DeploymentCondition,
+  type Fact,
+  findReplicaFailure,
+  withTimestamps,
+} from "./conditions.ts";
 import type { Figures, Progress } from "./progress.ts";
 import { type Sizes, sum } from "./sizes.ts";
 
-export function figuresOf(sets: readonly ReplicaSet[], current: ReplicaSet | undefined): Figures {
+export function countPods(sets: readonly ReplicaSet[], current: ReplicaSet | undefined): Figures {
   return {
     replicas: sum(sets.map(({ status }) => status.replicas)),
     updatedReplicas: current?.status.replicas ?? 0,
@@ -16,7 +22,7 @@ export function figuresOf(sets: readonly ReplicaSet[], current: ReplicaSet | und
   };
 }
 
-/** `sizes` are the sizes that the sets are about to get. Numbers that are 0 are omitted. */
+/** Computes the status, omitting counts that are 0. `sizes` are the ReplicaSets' planned sizes. */
 export function deploymentStatus(
   deployment: Deployment,
   sizes: Sizes,
@@ -31,27 +37,36 @@ export function deploymentStatus(
     terminatingReplicas: sum(sets.map(({ status }) => status.terminatingReplicas ?? 0)),
     collisionCount: deployment.status.collisionCount ?? 0,
   };
-  const facts = [availability(deployment, figures.availableReplicas), progress.fact, replicaFailure(sets.reverse())];
+  const facts = [
+    availableCondition(deployment, figures.availableReplicas),
+    progress.fact,
+    findReplicaFailure(sets.reverse()),
+  ];
   return {
     observedGeneration: deployment.metadata.generation ?? 0,
     ...Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0)),
-    conditions: conditionsOf(deployment, facts, progress.isMoving, nowMs),
+    conditions: buildConditions(deployment, facts, progress.isMoving, nowMs),
   };
 }
 
 /** The status after the ReplicaSet `name` could not be created. */
-export function failedCreation(deployment: Deployment, name: string, why: string, nowMs: number): DeploymentStatus {
+export function statusAfterFailedCreation(
+  deployment: Deployment,
+  name: string,
+  why: string,
+  nowMs: number,
+): DeploymentStatus {
   const message = `Failed to create new replica set "${name}": ${why}`;
   const fact: Fact = { type: "Progressing", status: "False", reason: "ReplicaSetCreateError", message };
   const others = (deployment.status.conditions ?? []).filter(({ type }) => type !== fact.type);
   return {
     ...deployment.status,
     observedGeneration: deployment.metadata.generation ?? 0,
-    conditions: conditionsOf(deployment, [...others, fact], false, nowMs),
+    conditions: buildConditions(deployment, [...others, fact], false, nowMs),
   };
 }
 
-function conditionsOf(
+function buildConditions(
   { status }: Deployment,
   facts: readonly (Fact | undefined)[],
   isMoving: boolean,
@@ -60,7 +75,7 @@ function conditionsOf(
   const now = formatTime(nowMs);
   return facts.flatMap((fact) => {
     if (fact === undefined) return [];
-    const condition = dated(findCondition(status.conditions, fact.type), fact, now);
+    const condition = withTimestamps(findCondition(status.conditions, fact.type), fact, now);
     return isMoving && fact.type === "Progressing" ? { ...condition, lastUpdateTime: now } : condition;
   });
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { podTemplateSpecSchema } from "../../api/kinds/pod-template.ts";
-import { templateText } from "./template-text.ts";
+import { canonicalTemplateText } from "./template-text.ts";
 
 const template = (resources: object, port: object) =>
   podTemplateSpecSchema.parse({
@@ -13,6 +13,8 @@ const template = (resources: object, port: object) =>
 it("is the same for a template that an earlier release stored with the defaults of pods in it", () => {
   const limits = { memory: "512Mi" };
   const stored = template({ limits, requests: limits }, { hostPort: 80 });
-  expect(templateText(template({ limits }, {}))).toBe(templateText(stored));
-  expect(templateText(template({ limits, requests: { memory: "1Mi" } }, {}))).not.toBe(templateText(stored));
+  expect(canonicalTemplateText(template({ limits }, {}))).toBe(canonicalTemplateText(stored));
+  expect(canonicalTemplateText(template({ limits, requests: { memory: "1Mi" } }, {}))).not.toBe(
+    canonicalTemplateText(stored),
+  );
 });

@@ -10,13 +10,15 @@ import { memoize } from "../../lib/memoize.ts";
  * Equal for templates that differ only in the hash label, in empty lists or in defaults of pods. `kubectl rollout undo`
  * sends a ReplicaSet's template back without the label, and earlier releases stored the defaults in templates.
  */
-export function templateText({ metadata, spec }: PodTemplateSpec): string {
+export function canonicalTemplateText({ metadata, spec }: PodTemplateSpec): string {
   const { [templateHashLabel]: _, ...labels } = metadata.labels ?? {};
   return canonicalJson(withoutEmptyLists({ metadata: { ...metadata, labels }, spec: withPodDefaults(spec) }));
 }
 
-/** Names the template in a RolloutState. */
-export const templateVersion = memoize((template: PodTemplateSpec): string => hashName(templateText(template)));
+/** Returns the template's hash, which identifies its version in a RolloutState. */
+export const templateVersion = memoize((template: PodTemplateSpec): string =>
+  hashName(canonicalTemplateText(template)),
+);
 
 function withoutEmptyLists(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEmptyLists);

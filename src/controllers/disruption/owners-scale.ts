@@ -7,8 +7,8 @@ import type { ApiClient } from "../../client/api-client.ts";
 import { findScale } from "../../client/find-scale.ts";
 import type { Scale } from "./plan.ts";
 
-/** Pods without a controller do not count. Throws the client's errors, except that a missing object is no error. */
-export async function scaleOfOwners(client: ApiClient, pods: readonly Pod[], signal: AbortSignal): Promise<Scale> {
+/** Sums the desired replicas of the pods' controllers. A missing one gives `unknown`; other API errors are thrown. */
+export async function sumOwnerReplicas(client: ApiClient, pods: readonly Pod[], signal: AbortSignal): Promise<Scale> {
   const replicasByUid = new Map<string, number>();
   const seen = new Set<string>();
   for (const pod of pods) {
@@ -16,17 +16,17 @@ export async function scaleOfOwners(client: ApiClient, pods: readonly Pod[], sig
     if (direct === undefined || seen.has(direct.uid)) continue;
     seen.add(direct.uid);
     const namespace = pod.metadata.namespace ?? "";
-    const owner = (await deploymentOf(client, namespace, direct, signal)) ?? direct;
+    const owner = (await findOwningDeployment(client, namespace, direct, signal)) ?? direct;
     if (replicasByUid.has(owner.uid)) continue;
-    const scale = await scaleOf(client, namespace, owner, pod.metadata.name, signal);
+    const scale = await readOwnerScale(client, namespace, owner, pod.metadata.name, signal);
     if (scale.type === "unknown") return scale;
     replicasByUid.set(owner.uid, scale.replicas);
   }
   return { type: "known", replicas: Array.from(replicasByUid.values()).reduce((sum, replicas) => sum + replicas, 0) };
 }
 
-/** Several ReplicaSets of one Deployment may have pods during a rollout, so the Deployment's own number counts. */
-async function deploymentOf(
+/** Finds a ReplicaSet's Deployment. Its `replicas` counts, as several ReplicaSets have pods during a rollout. */
+async function findOwningDeployment(
   client: ApiClient,
   namespace: string,
   owner: OwnerReference,
@@ -37,7 +37,7 @@ async function deploymentOf(
   return set === undefined || set.metadata.uid !== owner.uid ? undefined : controllerOf(set);
 }
 
-async function scaleOf(
+async function readOwnerScale(
   client: ApiClient,
   namespace: string,
   owner: OwnerReference,

@@ -5,7 +5,7 @@ import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
 import { scaledValue } from "../../api/meta/int-or-string.ts";
 import { formatTime, parseTime } from "../../api/meta/time.ts";
 
-/** A pod that still runs this long after its eviction was granted is counted as staying. */
+/** If a pod is not deleted within this time after its eviction was granted, it counts as healthy again. */
 const deletionMsMax = 120_000;
 
 type Status = PodDisruptionBudget["status"];
@@ -19,7 +19,7 @@ export interface BudgetSnapshot {
   readonly budget: PodDisruptionBudget;
   /** Pods that the budget selects. */
   readonly pods: readonly Pod[];
-  /** Used only if `asksForScale`. */
+  /** The owners' desired replicas. Used only for `maxUnavailable`, or for a percentage in `minAvailable`. */
   readonly scale: Scale;
   readonly nowMs: number;
 }
@@ -31,16 +31,16 @@ export interface BudgetPlan {
 }
 
 /** Whether the budget needs the desired number of pods rather than the current one. */
-export function asksForScale({ spec }: PodDisruptionBudget): boolean {
+export function needsOwnerScale({ spec }: PodDisruptionBudget): boolean {
   return spec.maxUnavailable !== undefined || typeof spec.minAvailable === "string";
 }
 
 export function planBudget({ budget, pods, scale, nowMs }: BudgetSnapshot): BudgetPlan {
-  if (asksForScale(budget) && scale.type === "unknown")
-    return { status: failed(budget, scale.why, nowMs), recheckMs: undefined };
+  if (needsOwnerScale(budget) && scale.type === "unknown")
+    return { status: syncFailedStatus(budget, scale.why, nowMs), recheckMs: undefined };
   const replicas = scale.type === "known" ? scale.replicas : 0;
-  const { expectedPods, desiredHealthy } = wanted(budget, pods.length, replicas);
-  const { disruptedPods, recheckMs } = stillGoing(budget.status, pods, nowMs);
+  const { expectedPods, desiredHealthy } = computeDesiredPodCounts(budget, pods.length, replicas);
+  const { disruptedPods, recheckMs } = pendingEvictions(budget.status, pods, nowMs);
   const currentHealthy = pods.filter((pod) => isHealthy(pod, disruptedPods)).length;
   const disruptionsAllowed = expectedPods <= 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
   const observedGeneration = budget.metadata.generation;
@@ -58,7 +58,7 @@ export function planBudget({ budget, pods, scale, nowMs }: BudgetSnapshot): Budg
   return { status: { ...counts, observedGeneration, conditions, ...remembered }, recheckMs };
 }
 
-function wanted({ spec }: PodDisruptionBudget, podCount: number, replicas: number) {
+function computeDesiredPodCounts({ spec }: PodDisruptionBudget, podCount: number, replicas: number) {
   const { maxUnavailable, minAvailable } = spec;
   if (maxUnavailable !== undefined) {
     const missing = scaledValue(maxUnavailable, replicas, "up") ?? 0;
@@ -70,7 +70,7 @@ function wanted({ spec }: PodDisruptionBudget, podCount: number, replicas: numbe
 }
 
 /** Pods whose eviction was granted recently and that are neither gone nor being deleted. */
-function stillGoing({ disruptedPods = {} }: Status, pods: readonly Pod[], nowMs: number) {
+function pendingEvictions({ disruptedPods = {} }: Status, pods: readonly Pod[], nowMs: number) {
   const waiting: Record<string, string> = {};
   let recheckMs: number | undefined;
   for (const { metadata } of pods) {
@@ -89,8 +89,8 @@ function isHealthy({ metadata, status }: Pod, disruptedPods: Readonly<Record<str
   return isConditionTrue(status.conditions, "Ready");
 }
 
-/** No pod may be evicted while the desired number is unknown. */
-function failed({ status, metadata }: PodDisruptionBudget, why: string, nowMs: number): Status {
+/** Returns a status that forbids all evictions, because the desired number of pods is unknown. */
+function syncFailedStatus({ status, metadata }: PodDisruptionBudget, why: string, nowMs: number): Status {
   const observedGeneration = status.observedGeneration ?? metadata.generation;
   const condition = {
     type: "DisruptionAllowed",

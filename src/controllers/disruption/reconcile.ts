@@ -12,8 +12,8 @@ import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { byNamespace } from "../indexes.ts";
-import { scaleOfOwners } from "./owners-scale.ts";
-import { asksForScale, planBudget, type Scale } from "./plan.ts";
+import { sumOwnerReplicas } from "./owners-scale.ts";
+import { needsOwnerScale, planBudget, type Scale } from "./plan.ts";
 
 /** Delay after changes of pods: a board that goes away affects many pods at once. */
 const gatherMs = 20;
@@ -33,11 +33,11 @@ export function disruptionController(context: ControllerContext): Controller {
     const selected = podsByNamespace
       .get(budget.metadata.namespace ?? "")
       .filter(({ metadata }) => matchesLabelSelector(budget.spec.selector, metadata.labels));
-    const scale = asksForScale(budget) ? await scaleOfOwners(client, selected, signal) : unasked;
+    const scale = needsOwnerScale(budget) ? await sumOwnerReplicas(client, selected, signal) : unasked;
     const { status, recheckMs } = planBudget({ budget, pods: selected, scale, nowMs: clock.nowMs() });
     if (!sameJson(status, budget.status)) {
       recordEvents(budget, selected.length, scale);
-      // The budget's version makes this a conflict if an eviction was charged to it meanwhile.
+      // The write fails with a conflict if an eviction has changed the budget meanwhile.
       const written = await client.updateStatus(podDisruptionBudgetResource, { ...budget, status }, signal);
       await budgets.caughtUp(written.metadata.resourceVersion, signal);
     }
@@ -52,7 +52,7 @@ export function disruptionController(context: ControllerContext): Controller {
     recorder.record(budget, { type: "Warning", reason: "CalculateExpectedPodCountFailed", message });
   }
 
-  const budgetsOf = (pod: Pod) =>
+  const budgetKeysForPod = (pod: Pod) =>
     budgetsByNamespace
       .get(pod.metadata.namespace ?? "")
       .filter(({ spec }) => matchesLabelSelector(spec.selector, pod.metadata.labels))
@@ -66,7 +66,7 @@ export function disruptionController(context: ControllerContext): Controller {
         (change) =>
           change.type === "updated" && !affectsBudgets(change.old, change.object)
             ? []
-            : versionsOf(change).flatMap(budgetsOf),
+            : versionsOf(change).flatMap(budgetKeysForPod),
         gatherMs,
       ),
     ],

@@ -1,18 +1,23 @@
-/** Computes EndpointSlices with the same content as Endpoints that a person wrote. */
+/** Computes the EndpointSlices that mirror manually written Endpoints. */
 import type { Endpoint } from "../../api/kinds/discovery/endpoint.ts";
 import type { EndpointSlice } from "../../api/kinds/discovery/endpoint-slice.ts";
 import type { EndpointAddress, EndpointSubset, Endpoints } from "../../api/kinds/endpoints.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { hasSelector } from "../../api/services/service-endpoint.ts";
 import { packSlices, type SliceContent } from "../endpoint-slice/pack.ts";
-import { belongsTo, lastChangeAnnotation, type SliceChanges, sliceChanges } from "../endpoint-slice/slice-changes.ts";
+import {
+  belongsTo,
+  lastChangeAnnotation,
+  planSliceChanges,
+  type SliceChanges,
+} from "../endpoint-slice/slice-changes.ts";
 
 export const managedByThis = "endpointslicemirroring-controller.k8s.io";
 const skipLabel = "endpointslice.kubernetes.io/skip-mirror";
 /** Annotation of Endpoints that programs use only to elect a leader. */
 const electionAnnotation = "control-plane.alpha.kubernetes.io/leader";
 const appliedAnnotation = "kubectl.kubernetes.io/last-applied-configuration";
-/** Kubernetes' limit for each subset. */
+/** Kubernetes' limit on the mirrored addresses of one subset. */
 const addressesMax = 1000;
 
 export interface MirrorPlan extends SliceChanges {
@@ -30,11 +35,14 @@ export function planMirror(
     return { create: [], update: [], remove: current, skippedCount: 0 };
   const { subsets = [], metadata } = endpoints;
   const own = current.filter((slice) => belongsTo(slice, endpoints));
-  const packed = packSlices(subsets.flatMap(groupsOf), own, addressesMax);
+  const packed = packSlices(subsets.flatMap(groupByAddressFamily), own, addressesMax);
   const { [lastChangeAnnotation]: _, [appliedAnnotation]: __, ...annotations } = metadata.annotations ?? {};
   const owner = { owner: endpoints, managedBy: managedByThis, labels: metadata.labels ?? {}, annotations };
-  const skippedCount = subsets.reduce((sum, subset) => sum + Math.max(0, placesOf(subset).length - addressesMax), 0);
-  return { ...sliceChanges(owner, packed, current), skippedCount };
+  const skippedCount = subsets.reduce(
+    (sum, subset) => sum + Math.max(0, subsetEndpoints(subset).length - addressesMax),
+    0,
+  );
+  return { ...planSliceChanges(owner, packed, current), skippedCount };
 }
 
 function isMirrored({ metadata }: Endpoints, { spec }: Service): boolean {
@@ -43,15 +51,15 @@ function isMirrored({ metadata }: Endpoints, { spec }: Service): boolean {
 }
 
 /** One group of endpoints for each address family in the subset. */
-function groupsOf(subset: EndpointSubset): readonly SliceContent[] {
+function groupByAddressFamily(subset: EndpointSubset): readonly SliceContent[] {
   const ports = (subset.ports ?? []).map(({ name = "", ...port }) => ({ name, ...port }));
-  const places = Map.groupBy(placesOf(subset).slice(0, addressesMax), ({ addresses }) =>
+  const places = Map.groupBy(subsetEndpoints(subset).slice(0, addressesMax), ({ addresses }) =>
     addresses[0]?.includes(":") ? "IPv6" : "IPv4",
   );
   return Array.from(places, ([addressType, endpoints]) => ({ addressType, ports, endpoints }));
 }
 
-function placesOf({ addresses = [], notReadyAddresses = [] }: EndpointSubset): readonly Endpoint[] {
+function subsetEndpoints({ addresses = [], notReadyAddresses = [] }: EndpointSubset): readonly Endpoint[] {
   const place = ({ ip, ...rest }: EndpointAddress, ready: boolean) => ({
     addresses: [ip],
     conditions: { ready },

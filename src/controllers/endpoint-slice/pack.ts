@@ -6,7 +6,7 @@ import { sameJson } from "../../lib/same-json.ts";
 export type SliceContent = Pick<EndpointSlice, "addressType" | "ports" | "endpoints">;
 
 export interface PackedSlice extends SliceContent {
-  /** The slice that gets the content; undefined for a new one. */
+  /** The existing slice to update; undefined if a new slice is needed. */
   readonly slice: EndpointSlice | undefined;
 }
 
@@ -19,7 +19,7 @@ export function packSlices(
   current: readonly EndpointSlice[],
   endpointsMax: number,
 ): readonly PackedSlice[] {
-  const packed = groups.flatMap((group) => packGroup(group, current.filter(holds(group)), endpointsMax));
+  const packed = groups.flatMap((group) => packGroup(group, current.filter(matchesTypeAndPorts(group)), endpointsMax));
   const used = new Set(packed.map(({ slice }) => slice));
   const spare = current.filter((slice) => !used.has(slice));
   return packed.map((content) => {
@@ -29,7 +29,7 @@ export function packSlices(
   });
 }
 
-function holds({ addressType, ports }: SliceContent): (slice: EndpointSlice) => boolean {
+function matchesTypeAndPorts({ addressType, ports }: SliceContent): (slice: EndpointSlice) => boolean {
   return (slice) => slice.addressType === addressType && sameJson(slice.ports, ports);
 }
 
@@ -39,22 +39,22 @@ interface Place {
 }
 
 function packGroup(group: SliceContent, slices: readonly EndpointSlice[], endpointsMax: number): PackedSlice[] {
-  const left = new Map(group.endpoints.map((endpoint) => [identityOf(endpoint), endpoint]));
+  const left = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
   const places = slices.map((slice): Place => {
     const endpoints = slice.endpoints.flatMap((old) => {
-      const wanted = left.get(identityOf(old));
-      left.delete(identityOf(old));
+      const wanted = left.get(endpointKey(old));
+      left.delete(endpointKey(old));
       return wanted ?? [];
     });
     return { slice, endpoints };
   });
   const filled = places.filter(({ endpoints }) => endpoints.length > 0);
-  fill(filled, Array.from(left.values()), endpointsMax);
+  distributeEndpoints(filled, Array.from(left.values()), endpointsMax);
   return filled.map((place) => ({ ...group, ...place }));
 }
 
-/** Fills slices that are written anyway, then one slice that can take the rest, then new ones. */
-function fill(places: Place[], endpoints: Endpoint[], endpointsMax: number): void {
+/** Adds endpoints first to slices that change anyway, then to one slice with enough space, then to new slices. */
+function distributeEndpoints(places: Place[], endpoints: Endpoint[], endpointsMax: number): void {
   const isWritten = ({ slice, endpoints }: Place) => !sameJson(slice?.endpoints, endpoints);
   for (const place of places.filter(isWritten))
     place.endpoints.push(...endpoints.splice(0, endpointsMax - place.endpoints.length));
@@ -64,6 +64,6 @@ function fill(places: Place[], endpoints: Endpoint[], endpointsMax: number): voi
   while (endpoints.length > 0) places.push({ slice: undefined, endpoints: endpoints.splice(0, endpointsMax) });
 }
 
-function identityOf({ addresses, targetRef }: Endpoint): string {
+function endpointKey({ addresses, targetRef }: Endpoint): string {
   return `${targetRef?.uid ?? ""} ${addresses.join()}`;
 }

@@ -14,7 +14,7 @@ import {
 } from "../../api/services/service-endpoint.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { type PackedSlice, packSlices, type SliceContent } from "./pack.ts";
-import { belongsTo, type SliceChanges, sliceChanges } from "./slice-changes.ts";
+import { belongsTo, planSliceChanges, type SliceChanges } from "./slice-changes.ts";
 
 export const managedByThis = "endpointslice-controller.k8s.io";
 /** The label of slices and Endpoints of a headless Service. */
@@ -35,28 +35,28 @@ export function planEndpointSlices(
 ): EndpointSlicePlan {
   if (!hasSelector(service.spec)) return { create: [], update: [], remove: current, missingPorts: [] };
   const groups = new Map<string, SliceContent>();
-  for (const pod of [...pods].sort(byName)) {
+  for (const pod of [...pods].sort(compareByName)) {
     const address = endpointAddress(pod);
     if (address === undefined) continue;
     const ports = slicePorts(service, pod);
     const key = JSON.stringify(ports);
     const group = groups.get(key) ?? { addressType: "IPv4", ports, endpoints: [] };
-    group.endpoints.push(endpointOf(service, pod, address, zoneOf));
+    group.endpoints.push(buildEndpoint(service, pod, address, zoneOf));
     groups.set(key, group);
   }
   // A slice without endpoints shows that the Service was processed and has none.
   const none: SliceContent = { addressType: "IPv4", ports: [], endpoints: [] };
   const own = current.filter((slice) => belongsTo(slice, service));
   const packed = packSlices(Array.from(groups.values()), own, endpointsMax);
-  const owner = { owner: service, managedBy: managedByThis, labels: labelsOf(service) };
+  const owner = { owner: service, managedBy: managedByThis, labels: sliceLabels(service) };
   const wanted = packed.length > 0 ? packed : [{ ...none, slice: own[0] }];
   return {
-    ...sliceChanges(owner, wanted, current, triggerTimes(service, pods)),
+    ...planSliceChanges(owner, wanted, current, createTriggerTimeLookup(service, pods)),
     missingPorts: missingPorts(service, Array.from(groups.values())),
   };
 }
 
-function endpointOf(
+function buildEndpoint(
   { metadata, spec }: Service,
   pod: Pod,
   address: string,
@@ -83,7 +83,7 @@ function slicePorts({ spec: { ports = [] } }: Service, pod: Pod): SliceContent["
   });
 }
 
-function labelsOf({ metadata, spec }: Service): Readonly<Record<string, string>> {
+function sliceLabels({ metadata, spec }: Service): Readonly<Record<string, string>> {
   return { ...metadata.labels, ...(spec.clusterIP === "None" && { [headlessLabel]: "" }) };
 }
 
@@ -94,7 +94,7 @@ function missingPorts({ spec: { ports = [] } }: Service, groups: readonly SliceC
 }
 
 /** Returns the time of the earliest change that a slice does not show yet. */
-function triggerTimes(service: Service, pods: readonly Pod[]): (packed: PackedSlice) => string | undefined {
+function createTriggerTimeLookup(service: Service, pods: readonly Pod[]): (packed: PackedSlice) => string | undefined {
   const podsByUid = new Map(pods.map((pod) => [pod.metadata.uid, pod]));
   const since = service.metadata.creationTimestamp ?? "";
   return ({ slice, endpoints }) => {
@@ -110,6 +110,6 @@ function triggerTimes(service: Service, pods: readonly Pod[]): (packed: PackedSl
   };
 }
 
-function byName({ metadata: a }: Pod, { metadata: b }: Pod): number {
+function compareByName({ metadata: a }: Pod, { metadata: b }: Pod): number {
   return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
 }

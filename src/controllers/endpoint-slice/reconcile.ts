@@ -54,7 +54,7 @@ export function endpointSliceController(context: ControllerContext): Controller 
   return defineController(context, {
     name: "endpoint-slice",
     concurrency: 8,
-    // At once, without gathering changes: a pod that is no longer ready still gets requests until the slices say so.
+    // No debounce: a pod that is no longer ready keeps getting requests until the slices are updated.
     watches: [...watches, watch(slices, (change) => versionsOf(change).flatMap(byServiceKey))],
     reconcile,
   });

@@ -23,7 +23,7 @@ export interface SliceOwner {
   readonly owner: ApiObject;
   readonly managedBy: string;
   readonly labels: Readonly<Record<string, string>>;
-  /** The complete labels of the slices; undefined leaves them unchanged. */
+  /** The complete annotations of the slices; undefined leaves them unchanged. */
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
@@ -40,8 +40,8 @@ export function belongsTo(slice: EndpointSlice, owner: ApiObject): boolean {
   return uid === undefined || uid === owner.metadata.uid;
 }
 
-/** `triggerTime` returns the value of the time annotation for a slice that is written. */
-export function sliceChanges(
+/** Plans which slices to create, update and delete. `triggerTime` gives the time annotation of a written slice. */
+export function planSliceChanges(
   { owner, managedBy, labels, annotations }: SliceOwner,
   packed: readonly PackedSlice[],
   current: readonly EndpointSlice[],
@@ -59,7 +59,7 @@ export function sliceChanges(
   const update: EndpointSlice[] = [];
   for (const each of packed) {
     const { slice, ...content } = each;
-    const own = annotations ?? withoutTime(slice?.metadata.annotations);
+    const own = annotations ?? withoutTriggerTime(slice?.metadata.annotations);
     if (slice !== undefined && isUpToDate(slice, { ...shared, annotations: own }, content)) continue;
     const time = triggerTime(each);
     const metadata = {
@@ -81,7 +81,7 @@ export function sliceChanges(
   return { create: isGoing ? [] : create, update, remove: current.filter((slice) => !kept.has(slice)) };
 }
 
-function withoutTime(annotations: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
+function withoutTriggerTime(annotations: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   const { [lastChangeAnnotation]: _, ...others } = annotations;
   return others;
 }
@@ -94,7 +94,7 @@ function isUpToDate(
   return (
     sameJson({ addressType, ports, endpoints }, content) &&
     sameJson(metadata.labels, labels) &&
-    sameJson(withoutTime(metadata.annotations), annotations) &&
+    sameJson(withoutTriggerTime(metadata.annotations), annotations) &&
     sameJson(metadata.ownerReferences, ownerReferences)
   );
 }

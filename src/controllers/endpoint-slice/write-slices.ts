@@ -10,11 +10,11 @@ export async function writeSlices(
   changes: SliceChanges,
   signal: AbortSignal,
 ): Promise<void> {
-  await writeAll(context, changes, signal);
-  await removeAll(context, changes, signal);
+  await createAndUpdateSlices(context, changes, signal);
+  await deleteSlices(context, changes, signal);
 }
 
-async function writeAll(
+async function createAndUpdateSlices(
   { client, informers }: ControllerContext,
   { create, update }: SliceChanges,
   signal: AbortSignal,
@@ -28,7 +28,7 @@ async function writeAll(
   }
 }
 
-async function removeAll(
+async function deleteSlices(
   { client, informers }: ControllerContext,
   { remove }: SliceChanges,
   signal: AbortSignal,

@@ -6,13 +6,13 @@ import { findCondition } from "../../api/meta/condition.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { headlessLabel } from "../endpoint-slice/plan.ts";
 import { lastChangeAnnotation } from "../endpoint-slice/slice-changes.ts";
-import { subsetsOf, truncateSubsets } from "./subsets.ts";
+import { buildSubsets, truncateSubsets } from "./subsets.ts";
 
-/** The label of Endpoints that the fleet writes. They are deleted with their Service; Endpoints of people are not. */
+/** The label of Endpoints that the controller writes. Such Endpoints are deleted together with their Service. */
 export const managedByLabel = "endpoints.kubernetes.io/managed-by";
 export const managedByThis = "endpoint-controller";
 const overCapacityAnnotation = "endpoints.kubernetes.io/over-capacity";
-/** Kubernetes' limit for one object. EndpointSlices contain all addresses. */
+/** Kubernetes' limit on the addresses in one Endpoints object. EndpointSlices still contain all addresses. */
 const addressesMax = 1000;
 
 /** The desired Endpoints; undefined if `current` already matches. */
@@ -21,7 +21,7 @@ export function planEndpoints(
   pods: readonly Pod[],
   current: Endpoints | undefined,
 ): Endpoints | undefined {
-  const all = subsetsOf(service, pods);
+  const all = buildSubsets(service, pods);
   const subsets = truncateSubsets(all, addressesMax);
   const { name, namespace, labels: own, creationTimestamp } = service.metadata;
   const labels = {
@@ -62,8 +62,8 @@ function triggerTime(
   subsets: readonly EndpointSubset[],
   current: Endpoints | undefined,
 ): string | undefined {
-  const known = new Set((current?.subsets ?? []).flatMap(statesOf));
-  const changed = new Set(subsets.flatMap(statesOf).filter((state) => !known.has(state)));
+  const known = new Set((current?.subsets ?? []).flatMap(addressStateKeys));
+  const changed = new Set(subsets.flatMap(addressStateKeys).filter((state) => !known.has(state)));
   const times = pods.flatMap((pod) => {
     const { uid } = pod.metadata;
     if (!changed.has(`ready ${uid}`) && !changed.has(`not ready ${uid}`)) return [];
@@ -72,7 +72,7 @@ function triggerTime(
   return times.sort()[0];
 }
 
-function statesOf({ addresses = [], notReadyAddresses = [] }: EndpointSubset): readonly string[] {
+function addressStateKeys({ addresses = [], notReadyAddresses = [] }: EndpointSubset): readonly string[] {
   return [
     ...addresses.map(({ targetRef }) => `ready ${targetRef?.uid}`),
     ...notReadyAddresses.map(({ targetRef }) => `not ready ${targetRef?.uid}`),

@@ -33,12 +33,13 @@ export function endpointsController(context: ControllerContext): Controller {
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const service = services.cache.get(key);
     const current = endpoints.cache.get(key);
-    if (service === undefined) await remove(key, current, signal);
-    else if (hasSelector(service.spec)) await bring(service, planEndpoints(service, podsOf(service), current), signal);
+    if (service === undefined) await deleteEndpoints(key, current, signal);
+    else if (hasSelector(service.spec))
+      await writeEndpoints(service, planEndpoints(service, podsOf(service), current), signal);
     return done;
   }
 
-  async function remove(key: string, current: Endpoints | undefined, signal: AbortSignal): Promise<void> {
+  async function deleteEndpoints(key: string, current: Endpoints | undefined, signal: AbortSignal): Promise<void> {
     const isOurs = current?.metadata.labels?.[managedByLabel] === managedByThis;
     if (current !== undefined && (isOurs || gone.has(key))) {
       // The cache of Services may be behind that of Endpoints, so the API is asked whether the Service exists.
@@ -53,7 +54,7 @@ export function endpointsController(context: ControllerContext): Controller {
     gone.delete(key);
   }
 
-  async function bring(service: Service, wanted: Endpoints | undefined, signal: AbortSignal): Promise<void> {
+  async function writeEndpoints(service: Service, wanted: Endpoints | undefined, signal: AbortSignal): Promise<void> {
     if (wanted === undefined) return;
     const isNew = wanted.metadata.uid === undefined;
     try {

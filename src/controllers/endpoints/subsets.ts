@@ -19,14 +19,14 @@ interface PortUsers {
 }
 
 /** Finds the pods for each port. Ports with the same pods share a subset. */
-export function subsetsOf(service: Service, pods: readonly Pod[]): readonly EndpointSubset[] {
+export function buildSubsets(service: Service, pods: readonly Pod[]): readonly EndpointSubset[] {
   const users = new Map<string, PortUsers>();
   const { ports = [], publishNotReadyAddresses } = service.spec;
-  for (const pod of [...pods].sort(byAddress)) {
+  for (const pod of [...pods].sort(compareByAddress)) {
     if (endpointAddress(pod) === undefined) continue;
     // Endpoints cannot mark a pod as terminating, so it is omitted.
     if (pod.metadata.deletionTimestamp !== undefined && publishNotReadyAddresses !== true) continue;
-    for (const port of ports.length === 0 ? [undefined] : portsOf(service, pod)) {
+    for (const port of ports.length === 0 ? [undefined] : resolvePodPorts(service, pod)) {
       const key = JSON.stringify(port) ?? "";
       const known = users.get(key) ?? { port, pods: [] };
       known.pods.push(pod);
@@ -36,7 +36,7 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): readonly Endp
   const subsets = Map.groupBy(users.values(), (each) => each.pods.map(({ metadata }) => metadata.uid).join());
   return Array.from(subsets.values(), (sharing) => {
     const addresses = (sharing[0]?.pods ?? []).map((pod) => ({
-      address: addressOf(service, pod),
+      address: buildEndpointAddress(service, pod),
       ready: publishNotReadyAddresses === true || endpointState(service.spec, pod).ready,
     }));
     const ready = addresses.filter((each) => each.ready).map(({ address }) => address);
@@ -50,14 +50,14 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): readonly Endp
   });
 }
 
-function portsOf({ spec: { ports = [] } }: Service, pod: Pod): readonly Port[] {
+function resolvePodPorts({ spec: { ports = [] } }: Service, pod: Pod): readonly Port[] {
   return endpointPorts(ports, pod).map(({ name, port, protocol }) => {
     const appProtocol = appProtocolOf(ports, name);
     return { ...(name !== "" && { name }), port, protocol, ...(appProtocol !== undefined && { appProtocol }) };
   });
 }
 
-function addressOf(service: Service, pod: Pod): EndpointAddress {
+function buildEndpointAddress(service: Service, pod: Pod): EndpointAddress {
   const { name, namespace, uid } = pod.metadata;
   const { nodeName } = pod.spec;
   const hostname = endpointHostname(service.metadata.name, pod);
@@ -69,7 +69,7 @@ function addressOf(service: Service, pod: Pod): EndpointAddress {
   };
 }
 
-function byAddress(a: Pod, b: Pod): number {
+function compareByAddress(a: Pod, b: Pod): number {
   const [left, right] = [a, b].map(({ metadata, status }) => `${status.podIP} ${metadata.uid}`);
   return left === right || left === undefined || right === undefined ? 0 : left < right ? -1 : 1;
 }
@@ -79,8 +79,8 @@ function byAddress(a: Pod, b: Pod): number {
  * first. Returns the same list if it is short enough.
  */
 export function truncateSubsets(subsets: readonly EndpointSubset[], addressesMax: number): readonly EndpointSubset[] {
-  const ready = sum(subsets, ({ addresses }) => addresses);
-  const notReady = sum(subsets, ({ notReadyAddresses }) => notReadyAddresses);
+  const ready = countAddresses(subsets, ({ addresses }) => addresses);
+  const notReady = countAddresses(subsets, ({ notReadyAddresses }) => notReadyAddresses);
   if (ready + notReady <= addressesMax) return subsets;
   let readyLeft = Math.min(ready, addressesMax);
   let notReadyLeft = addressesMax - readyLeft;
@@ -103,7 +103,7 @@ export function truncateSubsets(subsets: readonly EndpointSubset[], addressesMax
   });
 }
 
-function sum(
+function countAddresses(
   subsets: readonly EndpointSubset[],
   addressesOf: (subset: EndpointSubset) => readonly EndpointAddress[] | undefined,
 ): number {

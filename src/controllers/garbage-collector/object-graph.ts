@@ -23,18 +23,15 @@ interface Followed {
   readonly resource: AnyResource;
   readonly informer: Informer<ApiObject>;
   readonly byOwner: Index<ApiObject>;
-  /** Stops following the kind; only for custom kinds and those of extensions, which may go. */
+  /** Stops the informer. Set only for custom and aggregated kinds, which can be removed. */
   readonly end?: () => void;
-  /** Only for kinds of extensions: when owners stop waiting for the first list. */
+  /** When the deletion of owners stops waiting for this kind's first list. Set only for aggregated kinds. */
   readonly awaitedUntilMs?: number;
 }
 
-/** Where an owner must be stored. */
+/** The kind, namespace and name under which an owner would be stored. */
 export type OwnerPlace =
-  /**
-   * The owner's kind is not served, or is namespaced while the dependent is not. Nobody can tell whether the owner
-   * exists.
-   */
+  /** The owner cannot be looked up: its kind is not served, or is namespaced while the dependent is not. */
   | { readonly type: "nowhere" }
   | { readonly type: "somewhere"; readonly resource: AnyResource; readonly name: string; readonly namespace?: string };
 
@@ -55,41 +52,44 @@ export class ObjectGraph {
     this.#kinds = kinds;
     this.#onChange = onChange;
     for (const resource of kinds.stored)
-      if (resource.kind !== "Event") this.#follow(resource, { informer: informers.forMetadata(resource) });
+      if (resource.kind !== "Event") this.#watchKind(resource, { informer: informers.forMetadata(resource) });
     informers.for(customResourceDefinitionResource).onChange(({ type, object }) => {
-      if (type === "deleted") this.#forget(object);
-      else this.#followCustom(object);
+      if (type === "deleted") this.#unwatchCustomKind(object);
+      else this.#watchCustomKind(object);
     });
   }
 
-  /** Whether the first list of every kind is complete; that of an extension counts only for a while. */
+  /** Whether every kind has been listed once. An aggregated kind is waited for only until its timeout. */
   isComplete(monotonicMs: number): boolean {
     const isReady = ({ informer, awaitedUntilMs = Number.POSITIVE_INFINITY }: Followed) =>
       informer.synced || monotonicMs >= awaitedUntilMs;
     return this.#followed.values().every(isReady);
   }
 
-  #follow(resource: AnyResource, { informer, ...rest }: Pick<Followed, "informer" | "end" | "awaitedUntilMs">): void {
+  #watchKind(
+    resource: AnyResource,
+    { informer, ...rest }: Pick<Followed, "informer" | "end" | "awaitedUntilMs">,
+  ): void {
     const byOwner = informer.cache.indexBy(byOwnerUid);
     this.#followed.set(qualifiedPlural(resource), { resource, informer, byOwner, ...rest });
     informer.onChange((change) => this.#onChange(resource, change));
   }
 
-  /** One version of a custom kind lists the objects of all its versions. */
-  #followCustom(definition: CustomResourceDefinition): void {
+  /** Watches a custom kind in one version, which lists the objects of all its versions. */
+  #watchCustomKind(definition: CustomResourceDefinition): void {
     const resource = mainResource(definition);
     const known = this.#followed.get(definition.metadata.name);
     if (known?.resource.version === resource?.version) return;
-    this.#forget(definition);
-    if (resource !== undefined) this.#follow(resource, this.#informers.followMetadata(resource));
+    this.#unwatchCustomKind(definition);
+    if (resource !== undefined) this.#watchKind(resource, this.#informers.followMetadata(resource));
   }
 
-  #forget({ metadata }: CustomResourceDefinition): void {
+  #unwatchCustomKind({ metadata }: CustomResourceDefinition): void {
     this.#followed.get(metadata.name)?.end?.();
     this.#followed.delete(metadata.name);
   }
 
-  /** Follows these kinds of extensions from now on, and no others. Owners wait for the lists of new ones until then. */
+  /** Replaces the watched aggregated kinds. Deletions wait for a new kind's first list until `awaitedUntilMs`. */
   followAggregated(kinds: readonly AnyResource[], awaitedUntilMs: number): void {
     const wanted = new Map(kinds.map((resource) => [qualifiedPlural(resource), resource]));
     for (const [name, { resource, awaitedUntilMs: aggregated, end }] of this.#followed) {
@@ -99,7 +99,7 @@ export class ObjectGraph {
     }
     for (const [name, resource] of wanted)
       if (!this.#followed.has(name))
-        this.#follow(resource, { ...this.#informers.followMetadata(resource), awaitedUntilMs });
+        this.#watchKind(resource, { ...this.#informers.followMetadata(resource), awaitedUntilMs });
   }
 
   get(key: string): GraphObject | undefined {
@@ -118,14 +118,14 @@ export class ObjectGraph {
   }
 
   placeOf(owner: OwnerReference, dependent: ApiObject): OwnerPlace {
-    const resource = this.#resourceOf(owner);
+    const resource = this.#findOwnerResource(owner);
     if (resource === undefined) return { type: "nowhere" };
     const { namespace } = dependent.metadata;
     if (!resource.namespaced) return { type: "somewhere", resource, name: owner.name };
     return namespace === undefined ? { type: "nowhere" } : { type: "somewhere", resource, name: owner.name, namespace };
   }
 
-  #resourceOf({ apiVersion, kind }: OwnerReference): AnyResource | undefined {
+  #findOwnerResource({ apiVersion, kind }: OwnerReference): AnyResource | undefined {
     const served = this.#kinds.findKind(apiVersion, kind);
     const resource = served?.conversion?.stored ?? served;
     if (resource !== undefined) return this.#followed.get(qualifiedPlural(resource))?.resource;
@@ -134,7 +134,7 @@ export class ObjectGraph {
     return this.#followed.values().find((followed) => isOfKind(followed.resource))?.resource;
   }
 
-  /** The owner, if the informers show it. */
+  /** Returns the owner if it is in the cache. */
   knownOwner(owner: OwnerReference, dependent: ApiObject): GraphObject | undefined {
     const place = this.placeOf(owner, dependent);
     if (place.type === "nowhere") return undefined;
@@ -142,14 +142,14 @@ export class ObjectGraph {
     return found?.object.metadata.uid === owner.uid ? found : undefined;
   }
 
-  /** Undefined for a kind that may go: its informer may end before it shows a change, and nobody must wait for that. */
+  /** Returns a built-in kind's informer. Undefined for other kinds, whose informer may stop while a caller waits. */
   lastingInformerOf(resource: AnyResource): Informer<ApiObject> | undefined {
     const followed = this.#followed.get(qualifiedPlural(resource));
     return followed?.end === undefined ? followed?.informer : undefined;
   }
 }
 
-/** `deployments.apps:default/web` */
+/** Returns an object's key in the graph, such as `deployments.apps:default/web`. */
 export function graphKey(resource: AnyResource, object: Parameters<typeof objectKey>[0]): string {
   return `${qualifiedPlural(resource)}:${objectKey(object)}`;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { makeDaemonSet, makePod } from "../../client/testing/objects.ts";
-import { type OwnerState, ownerState, planDependent, planOwner } from "./plan.ts";
+import { findFinalizerToRemove, type OwnerState, ownerState, planDependent } from "./plan.ts";
 
 const deletion = { deletionTimestamp: "2026-01-01T00:00:00Z" };
 const ownedBy = (uids: readonly string[], owner: object = {}, metadata: object = {}) =>
@@ -82,13 +82,13 @@ describe("an owner", () => {
     const owner = makeDaemonSet("a", { metadata });
     const { uid = "" } = owner.metadata;
     expect(ownerState(owner)).toBe(state);
-    expect(planOwner(owner, [])).toBe(finalizer);
-    expect(planOwner(owner, [ownedBy([uid], blocking)])).toBeUndefined();
+    expect(findFinalizerToRemove(owner, [])).toBe(finalizer);
+    expect(findFinalizerToRemove(owner, [ownedBy([uid], blocking)])).toBeUndefined();
   });
 
   it("that goes in the foreground waits only for those who block it", () => {
     const owner = makeDaemonSet("a", { metadata: foreground });
-    expect(planOwner(owner, [ownedBy([owner.metadata.uid ?? ""])])).toBe("foregroundDeletion");
-    expect(planOwner(owner, [ownedBy(["other"], blocking)])).toBe("foregroundDeletion");
+    expect(findFinalizerToRemove(owner, [ownedBy([owner.metadata.uid ?? ""])])).toBe("foregroundDeletion");
+    expect(findFinalizerToRemove(owner, [ownedBy(["other"], blocking)])).toBe("foregroundDeletion");
   });
 });

@@ -7,9 +7,9 @@ export type Collectable = Pick<ApiObject, "metadata">;
 
 export type OwnerState =
   | "present"
-  /** Being deleted in the foreground: its dependents are deleted first. */
+  /** The owner is being deleted in the foreground, so its dependents are deleted first. */
   | "deletingForeground"
-  /** Being deleted with the policy `Orphan`: its dependents stay. */
+  /** The owner is being deleted with the policy `Orphan`, so its dependents stay. */
   | "orphaning"
   | "gone";
 
@@ -23,9 +23,7 @@ export type DependentPlan =
 
 const keep: DependentPlan = { action: "keep" };
 
-/**
- * An object is deleted once none of its owners exists any more. While one of them remains, only the others are removed.
- */
+/** Deletes an object once all its owners are gone. While one owner remains, only removes references to the others. */
 export function planDependent(
   object: Collectable,
   stateOf: (owner: OwnerReference) => OwnerState,
@@ -40,19 +38,22 @@ export function planDependent(
     const uids = inState("gone", "deletingForeground", "orphaning");
     return uids.length === 0 ? keep : { action: "release", uids };
   }
-  if (inState("deletingForeground").length > 0 && dependents.length > 0) return planForeground(object, dependents);
-  return { action: "delete", policy: policyOf(object) };
+  if (inState("deletingForeground").length > 0 && dependents.length > 0)
+    return planForegroundDeletion(object, dependents);
+  return { action: "delete", policy: propagationPolicyOf(object) };
 }
 
 /** Deletes the object's own dependents before the object, because its owners wait for it, too. */
-function planForeground(object: Collectable, dependents: readonly Collectable[]): DependentPlan {
+function planForegroundDeletion(object: Collectable, dependents: readonly Collectable[]): DependentPlan {
   const isCircle = dependents.some((dependent) => isDeletingForeground(dependent));
   const blocks = object.metadata.ownerReferences?.some(({ blockOwnerDeletion }) => blockOwnerDeletion === true);
   return isCircle && blocks === true ? { action: "unblock" } : { action: "delete", policy: "Foreground" };
 }
 
-/** The deletion policy for the object's dependents, as its own finalizers say. */
-function policyOf({ metadata: { finalizers = [] } }: Collectable): NonNullable<DeleteOptions["propagationPolicy"]> {
+/** Returns the propagation policy that the object's finalizers request. */
+function propagationPolicyOf({
+  metadata: { finalizers = [] },
+}: Collectable): NonNullable<DeleteOptions["propagationPolicy"]> {
   if (finalizers.includes(orphanFinalizer)) return "Orphan";
   return finalizers.includes(foregroundFinalizer) ? "Foreground" : "Background";
 }
@@ -65,7 +66,7 @@ function isDeletingForeground({ metadata }: Collectable): boolean {
 }
 
 /** The finalizer to remove from the owner once no dependent blocks its deletion. */
-export function planOwner(owner: Collectable, dependents: readonly Collectable[]): string | undefined {
+export function findFinalizerToRemove(owner: Collectable, dependents: readonly Collectable[]): string | undefined {
   const { deletionTimestamp, finalizers = [], uid } = owner.metadata;
   if (deletionTimestamp === undefined) return undefined;
   if (finalizers.includes(orphanFinalizer)) return dependents.length === 0 ? orphanFinalizer : undefined;

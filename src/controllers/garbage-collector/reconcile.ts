@@ -13,28 +13,35 @@ import type { ControllerContext } from "../../client/controller-context.ts";
 import type { Change } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { waitForDeletion } from "../../client/wait-for-deletion.ts";
-import { aggregatedKinds, isAggregated } from "../aggregated-kinds.ts";
+import { discoverAggregatedKinds, isAggregated } from "../aggregated-kinds.ts";
 import { type GraphObject, graphKey, ObjectGraph } from "./object-graph.ts";
-import { awaitsDependents, type DependentPlan, type OwnerState, ownerState, planDependent, planOwner } from "./plan.ts";
+import {
+  awaitsDependents,
+  type DependentPlan,
+  findFinalizerToRemove,
+  type OwnerState,
+  ownerState,
+  planDependent,
+} from "./plan.ts";
 
-/** No object has this key: it stands for the kinds of all extensions. */
+/** The queue key for discovering the kinds of aggregated APIs. No object can have this key. */
 const extensions = "kinds of extensions";
-/** An extension may serve other kinds after an upgrade. */
+/** How often to repeat the discovery, because an aggregated API may serve other kinds after an upgrade. */
 const extensionsRenewMs = 5 * 60_000;
-/** An extension may name its kinds and still not list their objects. */
+/** The timeout for a kind's first list, because an aggregated API may announce a kind but fail to list it. */
 const extensionsWaitMs = 30_000;
 
 export function garbageCollectorController(context: ControllerContext, builtInKinds: KindTable): Controller {
   const { client, informers, clock } = context;
   const graph = new ObjectGraph(informers, builtInKinds, (resource, change) => {
-    for (const key of concerned(graph, resource, change)) controller.enqueue(key);
+    for (const key of affectedObjectKeys(graph, resource, change)) controller.enqueue(key);
   });
 
   const apiServices = informers.for(apiServiceResource);
 
-  /** Those of an extension that does not answer are not followed: owners must not wait for it. */
-  async function followExtensions(signal: AbortSignal): Promise<Outcome> {
-    const { kinds, failures } = await aggregatedKinds(client, apiServices.cache.values(), signal);
+  /** Watches the kinds of aggregated APIs. Skips an API that does not answer, so that it blocks no deletion. */
+  async function watchAggregatedKinds(signal: AbortSignal): Promise<Outcome> {
+    const { kinds, failures } = await discoverAggregatedKinds(client, apiServices.cache.values(), signal);
     const watched = kinds.filter(({ verbs }) => verbs.includes("watch"));
     graph.followAggregated(watched, clock.monotonicMs() + extensionsWaitMs);
     const hasAny = kinds.length + failures.length > 0;
@@ -42,18 +49,18 @@ export function garbageCollectorController(context: ControllerContext, builtInKi
   }
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
-    if (key === extensions) return followExtensions(signal);
+    if (key === extensions) return watchAggregatedKinds(signal);
     const found = graph.get(key);
     if (found === undefined) return done;
     const dependents = graph.dependentsOf(found.object.metadata.uid).map(({ object }) => object);
-    const finalizer = planOwner(found.object, dependents);
+    const finalizer = findFinalizerToRemove(found.object, dependents);
     // The owner may have dependents that are not listed yet.
     if (finalizer !== undefined && !graph.isComplete(clock.monotonicMs()))
       return { kind: "retry", why: "a kind is being listed" };
-    const states = await ownerStates(client, graph, found, signal);
+    const states = await readOwnerStates(client, graph, found, signal);
     const plan = planDependent(found.object, ({ uid }) => states.get(uid) ?? "present", dependents);
-    if (finalizer !== undefined) await withoutFinalizer(client, found, finalizer, signal);
-    else await carryOut(client, graph, found, plan, signal);
+    if (finalizer !== undefined) await removeFinalizer(client, found, finalizer, signal);
+    else await applyDependentPlan(client, graph, found, plan, signal);
     return done;
   }
 
@@ -65,14 +72,14 @@ export function garbageCollectorController(context: ControllerContext, builtInKi
 }
 
 /** The keys of all objects that a change may affect. */
-function concerned(graph: ObjectGraph, resource: AnyResource, change: Change<ApiObject>): string[] {
+function affectedObjectKeys(graph: ObjectGraph, resource: AnyResource, change: Change<ApiObject>): string[] {
   const { object } = change;
   const { uid, deletionTimestamp, ownerReferences = [] } = object.metadata;
   const keys: string[] = [];
   const isGone = change.type === "deleted";
   const isOrphan = ownerReferences.some((owner) => ownerState(graph.knownOwner(owner, object)?.object) !== "present");
   if (!isGone && (isOrphan || awaitsDependents(object))) keys.push(graphKey(resource, object));
-  // A dependent does not block an owner whose foreground deletion has just begun.
+  // Wake the dependents of an object that is gone or being deleted.
   if (isGone || deletionTimestamp !== undefined)
     for (const dependent of graph.dependentsOf(uid)) keys.push(graphKey(dependent.resource, dependent.object));
   const before = change.type === "updated" ? change.old : object;
@@ -83,7 +90,7 @@ function concerned(graph: ObjectGraph, resource: AnyResource, change: Change<Api
   return keys;
 }
 
-async function ownerStates(
+async function readOwnerStates(
   client: ApiClient,
   graph: ObjectGraph,
   { object }: GraphObject,
@@ -91,12 +98,12 @@ async function ownerStates(
 ): Promise<ReadonlyMap<string, OwnerState>> {
   const states = new Map<string, OwnerState>();
   for (const owner of object.metadata.ownerReferences ?? []) {
-    states.set(owner.uid, await stateOf(client, graph, owner, object, signal));
+    states.set(owner.uid, await readOwnerState(client, graph, owner, object, signal));
   }
   return states;
 }
 
-async function stateOf(
+async function readOwnerState(
   client: ApiClient,
   graph: ObjectGraph,
   reference: OwnerReference,
@@ -112,7 +119,7 @@ async function stateOf(
   return ownerState(current?.metadata.uid === reference.uid ? current : undefined);
 }
 
-async function carryOut(
+async function applyDependentPlan(
   client: ApiClient,
   graph: ObjectGraph,
   { resource, object }: GraphObject,
@@ -125,7 +132,7 @@ async function carryOut(
     case "keep":
       return;
     case "delete": {
-      // The version protects an object that has got another owner meanwhile.
+      // The resourceVersion precondition protects an object that has got a new owner meanwhile.
       const preconditions = { uid, resourceVersion };
       await client.delete(resource, object.metadata, { preconditions, propagationPolicy: plan.policy }, signal);
       if (informer !== undefined) await waitForDeletion(informer, objectKey(object), uid, signal);
@@ -137,25 +144,25 @@ async function carryOut(
         plan.action === "release"
           ? ownerReferences.filter((owner) => !plan.uids.includes(owner.uid))
           : ownerReferences.map(({ blockOwnerDeletion: _, ...owner }) => owner);
-      const patch = { metadata: { uid, resourceVersion, ownerReferences: presentOrNull(references) } };
+      const patch = { metadata: { uid, resourceVersion, ownerReferences: nullIfEmpty(references) } };
       const written = await client.mergePatch(resource, object.metadata, patch, signal);
       await informer?.caughtUp(written.metadata.resourceVersion, signal);
     }
   }
 }
 
-async function withoutFinalizer(
+async function removeFinalizer(
   client: ApiClient,
   { resource, object }: GraphObject,
   finalizer: string,
   signal: AbortSignal,
 ): Promise<void> {
   const { uid, resourceVersion } = object.metadata;
-  const finalizers = presentOrNull(object.metadata.finalizers?.filter((name) => name !== finalizer));
+  const finalizers = nullIfEmpty(object.metadata.finalizers?.filter((name) => name !== finalizer));
   await client.mergePatch(resource, object.metadata, { metadata: { uid, resourceVersion, finalizers } }, signal);
 }
 
 /** Null removes a field in a merge patch. Kubernetes omits empty lists in metadata. */
-function presentOrNull<T>(items: readonly T[] = []): readonly T[] | null {
+function nullIfEmpty<T>(items: readonly T[] = []): readonly T[] | null {
   return items.length > 0 ? items : null;
 }

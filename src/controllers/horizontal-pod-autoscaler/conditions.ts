@@ -12,8 +12,8 @@ export interface Fact {
 
 type Status = HorizontalPodAutoscaler["status"];
 
-/** `status` with these facts as conditions. Each replaces the condition of its type. */
-export function withFacts(status: Status, facts: readonly Fact[], nowMs: number): Status {
+/** Sets the conditions in `status`. Each replaces the existing condition of its type. */
+export function withAutoscalerConditions(status: Status, facts: readonly Fact[], nowMs: number): Status {
   const now = formatTime(nowMs);
   let { conditions = [] } = status;
   for (const { type, isTrue, reason, message } of facts)

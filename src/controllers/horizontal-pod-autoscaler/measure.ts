@@ -37,29 +37,29 @@ export async function measureMetrics(
   const asksPods = metrics.some(({ resource, containerResource }) => (resource ?? containerResource) !== undefined);
   const query = { namespace: pods.namespace, labelSelector: pods.selector };
   const used = asksPods
-    ? await attempt(async () => (await client.list(podMetricsResource, query, signal)).items, signal)
+    ? await resultOrErrorMessage(async () => (await client.list(podMetricsResource, query, signal)).items, signal)
     : [];
   return Promise.all(
     metrics.map(async (metric) => {
       const { resource, containerResource } = metric;
       const asked = resource ?? containerResource;
       if (asked === undefined) {
-        const read = await attempt(() => fromAddOn(client, metric, pods, signal), signal);
+        const read = await resultOrErrorMessage(() => readAddOnMetric(client, metric, pods, signal), signal);
         return typeof read === "string" ? { type: "failed", why: read } : read;
       }
       return typeof used === "string" || used.length === 0
-        ? { type: "failed", why: `unable to get metrics for resource ${asked.name}: ${noMetrics(used)}` }
-        : { type: "pods", values: usageOf(used, asked.name, containerResource?.container) };
+        ? { type: "failed", why: `unable to get metrics for resource ${asked.name}: ${explainMissingMetrics(used)}` }
+        : { type: "pods", values: sumUsageByPod(used, asked.name, containerResource?.container) };
     }),
   );
 }
 
-function noMetrics(used: string | readonly unknown[]): string {
+function explainMissingMetrics(used: string | readonly unknown[]): string {
   return typeof used === "string" ? used : "no metrics returned from resource metrics API";
 }
 
-/** The message of any error. */
-async function attempt<T>(action: () => Promise<T>, signal: AbortSignal): Promise<T | string> {
+/** Runs the action, and returns the error's message if it fails. Throws only if `signal` is aborted. */
+async function resultOrErrorMessage<T>(action: () => Promise<T>, signal: AbortSignal): Promise<T | string> {
   try {
     return await action();
   } catch (error) {
@@ -68,29 +68,29 @@ async function attempt<T>(action: () => Promise<T>, signal: AbortSignal): Promis
   }
 }
 
-/** Pods without the usage of all containers are omitted. They count as pods without a metric. */
-function usageOf(used: readonly PodMetrics[], resource: string, container: string | undefined) {
+/** Sums each pod's usage. Omits a pod that lacks data for a container, so it counts as having no metric. */
+function sumUsageByPod(used: readonly PodMetrics[], resource: string, container: string | undefined) {
   const values = new Map<string, PodValue>();
   for (const { metadata, timestamp = "", window = "", containers } of used) {
     const counted = containers.filter(({ name }) => container === undefined || name === container);
     const amounts = counted.map(({ usage }) => ownValue(usage, resource));
     if (amounts.length === 0 || amounts.includes(undefined)) continue;
     const milli = amounts.reduce((sum, amount) => sum + quantityMilliValue(amount ?? "0"), 0);
-    values.set(metadata.name, { milli, measuredMs: parseTime(timestamp) ?? 0, windowMs: secondsOf(window) * 1000 });
+    values.set(metadata.name, { milli, measuredMs: parseTime(timestamp) ?? 0, windowMs: parseSeconds(window) * 1000 });
   }
   return values;
 }
 
 /** Parses a duration such as `15.003s`. */
-function secondsOf(window: string): number {
+function parseSeconds(window: string): number {
   return Number.parseFloat(window) || 0;
 }
 
 const custom = "custom.metrics.k8s.io";
 const external = "external.metrics.k8s.io";
 
-/** Throws an error that explains why there is no value. */
-async function fromAddOn(
+/** Reads a custom or external metric from an add-on's API. Throws an error that explains a missing value. */
+async function readAddOnMetric(
   client: ApiClient,
   metric: MetricSpec,
   { namespace, selector }: MeasuredPods,
@@ -100,7 +100,7 @@ async function fromAddOn(
   if (metric.external !== undefined) {
     const { name, selector: labels } = metric.external.metric;
     const query = labels === undefined ? {} : { labelSelector: labelSelectorText(labels) };
-    const items = await valuesAt(client, external, `${within}/${name}`, query, signal);
+    const items = await fetchMetricValues(client, external, `${within}/${name}`, query, signal);
     return { type: "total", milli: items.reduce((sum, { value }) => sum + quantityMilliValue(value), 0) };
   }
   const { metric: asked, describedObject } = { describedObject: undefined, ...(metric.pods ?? metric.object) };
@@ -108,20 +108,20 @@ async function fromAddOn(
   const labels = asked.selector === undefined ? {} : { metricLabelSelector: labelSelectorText(asked.selector) };
   if (describedObject === undefined) {
     const query = { ...labels, labelSelector: selector };
-    const items = await valuesAt(client, custom, `${within}/pods/*/${asked.name}`, query, signal);
+    const items = await fetchMetricValues(client, custom, `${within}/pods/*/${asked.name}`, query, signal);
     const values = items.map(({ describedObject: pod, value, timestamp = "" }) => {
       const measured = { milli: quantityMilliValue(value), measuredMs: parseTime(timestamp) ?? 0, windowMs: 0 };
       return [pod?.name ?? "", measured] as const;
     });
     return { type: "pods", values: new Map(values) };
   }
-  const place = await placeOf(client, describedObject, signal);
-  const [item] = await valuesAt(client, custom, `${within}/${place}/${asked.name}`, labels, signal);
+  const place = await describedObjectPath(client, describedObject, signal);
+  const [item] = await fetchMetricValues(client, custom, `${within}/${place}/${asked.name}`, labels, signal);
   if (item === undefined) throw new Error(`${custom} has no value of ${asked.name}`);
   return { type: "total", milli: quantityMilliValue(item.value) };
 }
 
-async function valuesAt(
+async function fetchMetricValues(
   client: ApiClient,
   group: string,
   path: string,
@@ -138,8 +138,8 @@ async function valuesAt(
   return metricValuesSchema.parse(await get(`/apis/${groupVersion}/${path}`, { query })).items;
 }
 
-/** `ingresses.networking.k8s.io/frontend` */
-async function placeOf(
+/** Returns an object's path in the custom metrics API, such as `ingresses.networking.k8s.io/frontend`. */
+async function describedObjectPath(
   client: ApiClient,
   { apiVersion = "v1", kind, name }: { apiVersion?: string | undefined; kind: string; name: string },
   signal: AbortSignal,

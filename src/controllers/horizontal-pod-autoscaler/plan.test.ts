@@ -6,7 +6,7 @@ import {
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { makePod, readyConditions } from "../../client/testing/objects.ts";
-import { type AutoscalerSnapshot, failedRescale, needsMetrics, planAutoscaler } from "./plan.ts";
+import { type AutoscalerSnapshot, needsMetrics, planAfterFailedRescale, planAutoscaler } from "./plan.ts";
 import type { Reading } from "./proposals.ts";
 import { noHistory } from "./scaling-limits.ts";
 
@@ -209,7 +209,7 @@ describe("whatever the metrics say, an autoscaler", () => {
 
   it("says why its target could not be scaled", () => {
     const snapshot = snapshotOf(1, usage(100));
-    const { status, events } = failedRescale(snapshot, planAutoscaler(snapshot), "no");
+    const { status, events } = planAfterFailedRescale(snapshot, planAutoscaler(snapshot), "no");
     expect(findCondition(status.conditions, "AbleToScale")).toMatchObject({
       status: "False",
       reason: "FailedUpdateScale",

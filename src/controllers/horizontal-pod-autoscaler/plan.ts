@@ -2,9 +2,15 @@
 import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { type Fact, withFacts } from "./conditions.ts";
-import { type Failure, type Proposal, proposalOf, type Reading } from "./proposals.ts";
-import { limited, remembered, type ScalingContext, type ScalingHistory, stabilized } from "./scaling-limits.ts";
+import { type Fact, withAutoscalerConditions } from "./conditions.ts";
+import { type Failure, type Proposal, proposeReplicas, type Reading } from "./proposals.ts";
+import {
+  appendToHistory,
+  applyScalingLimits,
+  applyStabilizationWindow,
+  type ScalingContext,
+  type ScalingHistory,
+} from "./scaling-limits.ts";
 import { withoutSmallChanges } from "./small-changes.ts";
 
 export type Target =
@@ -12,10 +18,10 @@ export type Target =
       readonly type: "found";
       readonly desired: number;
       readonly observed: number;
-      /** Selects the pods, as text for queries. */
+      /** The label selector of the target's pods, as a query string. */
       readonly selector: string | undefined;
     }
-  /** Explains what is missing, and what to do about it. */
+  /** The target cannot be read. `why` gives the cause and the remedy. */
   | { readonly type: "missing"; readonly why: string };
 
 export interface AutoscalerSnapshot {
@@ -50,7 +56,7 @@ export interface AutoscalerPlan {
   readonly history: ScalingHistory;
 }
 
-/** Metrics are read only if they can change the result. */
+/** Whether metrics can affect the result, and so must be read. */
 export function needsMetrics({ spec }: HorizontalPodAutoscaler, target: Target): boolean {
   if (target.type === "missing" || target.selector === undefined) return false;
   return target.desired >= spec.minReplicas && target.desired <= spec.maxReplicas;
@@ -62,22 +68,22 @@ export function planAutoscaler(snapshot: AutoscalerSnapshot): AutoscalerPlan {
   if (target.type === "missing") {
     const message = `the HPA controller was unable to get the target's current scale: ${target.why}`;
     const fact: Fact = { type: "AbleToScale", isTrue: false, reason: "FailedGetScale", message };
-    return unchanged(snapshot, [fact], [warning("FailedGetScale", target.why)]);
+    return planWithoutScaling(snapshot, [fact], [warningEvent("FailedGetScale", target.why)]);
   }
   const { desired } = target;
   if (desired === 0) {
     const message = "scaling is disabled since the replica count of the target is zero";
-    return unchanged(snapshot, [
+    return planWithoutScaling(snapshot, [
       gotScale,
       { type: "ScalingActive", isTrue: false, reason: "ScalingDisabled", message },
     ]);
   }
   if (desired > maxReplicas)
-    return moved(snapshot, desired, maxReplicas, "Current number of replicas above Spec.MaxReplicas");
+    return planRescale(snapshot, desired, maxReplicas, "Current number of replicas above Spec.MaxReplicas");
   if (desired < minReplicas)
-    return moved(snapshot, desired, minReplicas, "Current number of replicas below Spec.MinReplicas");
-  const ambiguity = ambiguityOf(snapshot, target.selector);
-  return ambiguity ?? byMetrics(snapshot, target);
+    return planRescale(snapshot, desired, minReplicas, "Current number of replicas below Spec.MinReplicas");
+  const ambiguity = planIfSelectorUnusable(snapshot, target.selector);
+  return ambiguity ?? planFromMetrics(snapshot, target);
 }
 
 const gotScale: Fact = {
@@ -87,53 +93,61 @@ const gotScale: Fact = {
   message: "the HPA controller was able to get the target's current scale",
 };
 
-function warning(reason: string, message: string): AutoscalerEvent {
+function warningEvent(reason: string, message: string): AutoscalerEvent {
   return { type: "Warning", reason, message };
 }
 
-/** The selector is missing, or several autoscalers scale the same pods. */
-function ambiguityOf(snapshot: AutoscalerSnapshot, selector: string | undefined): AutoscalerPlan | undefined {
+/** Returns a plan without scaling if the selector is missing, or if several autoscalers scale the same pods. */
+function planIfSelectorUnusable(
+  snapshot: AutoscalerSnapshot,
+  selector: string | undefined,
+): AutoscalerPlan | undefined {
   if (selector === undefined) {
     const message = "the HPA target's scale is missing a selector";
     const fact: Fact = { type: "ScalingActive", isTrue: false, reason: "InvalidSelector", message };
-    return unchanged(snapshot, [gotScale, fact], [warning("SelectorRequired", "selector is required")]);
+    return planWithoutScaling(snapshot, [gotScale, fact], [warningEvent("SelectorRequired", "selector is required")]);
   }
   if (snapshot.autoscalers.length < 2) return undefined;
   const all = snapshot.autoscalers.toSorted().join(" ");
   const message = `pods by selector ${selector} are controlled by multiple HPAs: [${all}]. Delete all but one of them`;
   const fact: Fact = { type: "ScalingActive", isTrue: false, reason: "AmbiguousSelector", message };
-  return unchanged(snapshot, [gotScale, fact], [warning("AmbiguousSelector", message)]);
+  return planWithoutScaling(snapshot, [gotScale, fact], [warningEvent("AmbiguousSelector", message)]);
 }
 
-function byMetrics(snapshot: AutoscalerSnapshot, target: Extract<Target, { type: "found" }>): AutoscalerPlan {
+function planFromMetrics(snapshot: AutoscalerSnapshot, target: Extract<Target, { type: "found" }>): AutoscalerPlan {
   const { autoscaler, readings, monotonicMs } = snapshot;
   const { metrics = [], behavior, minReplicas, maxReplicas } = autoscaler.spec;
   const { desired: replicas } = target;
   const proposals = metrics.map((metric, index) =>
-    proposalOf(metric, readings[index] ?? { type: "failed", why: "not measured" }, { ...snapshot, scale: target }),
+    proposeReplicas(metric, readings[index] ?? { type: "failed", why: "not measured" }, { ...snapshot, scale: target }),
   );
   const made = proposals.filter((proposal) => proposal.type === "made");
   const failed = proposals.filter((proposal) => proposal.type === "failed");
   const [first] = failed;
-  const warnings = failed.map(({ reason, why }) => warning(reason, why));
+  const warnings = failed.map(({ reason, why }) => warningEvent(reason, why));
   const highest = made.reduce<(typeof made)[number] | undefined>(
     (best, proposal) => (best === undefined || proposal.replicas > best.replicas ? proposal : best),
     undefined,
   );
-  // The missing metric may be the reason for the current number of replicas, so these are not removed.
+  // Never scale down while a metric is missing: that metric may be the one that needs the current replicas.
   if (highest === undefined || (first !== undefined && highest.replicas < replicas)) {
-    const facts = first === undefined ? [gotScale] : [gotScale, failureOf(first)];
+    const facts = first === undefined ? [gotScale] : [gotScale, metricFailureCondition(first)];
     const message = `invalid metrics (${failed.length} invalid out of ${metrics.length}), first error is: failed to get ${first?.subject} metric value: ${first?.why}`;
-    return unchanged(snapshot, facts, [...warnings, warning("FailedComputeMetricsReplicas", message)], proposals);
+    return planWithoutScaling(
+      snapshot,
+      facts,
+      [...warnings, warningEvent("FailedComputeMetricsReplicas", message)],
+      proposals,
+    );
   }
   // The current number counts as recommended so far, so that a new leader does not start by removing pods.
   const history =
     snapshot.history.recommendations.length > 0
       ? snapshot.history
-      : remembered(snapshot.history, { wanted: replicas, by: 0, atMs: monotonicMs });
+      : appendToHistory(snapshot.history, { wanted: replicas, by: 0, atMs: monotonicMs });
   const context: ScalingContext = { behavior, history, minReplicas, maxReplicas, replicas, monotonicMs };
-  const steady = stabilized(highest.replicas, context);
-  const next = limited(steady.replicas, context);
+  const steady = applyStabilizationWindow(highest.replicas, context);
+  const next = applyScalingLimits(steady.replicas, context);
   const facts: Fact[] = [
     { type: "AbleToScale", isTrue: true, reason: steady.reason, message: steady.message },
     {
@@ -149,18 +163,21 @@ function byMetrics(snapshot: AutoscalerSnapshot, target: Extract<Target, { type:
       message: next.message,
     },
   ];
-  const noted = { ...snapshot, history: remembered(history, { wanted: highest.replicas, by: 0, atMs: monotonicMs }) };
-  if (next.replicas === replicas) return unchanged(noted, facts, warnings, proposals);
+  const noted = {
+    ...snapshot,
+    history: appendToHistory(history, { wanted: highest.replicas, by: 0, atMs: monotonicMs }),
+  };
+  if (next.replicas === replicas) return planWithoutScaling(noted, facts, warnings, proposals);
   const cause = next.replicas > replicas ? `${highest.metric} above target` : "All metrics below target";
-  return moved(noted, replicas, next.replicas, cause, facts, warnings, proposals);
+  return planRescale(noted, replicas, next.replicas, cause, facts, warnings, proposals);
 }
 
-function failureOf({ reason, why }: Failure): Fact {
+function metricFailureCondition({ reason, why }: Failure): Fact {
   const message = `the HPA was unable to compute the replica count: ${why}`;
   return { type: "ScalingActive", isTrue: false, reason, message };
 }
 
-function unchanged(
+function planWithoutScaling(
   { autoscaler, target, history, nowMs }: AutoscalerSnapshot,
   facts: readonly Fact[],
   events: readonly AutoscalerEvent[] = [],
@@ -169,12 +186,12 @@ function unchanged(
   const { status, metadata } = autoscaler;
   const counts = target.type === "missing" ? {} : { currentReplicas: target.desired, desiredReplicas: target.desired };
   const { generation: observedGeneration } = metadata;
-  const figures = { observedGeneration, ...counts, currentMetrics: figuresOf(proposals) };
-  const next = withFacts({ ...status, ...figures }, facts, nowMs);
+  const figures = { observedGeneration, ...counts, currentMetrics: currentMetricStatuses(proposals) };
+  const next = withAutoscalerConditions({ ...status, ...figures }, facts, nowMs);
   return { scaleTo: undefined, cause: "", status: withoutSmallChanges(autoscaler, next), events, history };
 }
 
-function moved(
+function planRescale(
   { autoscaler, history, nowMs, monotonicMs }: AutoscalerSnapshot,
   from: number,
   to: number,
@@ -190,23 +207,23 @@ function moved(
   return {
     scaleTo: to,
     cause,
-    status: withFacts(
-      { ...autoscaler.status, ...counts, currentMetrics: figuresOf(proposals) },
+    status: withAutoscalerConditions(
+      { ...autoscaler.status, ...counts, currentMetrics: currentMetricStatuses(proposals) },
       [...facts, done],
       nowMs,
     ),
     events: [...events, { type: "Normal", reason: "SuccessfulRescale", message: `New size: ${to}; reason: ${cause}` }],
-    history: remembered(history, { by: to - from, atMs: monotonicMs }),
+    history: appendToHistory(history, { by: to - from, atMs: monotonicMs }),
   };
 }
 
-function figuresOf(proposals: readonly Proposal[]) {
+function currentMetricStatuses(proposals: readonly Proposal[]) {
   const figures = proposals.flatMap((proposal) => (proposal.type === "made" ? [proposal.status] : []));
   return figures.length === 0 ? undefined : figures;
 }
 
 /** The status and the event if the target could not be scaled as planned. */
-export function failedRescale(
+export function planAfterFailedRescale(
   { autoscaler, history, nowMs }: AutoscalerSnapshot,
   { scaleTo, cause, status }: AutoscalerPlan,
   why: string,
@@ -218,7 +235,7 @@ export function failedRescale(
     scaleTo: undefined,
     cause,
     history,
-    status: withFacts({ ...status, lastScaleTime, desiredReplicas }, [fact], nowMs),
-    events: [warning("FailedRescale", `New size: ${scaleTo}; reason: ${cause}; error: ${why}`)],
+    status: withAutoscalerConditions({ ...status, lastScaleTime, desiredReplicas }, [fact], nowMs),
+    events: [warningEvent("FailedRescale", `New size: ${scaleTo}; reason: ${cause}; error: ${why}`)],
   };
 }

@@ -5,13 +5,13 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady } from "../../api/kinds/pod-state.ts";
 import { formatQuantity, quantityMilliValue } from "../../api/meta/quantity.ts";
 import { labelSelectorText } from "../../api/selectors/label-selector.ts";
-import { type PodValue, replicasByPods, type TargetComparison } from "./replicas-by-pods.ts";
+import { type PodValue, replicasForPodMetric, type TargetComparison } from "./replicas-by-pods.ts";
 import { compareAverage, compareUtilization, type Requested } from "./target-comparison.ts";
-import { isOnTarget, type Tolerance, toleranceOf } from "./tolerance.ts";
+import { isWithinTolerance, type Tolerance, toleranceOf } from "./tolerance.ts";
 
 /** The reading of one metric. */
 export type Reading =
-  /** By pod name. */
+  /** One value for each pod, by pod name. */
   | { readonly type: "pods"; readonly values: ReadonlyMap<string, PodValue> }
   | { readonly type: "total"; readonly milli: number }
   | { readonly type: "failed"; readonly why: string };
@@ -30,25 +30,28 @@ export interface Failure {
 
 export interface Measurement {
   readonly autoscaler: HorizontalPodAutoscaler;
-  /** The target value and the current one. */
+  /** The target's desired and observed numbers of replicas. */
   readonly scale: { readonly desired: number; readonly observed: number };
   readonly pods: readonly Pod[];
   readonly nowMs: number;
 }
 
-export function proposalOf(spec: MetricSpec, reading: Reading, measurement: Measurement): Proposal {
+export function proposeReplicas(spec: MetricSpec, reading: Reading, measurement: Measurement): Proposal {
   const { type, resource, containerResource, pods, object, external } = spec;
   if (resource !== undefined) {
     const { name, target } = resource;
     const asked = { title: `${name} resource`, resource: name, target };
     const failure = { reason: "FailedGetResourceMetric", subject: `${name} resource` };
-    return byResource(asked, reading, measurement, failure, (current) => ({ type, resource: { name, current } }));
+    return proposeForResourceMetric(asked, reading, measurement, failure, (current) => ({
+      type,
+      resource: { name, current },
+    }));
   }
   if (containerResource !== undefined) {
     const { name, container, target } = containerResource;
     const asked = { title: `${name} container resource`, resource: name, container, target };
     const failure = { reason: "FailedGetContainerResourceMetric", subject: `${name} container` };
-    return byResource(asked, reading, measurement, failure, (current) => ({
+    return proposeForResourceMetric(asked, reading, measurement, failure, (current) => ({
       type,
       containerResource: { name, container, current },
     }));
@@ -56,16 +59,16 @@ export function proposalOf(spec: MetricSpec, reading: Reading, measurement: Meas
   if (pods !== undefined) {
     const { metric, target } = pods;
     const comparison = compareAverage(quantityMilliValue(target.averageValue ?? "0"));
-    const found = byPods(comparison, reading, measurement, false);
+    const found = computeReplicasFromPodValues(comparison, reading, measurement, false);
     if (found.type === "failed") return { ...found, reason: "FailedGetPodsMetric", subject: "pods" };
-    const status = { type, pods: { metric, current: { averageValue: milliText(found.averageMilli) } } };
+    const status = { type, pods: { metric, current: { averageValue: formatMilliQuantity(found.averageMilli) } } };
     return { type: "made", replicas: found.replicas, metric: `pods metric ${metric.name}`, status };
   }
   if (object !== undefined) {
     const { metric, describedObject, target } = object;
     const asked = { title: `${describedObject.kind} metric ${metric.name}`, target };
     const failure = { reason: "FailedGetObjectMetric", subject: "object" };
-    return byTotal(asked, reading, measurement, failure, (current) => ({
+    return proposeForTotalMetric(asked, reading, measurement, failure, (current) => ({
       type,
       object: { metric, describedObject, current },
     }));
@@ -74,7 +77,10 @@ export function proposalOf(spec: MetricSpec, reading: Reading, measurement: Meas
     const { metric, target } = external;
     const asked = { title: `external metric ${metric.name}(${labelSelectorText(metric.selector)})`, target };
     const failure = { reason: "FailedGetExternalMetric", subject: `${metric.name} external` };
-    return byTotal(asked, reading, measurement, failure, (current) => ({ type, external: { metric, current } }));
+    return proposeForTotalMetric(asked, reading, measurement, failure, (current) => ({
+      type,
+      external: { metric, current },
+    }));
   }
   return { type: "failed", reason: "InvalidMetricSourceType", subject: type, why: "the metric has no source" };
 }
@@ -86,7 +92,7 @@ interface ResourceSubject extends Requested {
   readonly target: MetricTarget;
 }
 
-function byResource(
+function proposeForResourceMetric(
   { title, resource, container, target }: ResourceSubject,
   reading: Reading,
   measurement: Measurement,
@@ -96,19 +102,24 @@ function byResource(
   const { averageUtilization, averageValue } = target;
   const isCpu = resource === "cpu";
   if (averageValue !== undefined) {
-    const found = byPods(compareAverage(quantityMilliValue(averageValue)), reading, measurement, isCpu);
+    const found = computeReplicasFromPodValues(
+      compareAverage(quantityMilliValue(averageValue)),
+      reading,
+      measurement,
+      isCpu,
+    );
     if (found.type === "failed") return { ...found, ...failure, why: `failed to get ${resource} usage: ${found.why}` };
-    const status = statusOf({ averageValue: milliText(found.averageMilli) });
+    const status = statusOf({ averageValue: formatMilliQuantity(found.averageMilli) });
     return { type: "made", replicas: found.replicas, metric: title, status };
   }
   const comparison = compareUtilization(measurement.pods, { resource, container }, averageUtilization ?? 100);
   const found =
     typeof comparison === "string"
       ? ({ type: "failed", why: comparison } as const)
-      : byPods(comparison, reading, measurement, isCpu);
+      : computeReplicasFromPodValues(comparison, reading, measurement, isCpu);
   if (found.type === "failed")
     return { ...found, ...failure, why: `failed to get ${resource} utilization: ${found.why}` };
-  const current = { averageUtilization: found.percent, averageValue: milliText(found.averageMilli) };
+  const current = { averageUtilization: found.percent, averageValue: formatMilliQuantity(found.averageMilli) };
   const metric = `${title} utilization (percentage of request)`;
   return { type: "made", replicas: found.replicas, metric, status: statusOf(current) };
 }
@@ -117,18 +128,23 @@ type ByPods =
   | { readonly type: "found"; readonly replicas: number; readonly averageMilli: number; readonly percent?: number }
   | { readonly type: "failed"; readonly why: string };
 
-function byPods(comparison: TargetComparison, reading: Reading, measurement: Measurement, isCpu: boolean): ByPods {
+function computeReplicasFromPodValues(
+  comparison: TargetComparison,
+  reading: Reading,
+  measurement: Measurement,
+  isCpu: boolean,
+): ByPods {
   if (reading.type !== "pods") return { type: "failed", why: reading.type === "failed" ? reading.why : "no pods" };
   const { autoscaler, scale, pods, nowMs } = measurement;
   const tolerance = toleranceOf(autoscaler.spec.behavior);
   const { values } = reading;
-  const found = replicasByPods({ pods, values, isCpu, replicas: scale.desired, tolerance, nowMs }, comparison);
+  const found = replicasForPodMetric({ pods, values, isCpu, replicas: scale.desired, tolerance, nowMs }, comparison);
   if (found.type === "unknown") return { type: "failed", why: found.why };
   return { type: "found", replicas: found.replicas, ...found.measured };
 }
 
-/** For a single value that covers all pods, and whose target may be an average for each pod. */
-function byTotal(
+/** Proposes replicas for a metric with one total value for all pods. Its target may be an average per pod. */
+function proposeForTotalMetric(
   { title, target }: { readonly title: string; readonly target: MetricTarget },
   reading: Reading,
   { autoscaler, scale, pods }: Measurement,
@@ -142,23 +158,23 @@ function byTotal(
   const tolerance = toleranceOf(autoscaler.spec.behavior);
   if (target.averageValue !== undefined) {
     const share = quantityMilliValue(target.averageValue);
-    const isEnough = isOnTarget(milli / (share * scale.observed), tolerance);
+    const isEnough = isWithinTolerance(milli / (share * scale.observed), tolerance);
     const replicas = isEnough ? scale.observed : Math.ceil(milli / share);
-    const current = { averageValue: milliText(Math.ceil(milli / Math.max(1, scale.observed))) };
+    const current = { averageValue: formatMilliQuantity(Math.ceil(milli / Math.max(1, scale.observed))) };
     return { type: "made", replicas, metric: title, status: statusOf(current) };
   }
   if (pods.length === 0) return failed("no pods returned by selector while calculating replica count");
   const ratio = milli / quantityMilliValue(target.value ?? "0");
   const replicas = replicasByRatio(ratio, scale.desired, pods, tolerance);
-  return { type: "made", replicas, metric: title, status: statusOf({ value: milliText(milli) }) };
+  return { type: "made", replicas, metric: title, status: statusOf({ value: formatMilliQuantity(milli) }) };
 }
 
 function replicasByRatio(ratio: number, desired: number, pods: readonly Pod[], tolerance: Tolerance): number {
-  if (isOnTarget(ratio, tolerance)) return desired;
+  if (isWithinTolerance(ratio, tolerance)) return desired;
   const ready = pods.filter((pod) => pod.status.phase === "Running" && isPodReady(pod));
   return Math.ceil(ratio * ready.length);
 }
 
-function milliText(milli: number): string {
+function formatMilliQuantity(milli: number): string {
   return formatQuantity({ nano: BigInt(Math.round(milli)) * 1_000_000n, format: "decimal" });
 }

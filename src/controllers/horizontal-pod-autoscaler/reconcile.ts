@@ -20,7 +20,7 @@ import { isConflict } from "../../client/refusal.ts";
 import { byNamespace } from "../indexes.ts";
 import { StatusWriter } from "../status-writer.ts";
 import { measureMetrics } from "./measure.ts";
-import { type AutoscalerSnapshot, failedRescale, needsMetrics, planAutoscaler, type Target } from "./plan.ts";
+import { type AutoscalerSnapshot, needsMetrics, planAfterFailedRescale, planAutoscaler, type Target } from "./plan.ts";
 import { noHistory, type ScalingHistory } from "./scaling-limits.ts";
 
 const periodMs = 15_000;
@@ -50,8 +50,8 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
     const { uid, namespace = "" } = autoscaler.metadata;
     const { apiVersion = "v1", kind, name } = autoscaler.spec.scaleTargetRef;
     const found = await findScale(client, namespace, { apiVersion, kind, name }, signal);
-    const target = targetOf(found, autoscaler);
-    const selects = requirementsOf(target);
+    const target = toScaleTarget(found, autoscaler);
+    const selects = parseTargetSelector(target);
     const known = memories.get(key);
     const history = known !== undefined && known.uid === uid ? known.history : noHistory;
     memories.set(key, { uid, selects, history });
@@ -59,7 +59,7 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
       selects === undefined
         ? []
         : podsByNamespace.get(namespace).filter(({ metadata }) => matchesRequirements(selects, metadata.labels));
-    const competing = autoscalersOf(namespace, `${kind}/${name}`, pods);
+    const competing = findCompetingAutoscalers(namespace, `${kind}/${name}`, pods);
     const isMeasured = competing.length === 1 && needsMetrics(autoscaler, target);
     const selector = isMeasured && target.type === "found" ? target.selector : undefined;
     const snapshot: AutoscalerSnapshot = {
@@ -72,13 +72,13 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
       nowMs: clock.nowMs(),
       monotonicMs: clock.monotonicMs(),
     };
-    const plan = await carryOut(snapshot, found, signal);
+    const plan = await planAndScale(snapshot, found, signal);
     memories.set(key, { uid, selects, history: plan.history });
     for (const event of plan.events) recorder.record(autoscaler, event);
     return statusWriter.write(autoscaler, plan.status, periodMs, signal);
   }
 
-  async function carryOut(snapshot: AutoscalerSnapshot, found: FoundScale, signal: AbortSignal) {
+  async function planAndScale(snapshot: AutoscalerSnapshot, found: FoundScale, signal: AbortSignal) {
     const plan = planAutoscaler(snapshot);
     if (plan.scaleTo === undefined || found.type !== "found") return plan;
     try {
@@ -86,12 +86,12 @@ export function horizontalPodAutoscalerController(context: ControllerContext): C
       return plan;
     } catch (error) {
       if (signal.aborted || !(error instanceof ApiError) || isConflict(error)) throw error;
-      return failedRescale(snapshot, plan, error.message);
+      return planAfterFailedRescale(snapshot, plan, error.message);
     }
   }
 
   /** All autoscalers that scale `target`, or whose selectors match any of `pods`. */
-  function autoscalersOf(namespace: string, target: string, pods: readonly Pod[]): readonly string[] {
+  function findCompetingAutoscalers(namespace: string, target: string, pods: readonly Pod[]): readonly string[] {
     return autoscalersByNamespace.get(namespace).flatMap(({ metadata, spec: { scaleTargetRef } }) => {
       const key = `${namespace}/${metadata.name}`;
       const selects = memories.get(key)?.selects;
@@ -116,7 +116,7 @@ function keyIfSpecChanged(change: Change<HorizontalPodAutoscaler>): readonly str
   return hasNewSpec ? [change.key] : [];
 }
 
-function targetOf(found: FoundScale, { spec: { scaleTargetRef } }: HorizontalPodAutoscaler): Target {
+function toScaleTarget(found: FoundScale, { spec: { scaleTargetRef } }: HorizontalPodAutoscaler): Target {
   if (found.type === "found") {
     const { spec, status } = found.scale;
     return { type: "found", desired: spec.replicas, observed: status.replicas, selector: status.selector };
@@ -130,7 +130,7 @@ function targetOf(found: FoundScale, { spec: { scaleTargetRef } }: HorizontalPod
   return { type: "missing", why: `${found.why}${advice}` };
 }
 
-function requirementsOf(target: Target): readonly LabelRequirement[] | undefined {
+function parseTargetSelector(target: Target): readonly LabelRequirement[] | undefined {
   if (target.type === "missing" || target.selector === undefined) return undefined;
   const parsed = parseLabelSelector(target.selector);
   return parsed.ok ? parsed.requirements : undefined;

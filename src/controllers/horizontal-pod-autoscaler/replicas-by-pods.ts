@@ -5,7 +5,7 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
-import { isOnTarget, type Tolerance } from "./tolerance.ts";
+import { isWithinTolerance, type Tolerance } from "./tolerance.ts";
 
 export interface PodValue {
   readonly milli: number;
@@ -15,9 +15,9 @@ export interface PodValue {
 
 export interface PodsMetric {
   readonly pods: readonly Pod[];
-  /** By pod name. */
+  /** The metric's value for each pod, by pod name. */
   readonly values: ReadonlyMap<string, PodValue>;
-  /** Starting pods need much CPU for a while, which does not reflect the load. */
+  /** Whether the metric is CPU. Starting pods are then ignored, because their CPU use does not reflect the load. */
   readonly isCpu: boolean;
   readonly replicas: number;
   readonly tolerance: Tolerance;
@@ -28,13 +28,13 @@ export interface Measured {
   /** The metric divided by its target. */
   readonly ratio: number;
   readonly averageMilli: number;
-  /** The share of the pods' requests. */
+  /** The usage as a percentage of the pods' requests. */
   readonly percent?: number;
 }
 
 /** Compares a metric with its target. */
 export interface TargetComparison {
-  /** `values` are thousandths by pod name, and never empty. */
+  /** Compares the pods' values, in thousandths by pod name, with the target. `values` is never empty. */
   measure(values: ReadonlyMap<string, number>): Measured;
   /** The assumed value of a pod without a metric, if the other pods alone would reduce the replicas. */
   assumed(pod: string): number;
@@ -44,17 +44,17 @@ export type Replicas =
   | { readonly type: "known"; readonly replicas: number; readonly measured: Measured }
   | { readonly type: "unknown"; readonly why: string };
 
-export function replicasByPods(metric: PodsMetric, comparison: TargetComparison): Replicas {
+export function replicasForPodMetric(metric: PodsMetric, comparison: TargetComparison): Replicas {
   const { pods, replicas, tolerance } = metric;
-  if (pods.length === 0) return unknown("no pods returned by selector while calculating replica count");
-  const { judged, starting, missing } = divide(metric);
-  if (judged.size === 0) return unknown("did not receive metrics for targeted pods (pods might be unready)");
+  if (pods.length === 0) return unknownReplicas("no pods returned by selector while calculating replica count");
+  const { judged, starting, missing } = classifyPods(metric);
+  if (judged.size === 0) return unknownReplicas("did not receive metrics for targeted pods (pods might be unready)");
   const measured = comparison.measure(judged);
   const { ratio } = measured;
   const unchanged: Replicas = { type: "known", replicas, measured };
   const countsStarting = ratio > 1 && starting.length > 0;
   if (!countsStarting && missing.length === 0) {
-    if (isOnTarget(ratio, tolerance)) return unchanged;
+    if (isWithinTolerance(ratio, tolerance)) return unchanged;
     return { ...unchanged, replicas: Math.ceil(ratio * judged.size) };
   }
   const all = new Map(judged);
@@ -64,22 +64,22 @@ export function replicasByPods(metric: PodsMetric, comparison: TargetComparison)
   const needed = Math.ceil(next * all.size);
   const turns = (ratio < 1 && next > 1) || (ratio > 1 && next < 1);
   const contradicts = (next < 1 && needed > replicas) || (next > 1 && needed < replicas);
-  return isOnTarget(next, tolerance) || turns || contradicts ? unchanged : { ...unchanged, replicas: needed };
+  return isWithinTolerance(next, tolerance) || turns || contradicts ? unchanged : { ...unchanged, replicas: needed };
 }
 
-function unknown(why: string): Replicas {
+function unknownReplicas(why: string): Replicas {
   return { type: "unknown", why };
 }
 
 interface Divided {
-  /** Thousandths by pod name. */
+  /** The usable metric values, in thousandths by pod name. */
   readonly judged: ReadonlyMap<string, number>;
   readonly starting: readonly string[];
   readonly missing: readonly string[];
 }
 
-/** Pods that are being deleted or have failed do not count. */
-function divide(metric: PodsMetric): Divided {
+/** Sorts pods into measured, starting and without a metric. Omits failed and terminating pods. */
+function classifyPods(metric: PodsMetric): Divided {
   const judged = new Map<string, number>();
   const starting: string[] = [];
   const missing: string[] = [];

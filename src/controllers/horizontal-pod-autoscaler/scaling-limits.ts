@@ -8,7 +8,7 @@ import {
 /** The recent recommendations and changes of an autoscaler, with times of a monotonic clock. */
 export interface ScalingHistory {
   readonly recommendations: readonly { readonly atMs: number; readonly replicas: number }[];
-  /** Positive for added replicas. */
+  /** Recent scaling changes. `by` is positive when replicas were added. */
   readonly changes: readonly { readonly atMs: number; readonly by: number }[];
 }
 
@@ -23,7 +23,7 @@ export interface ScalingContext {
   readonly monotonicMs: number;
 }
 
-/** `reason` and `message` are those of Kubernetes. */
+/** A number of replicas, with the Kubernetes reason and message that explain it. */
 interface Step {
   readonly replicas: number;
   readonly reason: string;
@@ -33,21 +33,24 @@ interface Step {
 const defaults = scalingBehaviorSchema.parse({});
 /** The default window for scaling down, because falling load often rises again. */
 const downWindowSeconds = 300;
-/** The longest possible window or period. */
+/** How long the history is kept: the longest possible stabilization window or policy period. */
 const rememberedMs = 3_600_000;
 
-function rulesOf(behavior: ScalingBehavior | undefined, way: "scaleUp" | "scaleDown"): ScalingRules {
+function scalingRulesFor(behavior: ScalingBehavior | undefined, way: "scaleUp" | "scaleDown"): ScalingRules {
   return behavior?.[way] ?? defaults[way] ?? {};
 }
 
 /**
  * Applies the stabilization window of the direction: the change is no larger than any recommendation in the window.
  */
-export function stabilized(wanted: number, { behavior, history, replicas, monotonicMs }: ScalingContext): Step {
+export function applyStabilizationWindow(
+  wanted: number,
+  { behavior, history, replicas, monotonicMs }: ScalingContext,
+): Step {
   const within = (seconds: number) =>
     history.recommendations.filter(({ atMs }) => atMs > monotonicMs - seconds * 1000).map((past) => past.replicas);
-  const upWindow = rulesOf(behavior, "scaleUp").stabilizationWindowSeconds ?? 0;
-  const downWindow = rulesOf(behavior, "scaleDown").stabilizationWindowSeconds ?? downWindowSeconds;
+  const upWindow = scalingRulesFor(behavior, "scaleUp").stabilizationWindowSeconds ?? 0;
+  const downWindow = scalingRulesFor(behavior, "scaleDown").stabilizationWindowSeconds ?? downWindowSeconds;
   const lowest = Math.min(wanted, ...within(upWindow));
   const highest = Math.max(wanted, ...within(downWindow));
   const steady = Math.min(Math.max(replicas, lowest), highest);
@@ -60,23 +63,23 @@ export function stabilized(wanted: number, { behavior, history, replicas, monoto
 }
 
 /** Applies the autoscaler's minimum and maximum, and its scaling policies. */
-export function limited(wanted: number, context: ScalingContext): Step {
+export function applyScalingLimits(wanted: number, context: ScalingContext): Step {
   const { replicas, minReplicas, maxReplicas } = context;
   if (wanted > replicas) {
-    const limit = Math.max(replicas, fastest(context, "scaleUp"));
+    const limit = Math.max(replicas, replicaLimitFromPolicies(context, "scaleUp"));
     const most = Math.min(limit, maxReplicas);
     if (wanted > most)
       return limit < maxReplicas
-        ? { replicas: most, reason: "ScaleUpLimit", message: tooFast("increasing") }
-        : { replicas: most, reason: "TooManyReplicas", message: beyond("more than the maximum") };
+        ? { replicas: most, reason: "ScaleUpLimit", message: rateLimitMessage("increasing") }
+        : { replicas: most, reason: "TooManyReplicas", message: outOfRangeMessage("more than the maximum") };
   }
   if (wanted < replicas) {
-    const limit = Math.min(replicas, fastest(context, "scaleDown"));
+    const limit = Math.min(replicas, replicaLimitFromPolicies(context, "scaleDown"));
     const least = Math.max(limit, minReplicas);
     if (wanted < least)
       return limit > minReplicas
-        ? { replicas: least, reason: "ScaleDownLimit", message: tooFast("decreasing") }
-        : { replicas: least, reason: "TooFewReplicas", message: beyond("less than the minimum") };
+        ? { replicas: least, reason: "ScaleDownLimit", message: rateLimitMessage("decreasing") }
+        : { replicas: least, reason: "TooFewReplicas", message: outOfRangeMessage("less than the minimum") };
   }
   return {
     replicas: wanted,
@@ -85,14 +88,17 @@ export function limited(wanted: number, context: ScalingContext): Step {
   };
 }
 
-const tooFast = (how: string) => `the desired replica count is ${how} faster than the maximum scale rate`;
-const beyond = (how: string) => `the desired replica count is ${how} replica count`;
+const rateLimitMessage = (how: string) => `the desired replica count is ${how} faster than the maximum scale rate`;
+const outOfRangeMessage = (how: string) => `the desired replica count is ${how} replica count`;
 
 /**
  * The number of replicas that the policies allow now, counted from the number at the start of each policy's period.
  */
-function fastest({ behavior, history, replicas, monotonicMs }: ScalingContext, way: "scaleUp" | "scaleDown"): number {
-  const { selectPolicy = "Max", policies = [] } = rulesOf(behavior, way);
+function replicaLimitFromPolicies(
+  { behavior, history, replicas, monotonicMs }: ScalingContext,
+  way: "scaleUp" | "scaleDown",
+): number {
+  const { selectPolicy = "Max", policies = [] } = scalingRulesFor(behavior, way);
   if (selectPolicy === "Disabled") return replicas;
   const isUp = way === "scaleUp";
   const allowed = policies.map(({ type, value, periodSeconds }) => {
@@ -106,8 +112,8 @@ function fastest({ behavior, history, replicas, monotonicMs }: ScalingContext, w
   return isUp === (selectPolicy === "Max") ? Math.max(...allowed) : Math.min(...allowed);
 }
 
-/** `wanted` is the recommendation before the window was applied. */
-export function remembered(
+/** Adds an entry to the history, and drops old ones. `wanted` is the recommendation before stabilization. */
+export function appendToHistory(
   { recommendations, changes }: ScalingHistory,
   { wanted, by, atMs }: { readonly wanted?: number; readonly by: number; readonly atMs: number },
 ): ScalingHistory {

@@ -6,7 +6,7 @@ import type { HorizontalPodAutoscaler } from "../../api/kinds/autoscaling/horizo
 import type { MetricSpec, MetricStatus } from "../../api/kinds/autoscaling/metric.ts";
 import { quantityMilliValue } from "../../api/meta/quantity.ts";
 
-/** The share of the target; half of the tolerance within which nothing is scaled. */
+/** The change, as a share of the target, above which a value is written. It is half of the default tolerance. */
 const shareWorthWriting = 0.05;
 
 /** Returns `next` with the stored values, unless one of them has changed by more than a twentieth of its target. */
@@ -27,17 +27,17 @@ export function withoutSmallChanges(
 }
 
 function shareOfTarget(metric: MetricSpec, figure: MetricStatus | undefined): number {
-  const { averageUtilization, averageValue, value = "0" } = targetOf(metric) ?? {};
-  const current = figure && currentOf(figure);
+  const { averageUtilization, averageValue, value = "0" } = metricTarget(metric) ?? {};
+  const current = figure && currentMetricValue(figure);
   if (averageUtilization !== undefined) return (current?.averageUtilization ?? 0) / averageUtilization;
   const [now, target] = averageValue === undefined ? [current?.value, value] : [current?.averageValue, averageValue];
   return quantityMilliValue(now ?? "0") / quantityMilliValue(target);
 }
 
-function targetOf({ resource, containerResource, pods, object, external }: MetricSpec) {
+function metricTarget({ resource, containerResource, pods, object, external }: MetricSpec) {
   return (resource ?? containerResource ?? pods ?? object ?? external)?.target;
 }
 
-function currentOf({ resource, containerResource, pods, object, external }: MetricStatus) {
+function currentMetricValue({ resource, containerResource, pods, object, external }: MetricStatus) {
   return (resource ?? containerResource ?? pods ?? object ?? external)?.current;
 }

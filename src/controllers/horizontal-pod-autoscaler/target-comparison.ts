@@ -9,7 +9,7 @@ import type { TargetComparison } from "./replicas-by-pods.ts";
 export function compareAverage(targetMilli: number): TargetComparison {
   return {
     measure(values) {
-      const averageMilli = Math.floor(total(values.values()) / values.size);
+      const averageMilli = Math.floor(sumValues(values.values()) / values.size);
       return { ratio: averageMilli / targetMilli, averageMilli };
     },
     assumed: () => targetMilli,
@@ -30,14 +30,14 @@ export function compareUtilization(
 ): TargetComparison | string {
   const requests = new Map<string, number>();
   for (const pod of pods) {
-    const request = requestOf(pod, requested);
+    const request = sumPodRequests(pod, requested);
     if (typeof request === "string") return request;
     requests.set(pod.metadata.name, request);
   }
-  const requestedBy = (names: Iterable<string>) => total(Array.from(names, (name) => requests.get(name) ?? 0));
+  const requestedBy = (names: Iterable<string>) => sumValues(Array.from(names, (name) => requests.get(name) ?? 0));
   return {
     measure(values) {
-      const used = total(values.values());
+      const used = sumValues(values.values());
       const percent = Math.floor((used * 100) / requestedBy(values.keys()));
       return { ratio: percent / targetPercent, percent, averageMilli: Math.floor(used / values.size) };
     },
@@ -45,8 +45,8 @@ export function compareUtilization(
   };
 }
 
-/** In thousandths; a message if a container has no request. */
-function requestOf(pod: Pod, { resource, container }: Requested): number | string {
+/** Sums the containers' requests, in thousandths. Returns an error message if a container has no request. */
+function sumPodRequests(pod: Pod, { resource, container }: Requested): number | string {
   const { name } = pod.metadata;
   const all = [...pod.spec.containers, ...sidecarsOf(pod)];
   const counted = container === undefined ? all : all.filter((each) => each.name === container);
@@ -61,7 +61,7 @@ function requestOf(pod: Pod, { resource, container }: Requested): number | strin
   return sum;
 }
 
-function total(values: Iterable<number>): number {
+function sumValues(values: Iterable<number>): number {
   let sum = 0;
   for (const value of values) sum += value;
   return sum;

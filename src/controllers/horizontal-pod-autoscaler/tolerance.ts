@@ -15,6 +15,6 @@ export function toleranceOf(behavior: ScalingBehavior | undefined): Tolerance {
 }
 
 /** `ratio` is the metric divided by its target. */
-export function isOnTarget(ratio: number, { up, down }: Tolerance): boolean {
+export function isWithinTolerance(ratio: number, { up, down }: Tolerance): boolean {
   return ratio >= 1 - down && ratio <= 1 + up;
 }

@@ -4,15 +4,13 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { boardRestartsOf } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../api/meta/condition.ts";
-import { judgeFailure } from "./failure-policy.ts";
-import { sizeOf } from "./index-set.ts";
+import { applyPodFailurePolicy } from "./failure-policy.ts";
+import { countIndexes } from "./index-set.ts";
 import { hasFailed } from "./job-pod.ts";
-import { satisfiedRule } from "./success-policy.ts";
+import { findSatisfiedSuccessRule } from "./success-policy.ts";
 import type { Tally } from "./tally.ts";
 
-/**
- * The decision. Its condition is set first; `Complete` or `Failed` follows when all pods have ended and are counted.
- */
+/** The Job's result, as an interim condition. `Complete` or `Failed` follows when all pods have ended and are counted. */
 export interface Ending {
   readonly type: "SuccessCriteriaMet" | "FailureTarget";
   readonly reason: string;
@@ -24,12 +22,12 @@ export function isJobFinished({ status }: Job): boolean {
   return isConditionTrue(status.conditions, "Complete") || isConditionTrue(status.conditions, "Failed");
 }
 
-export function endingOf(tally: Tally): Ending | undefined {
-  return decided(tally.job) ?? failureOf(tally) ?? successOf(tally);
+export function decideJobEnding(tally: Tally): Ending | undefined {
+  return readRecordedEnding(tally.job) ?? findJobFailure(tally) ?? findJobSuccess(tally);
 }
 
-/** A decision is final. */
-function decided({ status }: Job): Ending | undefined {
+/** Returns the result that the Job's conditions already record. A recorded result never changes. */
+function readRecordedEnding({ status }: Job): Ending | undefined {
   for (const type of ["SuccessCriteriaMet", "FailureTarget"] as const) {
     const condition = findCondition(status.conditions, type);
     if (condition?.status === "True") return { type, reason: condition.reason ?? "", message: condition.message ?? "" };
@@ -37,19 +35,19 @@ function decided({ status }: Job): Ending | undefined {
   return undefined;
 }
 
-function failureOf(tally: Tally): Ending | undefined {
+function findJobFailure(tally: Tally): Ending | undefined {
   const { job, pods, failed, failedIndexes, succeeded, activeMs } = tally;
   const { backoffLimit = 0, maxFailedIndexes, completions = 0 } = job.spec;
   const target = (reason: string, message: string): Ending => ({ type: "FailureTarget", reason, message });
   for (const pod of pods) {
-    const why = hasFailed(job, pod) ? judgeFailure(job, pod).failsJob : undefined;
+    const why = hasFailed(job, pod) ? applyPodFailurePolicy(job, pod).failsJob : undefined;
     if (why !== undefined) return target("PodFailurePolicy", why);
   }
-  if (failed > backoffLimit || restartsTooOften(job, pods))
+  if (failed > backoffLimit || exceedsRestartLimit(job, pods))
     return target("BackoffLimitExceeded", "Job has reached the specified backoff limit");
-  if (deadlineMs(job, activeMs) === 0)
+  if (msUntilDeadline(job, activeMs) === 0)
     return target("DeadlineExceeded", "Job was active longer than specified deadline");
-  const failedCount = sizeOf(failedIndexes);
+  const failedCount = countIndexes(failedIndexes);
   if (maxFailedIndexes !== undefined && failedCount > maxFailedIndexes)
     return target("MaxFailedIndexesExceeded", "Job has exceeded the specified maximal number of failed indexes");
   if (failedCount > 0 && failedCount + succeeded >= completions)
@@ -58,7 +56,7 @@ function failureOf(tally: Tally): Ending | undefined {
 }
 
 /** How much longer the Job may be active; undefined if there is no limit, or while the Job is suspended. */
-export function deadlineMs({ spec, status }: Job, activeMs: number): number | undefined {
+export function msUntilDeadline({ spec, status }: Job, activeMs: number): number | undefined {
   if (spec.activeDeadlineSeconds === undefined || spec.suspend === true) return undefined;
   // Time before the suspension does not count. The status only shows this after the Job is resumed.
   const isResumed = isConditionTrue(status.conditions, "Suspended");
@@ -66,7 +64,7 @@ export function deadlineMs({ spec, status }: Job, activeMs: number): number | un
 }
 
 /** For pods that restart in place, their container restarts count, except those after a restart of the board. */
-function restartsTooOften({ spec }: Job, pods: readonly Pod[]): boolean {
+function exceedsRestartLimit({ spec }: Job, pods: readonly Pod[]): boolean {
   if (spec.template.spec.restartPolicy !== "OnFailure") return false;
   const restarts = pods
     .filter((pod) => !isPodFinished(pod))
@@ -80,8 +78,8 @@ function restartsTooOften({ spec }: Job, pods: readonly Pod[]): boolean {
   return restarts > 0 && restarts >= (spec.backoffLimit ?? 0);
 }
 
-function successOf({ job, active, succeeded, succeededIndexes }: Tally): Ending | undefined {
-  const rule = satisfiedRule(job, succeededIndexes);
+function findJobSuccess({ job, active, succeeded, succeededIndexes }: Tally): Ending | undefined {
+  const rule = findSatisfiedSuccessRule(job, succeededIndexes);
   if (rule !== undefined)
     return { type: "SuccessCriteriaMet", reason: "SuccessPolicy", message: `Matched rules at index ${rule}` };
   // A Job without completions has succeeded when one pod has succeeded and all others have ended.

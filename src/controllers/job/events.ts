@@ -3,7 +3,7 @@ import type { Job, JobStatus } from "../../api/kinds/batch/job.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import type { EventDetails } from "../../client/event-recorder.ts";
 
-export function eventsOf({ spec, status: before }: Job, after: JobStatus): EventDetails[] {
+export function eventsForStatusChange({ spec, status: before }: Job, after: JobStatus): EventDetails[] {
   const events: EventDetails[] = [];
   const normal = (reason: string, message: string) => events.push({ type: "Normal", reason, message });
   const warning = (reason: string, message: string) => events.push({ type: "Warning", reason, message });

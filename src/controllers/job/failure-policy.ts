@@ -19,9 +19,9 @@ const counted: FailureVerdict = { isCounted: true, failsIndex: false };
  * If no rule matches, a pod that the fleet or the loss of its board has ended does not count. Boards lose power so
  * often that such pods would use up the limits.
  */
-export function judgeFailure({ spec }: Job, pod: Pod): FailureVerdict {
+export function applyPodFailurePolicy({ spec }: Job, pod: Pod): FailureVerdict {
   for (const [index, rule] of (spec.podFailurePolicy?.rules ?? []).entries()) {
-    const cause = causeOf(rule, pod);
+    const cause = describeRuleMatch(rule, pod);
     if (cause === undefined) continue;
     switch (rule.action) {
       case "Ignore":
@@ -37,8 +37,8 @@ export function judgeFailure({ spec }: Job, pod: Pod): FailureVerdict {
   return isDisrupted(pod) ? ignored : counted;
 }
 
-/** The part of the pod's status that the rule matches, in Kubernetes' words. */
-function causeOf({ onExitCodes, onPodConditions = [] }: PodFailurePolicyRule, pod: Pod): string | undefined {
+/** Describes the exit code or condition that matches the rule, in Kubernetes' words; undefined without a match. */
+function describeRuleMatch({ onExitCodes, onPodConditions = [] }: PodFailurePolicyRule, pod: Pod): string | undefined {
   const { metadata, status } = pod;
   const name = `${metadata.namespace}/${metadata.name}`;
   if (onExitCodes !== undefined) {

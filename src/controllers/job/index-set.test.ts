@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-  firstMissing,
+  countCommonIndexes,
+  countIndexes,
+  firstMissingIndexes,
   formatIndexSet,
   hasIndex,
   indexSetOf,
-  overlapOf,
   parseIndexSet,
-  sizeOf,
   union,
 } from "./index-set.ts";
 
@@ -37,11 +37,11 @@ describe("index sets", () => {
         const b = indexSetOf(other);
         const both = new Set([...one, ...other]);
         expect(parseIndexSet(formatIndexSet(a), 31)).toEqual(a);
-        expect(sizeOf(union(a, b))).toBe(both.size);
-        expect(overlapOf(a, b)).toBe(one.filter((index) => other.includes(index)).length);
+        expect(countIndexes(union(a, b))).toBe(both.size);
+        expect(countCommonIndexes(a, b)).toBe(one.filter((index) => other.includes(index)).length);
         for (let index = 0; index <= 31; index += 1) expect(hasIndex(a, index)).toBe(one.includes(index));
         const missing = Array.from({ length: 31 }, (_, index) => index).filter((index) => !one.includes(index));
-        expect(firstMissing(a, count, 31)).toEqual(missing.slice(0, count));
+        expect(firstMissingIndexes(a, count, 31)).toEqual(missing.slice(0, count));
       }),
     );
   });

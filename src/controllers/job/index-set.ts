@@ -6,13 +6,13 @@ export type IndexSet = readonly (readonly [first: number, last: number])[];
 
 export const noIndexes: IndexSet = [];
 
-/** Parses `text`, and omits numbers from `end` on. */
+/** Parses a text such as `1,3-5`. Omits indexes that are `end` or higher. */
 export function parseIndexSet(text: string, end: number): IndexSet {
   const ranges = Array.from(text.matchAll(/(\d{1,9})(?:-(\d{1,9}))?/g), ([, first, last]): [number, number] => [
     Number(first),
     Math.min(Number(last ?? first), end - 1),
   ]);
-  return merged(ranges.filter(([first, last]) => first <= last));
+  return mergeRanges(ranges.filter(([first, last]) => first <= last));
 }
 
 export function formatIndexSet(set: IndexSet): string {
@@ -23,14 +23,14 @@ export function formatIndexSet(set: IndexSet): string {
 }
 
 export function indexSetOf(indexes: Iterable<number>): IndexSet {
-  return merged(Array.from(indexes, (index) => [index, index]));
+  return mergeRanges(Array.from(indexes, (index) => [index, index]));
 }
 
 export function union(...sets: readonly IndexSet[]): IndexSet {
-  return merged(sets.flat());
+  return mergeRanges(sets.flat());
 }
 
-export function sizeOf(set: IndexSet): number {
+export function countIndexes(set: IndexSet): number {
   return set.reduce((sum, [first, last]) => sum + last - first + 1, 0);
 }
 
@@ -39,13 +39,13 @@ export function hasIndex(set: IndexSet, index: number): boolean {
 }
 
 /** The number of elements that both sets contain. */
-export function overlapOf(one: IndexSet, other: IndexSet): number {
+export function countCommonIndexes(one: IndexSet, other: IndexSet): number {
   // |A ∩ B| = |A| + |B| - |A ∪ B|
-  return sizeOf(one) + sizeOf(other) - sizeOf(union(one, other));
+  return countIndexes(one) + countIndexes(other) - countIndexes(union(one, other));
 }
 
 /** The lowest `count` numbers below `end` that are not in the set. */
-export function firstMissing(set: IndexSet, count: number, end: number): number[] {
+export function firstMissingIndexes(set: IndexSet, count: number, end: number): number[] {
   const missing: number[] = [];
   let next = 0;
   for (const [first, last] of [...set, [end, end] as const]) {
@@ -55,7 +55,7 @@ export function firstMissing(set: IndexSet, count: number, end: number): number[
   return missing;
 }
 
-function merged(ranges: readonly (readonly [number, number])[]): IndexSet {
+function mergeRanges(ranges: readonly (readonly [number, number])[]): IndexSet {
   const result: [number, number][] = [];
   for (const [first, last] of ranges.toSorted((one, other) => one[0] - other[0])) {
     const previous = result.at(-1);

@@ -11,7 +11,7 @@ export const completionIndexKey = "batch.kubernetes.io/job-completion-index";
 export const indexFailuresKey = "batch.kubernetes.io/job-index-failure-count";
 export const indexIgnoredFailuresKey = "batch.kubernetes.io/job-index-ignored-failure-count";
 
-export function isTracked({ metadata }: Pod): boolean {
+export function hasTrackingFinalizer({ metadata }: Pod): boolean {
   return metadata.finalizers?.includes(trackingFinalizer) === true;
 }
 
@@ -28,15 +28,15 @@ export function replacesEndedPodsOnly({ spec }: Job): boolean {
   return spec.podReplacementPolicy === "Failed" || spec.podFailurePolicy !== undefined;
 }
 
-/** A deleted pod counts as failed, too, because a pod on a lost board never reports its end. */
+/** Whether the pod counts as failed. A deleted pod does too, because a pod on a lost board never reports its end. */
 export function hasFailed(job: Job, pod: Pod): boolean {
   if (isPodFinished(pod)) return pod.status.phase === "Failed";
   return isTerminating(pod) && !(replacesEndedPodsOnly(job) && isEnding(pod));
 }
 
-/** The pod's number; undefined if it has none, or if the Job no longer has that many. */
-export function indexOf({ spec }: Job, pod: Pod): number | undefined {
-  const index = naturalOf(pod, completionIndexKey);
+/** Returns the pod's completion index; undefined if it has none, or if the index is not below `completions`. */
+export function completionIndexOf({ spec }: Job, pod: Pod): number | undefined {
+  const index = readCountAnnotation(pod, completionIndexKey);
   return index !== undefined && index < (spec.completions ?? 0) ? index : undefined;
 }
 
@@ -44,12 +44,15 @@ export function isIndexed({ spec }: Job): boolean {
   return spec.completionMode === "Indexed";
 }
 
-/** How many pods with this number failed before this one. */
+/** Returns how many earlier pods with the same completion index have failed. */
 export function earlierFailures(pod: Pod): { readonly counted: number; readonly ignored: number } {
-  return { counted: naturalOf(pod, indexFailuresKey) ?? 0, ignored: naturalOf(pod, indexIgnoredFailuresKey) ?? 0 };
+  return {
+    counted: readCountAnnotation(pod, indexFailuresKey) ?? 0,
+    ignored: readCountAnnotation(pod, indexIgnoredFailuresKey) ?? 0,
+  };
 }
 
-function naturalOf({ metadata }: Pod, annotation: string): number | undefined {
+function readCountAnnotation({ metadata }: Pod, annotation: string): number | undefined {
   const text = ownValue(metadata.annotations, annotation) ?? "";
   return /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }

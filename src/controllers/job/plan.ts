@@ -5,12 +5,12 @@
 import type { Job, JobStatus } from "../../api/kinds/batch/job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { earliest } from "../earliest.ts";
-import { deadlineMs, endingOf, isJobFinished } from "./ending.ts";
+import { shortestWaitMs } from "../earliest.ts";
+import { decideJobEnding, isJobFinished, msUntilDeadline } from "./ending.ts";
 import { planPodChanges } from "./pod-changes.ts";
 import type { NewPod } from "./pod-for-job.ts";
-import { accountedPods, endedPodsOf, nextStatus } from "./status.ts";
-import { type JobSnapshot, tallyOf } from "./tally.ts";
+import { classifyEndedPods, nextStatus, podsCountedInStatus } from "./status.ts";
+import { countJobPods, type JobSnapshot } from "./tally.ts";
 
 export type JobStep =
   | { readonly type: "create"; readonly pods: readonly NewPod[] }
@@ -28,23 +28,24 @@ const rest: JobStep = { type: "rest", recheckMs: undefined };
 export function planJob(snapshot: JobSnapshot): JobStep {
   const { job } = snapshot;
   if (isManagedElsewhere(job)) return rest;
-  const tally = tallyOf(snapshot);
+  const tally = countJobPods(snapshot);
   // The garbage collector deletes the pods of a Job that is being deleted, and waits for their finalizers.
   if (isJobFinished(job) || job.metadata.deletionTimestamp !== undefined)
-    return releaseOrRest(tally.tracked, undefined);
+    return releasePodsOrWait(tally.tracked, undefined);
 
-  const ending = endingOf(tally);
+  const ending = decideJobEnding(tally);
   if (ending !== undefined && tally.active.length > 0) return { type: "end", pods: tally.active };
   const changes = ending === undefined ? planPodChanges(tally) : undefined;
   if (changes !== undefined && changes.unneeded.length > 0) return { type: "deleteUnneeded", pods: changes.unneeded };
   if (changes !== undefined && changes.create.length > 0) return { type: "create", pods: changes.create };
 
-  const ended = endedPodsOf(tally, ending);
+  const ended = classifyEndedPods(tally, ending);
   const status = nextStatus(tally, ending, ended);
   if (!sameJson(status, job.status)) return { type: "record", status };
-  // After the decision, only changes of the pods matter: a deadline that is over would be due again at once.
-  const recheckMs = ending === undefined ? earliest([changes?.waitMs, deadlineMs(job, snapshot.activeMs)]) : undefined;
-  return releaseOrRest(accountedPods(job, ended), recheckMs);
+  // Once the result is decided, set no timer: an expired deadline would fire again at once.
+  const recheckMs =
+    ending === undefined ? shortestWaitMs([changes?.waitMs, msUntilDeadline(job, snapshot.activeMs)]) : undefined;
+  return releasePodsOrWait(podsCountedInStatus(job, ended), recheckMs);
 }
 
 /** Whether `managedBy` names another controller, which does not belong to the fleet. */
@@ -52,6 +53,6 @@ export function isManagedElsewhere({ spec: { managedBy } }: Job): boolean {
   return managedBy !== undefined && managedBy !== "kubernetes.io/job-controller";
 }
 
-function releaseOrRest(pods: readonly Pod[], recheckMs: number | undefined): JobStep {
+function releasePodsOrWait(pods: readonly Pod[], recheckMs: number | undefined): JobStep {
   return pods.length > 0 ? { type: "release", pods } : { type: "rest", recheckMs };
 }

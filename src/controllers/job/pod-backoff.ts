@@ -19,17 +19,17 @@ export function replacementWaitMs({ job, pods, nowMs }: Tally): number {
     .filter((pod) => hasFailed(job, pod) && !isDisrupted(pod))
     .map((pod) => endedAtMs(pod, nowMs))
     .filter((ms) => ms > lastSuccessMs);
-  return waitMs(failures.length, Math.max(0, ...failures), nowMs);
+  return remainingBackoffMs(failures.length, Math.max(0, ...failures), nowMs);
 }
 
-/** The same for one number of an indexed Job, whose last pod failed. */
+/** Returns the remaining back-off for one index of an indexed Job. `failed` is the index's last failed pod. */
 export function indexWaitMs(failed: Pod | undefined, nowMs: number): number {
   if (failed === undefined || isDisrupted(failed)) return 0;
   const { counted, ignored } = earlierFailures(failed);
-  return waitMs(counted + ignored + 1, endedAtMs(failed, nowMs), nowMs);
+  return remainingBackoffMs(counted + ignored + 1, endedAtMs(failed, nowMs), nowMs);
 }
 
-function waitMs(failures: number, lastMs: number, nowMs: number): number {
+function remainingBackoffMs(failures: number, lastMs: number, nowMs: number): number {
   if (failures === 0) return 0;
   return Math.max(0, lastMs + doublingMs(delays, failures - 1) - nowMs);
 }

@@ -1,11 +1,12 @@
 /**
- * Creates a pod from a Job's template. In an indexed Job, the pod gets its number in every way that Kubernetes offers.
+ * Builds a pod from a Job's template. In an indexed Job, the pod gets its index in a label, an annotation, its hostname
+ * and an environment variable.
  */
 import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
-import { judgeFailure } from "./failure-policy.ts";
+import { applyPodFailurePolicy } from "./failure-policy.ts";
 import {
   completionIndexKey,
   earlierFailures,
@@ -16,7 +17,7 @@ import {
 
 export interface NewPod {
   readonly index?: number;
-  /** The failed pod with the same number. */
+  /** The failed pod with the same completion index. */
   readonly replaces?: Pod;
 }
 
@@ -48,7 +49,7 @@ export function podForJob(job: Job, { index, replaces }: NewPod, name: string): 
 
 const prefixLengthMax = 58;
 
-/** The start of the pod's name. It always contains the pod's number, even if the Job's name must be shortened. */
+/** Returns the prefix of the pod's name. The Job's name is shortened if needed, so that the index always fits. */
 export function podNamePrefix({ metadata: { name } }: Job, { index }: NewPod): string {
   const end = index === undefined ? "-" : `-${index}-`;
   return `${name.slice(0, prefixLengthMax - end.length)}${end}`;
@@ -56,7 +57,7 @@ export function podNamePrefix({ metadata: { name } }: Job, { index }: NewPod): s
 
 function failureAnnotations(job: Job, replaces: Pod | undefined): Record<string, string> {
   const before = replaces === undefined ? { counted: 0, ignored: 0 } : earlierFailures(replaces);
-  const isCounted = replaces !== undefined && judgeFailure(job, replaces).isCounted;
+  const isCounted = replaces !== undefined && applyPodFailurePolicy(job, replaces).isCounted;
   const counted = before.counted + (isCounted ? 1 : 0);
   const ignored = before.ignored + (replaces !== undefined && !isCounted ? 1 : 0);
   return { [indexFailuresKey]: `${counted}`, ...(ignored > 0 && { [indexIgnoredFailuresKey]: `${ignored}` }) };

@@ -10,16 +10,16 @@ import type { ControllerContext } from "../../client/controller-context.ts";
 import { controllerKey, defineController, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import type { Change } from "../../client/informer.ts";
-import { boardsAway } from "../away-boards.ts";
-import { carryOutClaims } from "../claim-writer.ts";
+import { notReadyBoardNames } from "../away-boards.ts";
+import { writeOwnerChanges } from "../claim-writer.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
+import { byControllerUid, byNodeName, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { PodWriter } from "../pod-writer.ts";
 import { ActiveTime } from "./active-time.ts";
 import { planJobClaims } from "./claims.ts";
 import { isJobFinished } from "./ending.ts";
-import { eventsOf } from "./events.ts";
+import { eventsForStatusChange } from "./events.ts";
 import { isEnding } from "./job-pod.ts";
 import { type JobStep, planJob } from "./plan.ts";
 import { type NewPod, podForJob, podNamePrefix } from "./pod-for-job.ts";
@@ -28,7 +28,7 @@ import { releasePods } from "./release-pods.ts";
 const refusalBackoff = { delayMsMin: 1000, delayMsMax: 30_000 };
 /** Delay after changes of pods: the pods of a Job start together, and each reconcile counts all of them. */
 const gatherMs = 20;
-/** Largest number of steps in one reconcile. Then other Jobs can continue. */
+/** The maximum number of steps in one reconcile, so that other Jobs are not starved. */
 const stepsMax = 20;
 
 export function jobController(context: ControllerContext, { podCreator }: ControllerHooks = {}): Controller {
@@ -38,7 +38,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const podsByNode = pods.cache.indexBy(byNodeName);
-  const orphans = pods.cache.indexBy(byOrphanage);
+  const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "job-controller");
   const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
@@ -50,13 +50,13 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     if (job === undefined) return done;
     const { uid = "", namespace = "" } = job.metadata;
     const claims = planJobClaims(job, podsByController.get(uid), orphans.get(namespace));
-    await carryOutClaims(context, { resource: jobResource, object: job }, podResource, claims, signal);
+    await writeOwnerChanges(context, { resource: jobResource, object: job }, podResource, claims, signal);
     for (let steps = 0; steps < stepsMax; steps += 1) {
       const current = jobs.cache.get(key);
       if (current === undefined) return done;
       const step = nextStep(key, current);
       if (step.type === "rest") return step.recheckMs === undefined ? done : { kind: "after", delayMs: step.recheckMs };
-      await take(current, step, signal);
+      await executeStep(current, step, signal);
     }
     return { kind: "after", delayMs: 0 };
   }
@@ -65,17 +65,17 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     return planJob({
       job,
       pods: podsByController.get(job.metadata.uid ?? ""),
-      boardsAway: boardsAway(nodes.cache.values()),
+      boardsAway: notReadyBoardNames(nodes.cache.values()),
       activeMs: time.activeMs(key, job),
       refusedWaitMs: refusals.waitMs(job.metadata.uid ?? "", clock.monotonicMs()),
       nowMs: clock.nowMs(),
     });
   }
 
-  async function take(job: Job, step: Exclude<JobStep, { type: "rest" }>, signal: AbortSignal): Promise<void> {
+  async function executeStep(job: Job, step: Exclude<JobStep, { type: "rest" }>, signal: AbortSignal): Promise<void> {
     switch (step.type) {
       case "create":
-        return create(job, step.pods, signal);
+        return createPods(job, step.pods, signal);
       case "end":
         return podWriter.remove(job, step.pods, signal);
       case "deleteUnneeded":
@@ -83,7 +83,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
         return podWriter.remove(job, step.pods, signal);
       case "record": {
         const written = await client.updateStatus(jobResource, { ...job, status: step.status }, signal);
-        for (const event of eventsOf(job, step.status)) recorder.record(job, event);
+        for (const event of eventsForStatusChange(job, step.status)) recorder.record(job, event);
         return jobs.caughtUp(written.metadata.resourceVersion, signal);
       }
       case "release":
@@ -91,8 +91,8 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     }
   }
 
-  /** Records a refusal, for example by a quota, as an event. The next attempt waits. */
-  async function create(job: Job, items: readonly NewPod[], signal: AbortSignal): Promise<void> {
+  /** Creates the pods. If the API refuses one, for example because of a quota, the next attempt is delayed. */
+  async function createPods(job: Job, items: readonly NewPod[], signal: AbortSignal): Promise<void> {
     const uid = job.metadata.uid ?? "";
     const podOf = (item: NewPod, name: string) => podForJob(job, item, name);
     const prefixOf = (item: NewPod) => podNamePrefix(job, item);
@@ -105,8 +105,8 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     }
   }
 
-  /** Wakes Jobs when a board is lost or returns, because they do not wait for pods on absent boards. */
-  function jobsThatWaitFor({ object }: Change<Node>): readonly string[] {
+  /** Returns the Jobs with terminating pods on a board that is not Ready. They can stop waiting for those pods. */
+  function jobsWaitingForBoard({ object }: Change<Node>): readonly string[] {
     if (isNodeReady(object)) return [];
     const ending = podsByNode.get(object.metadata.name).filter(isEnding);
     return ending.flatMap((pod) => controllerKey(pod, jobResource.kind) ?? []);
@@ -119,7 +119,7 @@ export function jobController(context: ControllerContext, { podCreator }: Contro
     owns: [podResource],
     adopts: (job, { metadata }) => matchesLabelSelector(job.spec.selector, metadata.labels),
     gatherMs,
-    watches: [watch(nodes, jobsThatWaitFor)],
+    watches: [watch(nodes, jobsWaitingForBoard)],
     reconcile,
   });
 }

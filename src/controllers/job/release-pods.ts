@@ -12,11 +12,11 @@ import { isNotFound } from "../../client/refusal.ts";
 import { waitForObject } from "../../client/wait-for-deletion.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { byControllerUid } from "../indexes.ts";
-import { isTracked, trackingFinalizer } from "./job-pod.ts";
+import { hasTrackingFinalizer, trackingFinalizer } from "./job-pod.ts";
 
 const writesMax = 32;
 
-/** Returns once the cache shows the change. Throws a conflict if a pod has changed meanwhile. */
+/** Removes the tracking finalizer and waits for the cache. Throws a conflict if a pod has changed meanwhile. */
 export async function releasePods(
   client: ApiClient,
   informer: Informer<Pod>,
@@ -37,7 +37,7 @@ export async function releasePods(
     } catch (error) {
       if (!isNotFound(error)) throw error;
     }
-    await waitForObject(informer, objectKey(pod), uid, (shown) => !isTracked(shown), signal);
+    await waitForObject(informer, objectKey(pod), uid, (shown) => !hasTrackingFinalizer(shown), signal);
   });
 }
 
@@ -49,10 +49,10 @@ export function jobOrphansController(context: ControllerContext): Controller {
 
   const podsByController = pods.cache.indexBy(byControllerUid);
 
-  /** Owners of another kind use the finalizer for their own purposes. */
+  /** Whether the pod has the tracking finalizer but no Job. False for owners of other kinds, which may use it too. */
   const isOrphan = (pod: Pod) => {
     const owner = controllerOf(pod);
-    if (!isTracked(pod) || owner === undefined) return isTracked(pod);
+    if (!hasTrackingFinalizer(pod) || owner === undefined) return hasTrackingFinalizer(pod);
     const job = jobs.cache.get(`${pod.metadata.namespace}/${owner.name}`);
     return owner.kind === "Job" && job?.metadata.uid !== owner.uid;
   };
@@ -68,7 +68,7 @@ export function jobOrphansController(context: ControllerContext): Controller {
     return done;
   }
 
-  const orphansOf = ({ type, object }: Change<Job>) =>
+  const podKeysOfDeletedJob = ({ type, object }: Change<Job>) =>
     type === "deleted" ? podsByController.get(object.metadata.uid ?? "").map(objectKey) : [];
 
   return defineController(context, {
@@ -76,7 +76,7 @@ export function jobOrphansController(context: ControllerContext): Controller {
     concurrency: 8,
     watches: [
       watch(pods, ({ type, key, object }) => (type !== "deleted" && isOrphan(object) ? [key] : [])),
-      watch(jobs, orphansOf),
+      watch(jobs, podKeysOfDeletedJob),
     ],
     reconcile,
   });

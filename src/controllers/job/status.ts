@@ -5,12 +5,12 @@ import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import type { Ending } from "./ending.ts";
-import { judgeFailure } from "./failure-policy.ts";
-import { formatIndexSet, hasIndex, parseIndexSet, sizeOf } from "./index-set.ts";
-import { hasFailed, indexOf, isIndexed } from "./job-pod.ts";
+import { applyPodFailurePolicy } from "./failure-policy.ts";
+import { countIndexes, formatIndexSet, hasIndex, parseIndexSet } from "./index-set.ts";
+import { completionIndexOf, hasFailed, isIndexed } from "./job-pod.ts";
 import { isCountable, podsToReplace, type Tally } from "./tally.ts";
 
-/** The largest number of uids in the status, as in Kubernetes. They take less than 20 KB. */
+/** The maximum number of uids in `uncountedTerminatedPods`, as in Kubernetes. They take less than 20 KB. */
 const uncountedMax = 500;
 
 type Conditions = NonNullable<JobStatus["conditions"]>;
@@ -19,17 +19,17 @@ type Conditions = NonNullable<JobStatus["conditions"]>;
 export interface EndedPods {
   readonly succeeded: readonly Pod[];
   readonly failed: readonly Pod[];
-  /** Pods that do not count. */
+  /** Pods that count neither as succeeded nor as failed. */
   readonly others: readonly Pod[];
 }
 
-export function endedPodsOf(tally: Tally, ending: Ending | undefined): EndedPods {
+export function classifyEndedPods(tally: Tally, ending: Ending | undefined): EndedPods {
   const { job, tracked } = tally;
   const kept = new Set(ending === undefined ? podsToReplace(tally).values() : []);
   const isOver = (pod: Pod) => ending !== undefined || pod.status.phase === "Succeeded" || hasFailed(job, pod);
   const groups = Map.groupBy(
     tracked.filter((pod) => isOver(pod) && !kept.has(pod)),
-    (pod) => (isCountable(job, pod) ? countsAs(job, pod, ending) : "others"),
+    (pod) => (isCountable(job, pod) ? classifyEndedPod(job, pod, ending) : "others"),
   );
   return {
     succeeded: groups.get("succeeded") ?? [],
@@ -38,22 +38,22 @@ export function endedPodsOf(tally: Tally, ending: Ending | undefined): EndedPods
   };
 }
 
-function countsAs(job: Job, pod: Pod, ending: Ending | undefined): keyof EndedPods {
+function classifyEndedPod(job: Job, pod: Pod, ending: Ending | undefined): keyof EndedPods {
   if (job.status.uncountedTerminatedPods?.failed?.includes(pod.metadata.uid ?? "") === true) return "failed";
   if (pod.status.phase === "Succeeded") return "succeeded";
   // After a success, pods that were no longer needed do not count as failed.
   if (ending?.type === "SuccessCriteriaMet" && isTerminating(pod)) return "others";
-  return judgeFailure(job, pod).isCounted ? "failed" : "others";
+  return applyPodFailurePolicy(job, pod).isCounted ? "failed" : "others";
 }
 
 /** The ended pods that the written status has counted. */
-export function accountedPods(job: Job, { succeeded, failed, others }: EndedPods): readonly Pod[] {
+export function podsCountedInStatus(job: Job, { succeeded, failed, others }: EndedPods): readonly Pod[] {
   const uncounted = job.status.uncountedTerminatedPods;
   const isNamed = (uids: readonly string[] | undefined, pod: Pod) => uids?.includes(pod.metadata.uid ?? "") === true;
   const completed = parseIndexSet(job.status.completedIndexes ?? "", job.spec.completions ?? 0);
   return [
     ...succeeded.filter((pod) =>
-      isIndexed(job) ? hasIndex(completed, indexOf(job, pod) ?? -1) : isNamed(uncounted?.succeeded, pod),
+      isIndexed(job) ? hasIndex(completed, completionIndexOf(job, pod) ?? -1) : isNamed(uncounted?.succeeded, pod),
     ),
     ...failed.filter((pod) => isNamed(uncounted?.failed, pod)),
     ...others,
@@ -67,7 +67,7 @@ export function accountedPods(job: Job, { succeeded, failed, others }: EndedPods
 export function nextStatus(tally: Tally, ending: Ending | undefined, ended: EndedPods): JobStatus {
   const { job, active, ending: leaving, succeededIndexes, failedIndexes, nowMs } = tally;
   const { spec, status } = job;
-  const uncounted = nextUncounted(tally, ended);
+  const uncounted = updateUncountedPods(tally, ended);
   const now = formatTime(nowMs);
   const isResumed = spec.suspend !== true && findCondition(status.conditions, "Suspended")?.status === "True";
   const isSettled =
@@ -75,11 +75,11 @@ export function nextStatus(tally: Tally, ending: Ending | undefined, ended: Ende
     uncounted.succeeded.length + uncounted.failed.length === 0 &&
     leaving.every(({ spec: { nodeName = "" } }) => tally.boardsAway.has(nodeName));
   const isOver = ending !== undefined && isSettled;
-  // Pods are created before the status is written, so a resumed Job may end before its status says that it was resumed.
-  const known = ending === undefined || isResumed ? suspension(job, now) : (status.conditions ?? []);
+  // Pods are created before the status is written, so a resumed Job may end before its status shows the resumption.
+  const known = ending === undefined || isResumed ? updateSuspendedCondition(job, now) : (status.conditions ?? []);
   const conditions = ending === undefined ? known : endConditions(known, ending, isOver, now);
   const startTime = spec.suspend === true ? status.startTime : isResumed ? now : (status.startTime ?? now);
-  const succeeded = isIndexed(job) ? sizeOf(succeededIndexes) : uncounted.countedSucceeded;
+  const succeeded = isIndexed(job) ? countIndexes(succeededIndexes) : uncounted.countedSucceeded;
   const completedIndexes = formatIndexSet(succeededIndexes);
   return {
     ...(conditions.length > 0 && { conditions }),
@@ -99,7 +99,7 @@ export function nextStatus(tally: Tally, ending: Ending | undefined, ended: Ende
   };
 }
 
-function nextUncounted({ job, tracked }: Tally, ended: EndedPods) {
+function updateUncountedPods({ job, tracked }: Tally, ended: EndedPods) {
   const { uncountedTerminatedPods: named = {}, succeeded = 0, failed = 0 } = job.status;
   const withFinalizer = new Set(tracked.map(({ metadata }) => metadata.uid));
   const stillNamed = (uids: readonly string[] = []) => uids.filter((uid) => withFinalizer.has(uid));
@@ -111,7 +111,7 @@ function nextUncounted({ job, tracked }: Tally, ended: EndedPods) {
       .map(({ metadata }) => metadata.uid ?? "")
       .filter((uid) => !before.includes(uid))
       .slice(0, Math.max(0, max));
-  // A number in `completedIndexes` is enough to count a success.
+  // An indexed Job counts its successes in `completedIndexes`, so it needs no uids for them.
   const newSuccesses = isIndexed(job) ? [] : added(ended.succeeded, succeededBefore, spare);
   const newFailures = added(ended.failed, failedBefore, spare - newSuccesses.length);
   return {
@@ -122,13 +122,13 @@ function nextUncounted({ job, tracked }: Tally, ended: EndedPods) {
   };
 }
 
-function suspension({ spec, status }: Job, now: string): Conditions {
+function updateSuspendedCondition({ spec, status }: Job, now: string): Conditions {
   const known = status.conditions ?? [];
   const before = findCondition(known, "Suspended")?.status === "True";
   if (before === (spec.suspend === true)) return known;
   return spec.suspend === true
-    ? withCondition(known, fact("Suspended", "True", "JobSuspended", "Job suspended", now), now)
-    : withCondition(known, fact("Suspended", "False", "JobResumed", "Job resumed", now), now);
+    ? withCondition(known, buildCondition("Suspended", "True", "JobSuspended", "Job suspended", now), now)
+    : withCondition(known, buildCondition("Suspended", "False", "JobResumed", "Job resumed", now), now);
 }
 
 function endConditions(known: Conditions, ending: Ending, isOver: boolean, now: string): Conditions {
@@ -136,12 +136,12 @@ function endConditions(known: Conditions, ending: Ending, isOver: boolean, now: 
   const decided =
     findCondition(known, type)?.status === "True"
       ? known
-      : withCondition(known, fact(type, "True", reason, message, now), now);
+      : withCondition(known, buildCondition(type, "True", reason, message, now), now);
   if (!isOver) return decided;
   const final = type === "FailureTarget" ? "Failed" : "Complete";
-  return withCondition(decided, fact(final, "True", reason, message, now), now);
+  return withCondition(decided, buildCondition(final, "True", reason, message, now), now);
 }
 
-function fact(type: string, status: "True" | "False", reason: string, message: string, now: string) {
+function buildCondition(type: string, status: "True" | "False", reason: string, message: string, now: string) {
   return { type, status, reason, message, lastProbeTime: now };
 }

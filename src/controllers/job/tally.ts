@@ -2,9 +2,9 @@
 import type { Job } from "../../api/kinds/batch/job.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodActive } from "../../api/kinds/pod-state.ts";
-import { judgeFailure } from "./failure-policy.ts";
-import { hasIndex, type IndexSet, indexSetOf, noIndexes, parseIndexSet, sizeOf, union } from "./index-set.ts";
-import { earlierFailures, hasFailed, indexOf, isEnding, isIndexed, isTracked } from "./job-pod.ts";
+import { applyPodFailurePolicy } from "./failure-policy.ts";
+import { countIndexes, hasIndex, type IndexSet, indexSetOf, noIndexes, parseIndexSet, union } from "./index-set.ts";
+import { completionIndexOf, earlierFailures, hasFailed, hasTrackingFinalizer, isEnding, isIndexed } from "./job-pod.ts";
 
 export interface JobSnapshot {
   readonly job: Job;
@@ -30,18 +30,18 @@ export interface Tally extends JobSnapshot {
   readonly failedIndexes: IndexSet;
 }
 
-export function tallyOf(snapshot: JobSnapshot): Tally {
+export function countJobPods(snapshot: JobSnapshot): Tally {
   const { job, pods } = snapshot;
   const { status, spec } = job;
-  const tracked = pods.filter(isTracked);
+  const tracked = pods.filter(hasTrackingFinalizer);
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const known = new Set([...succeeded, ...failed]);
   const uncounted = tracked.filter((pod) => !known.has(pod.metadata.uid ?? "") && isCountable(job, pod));
   const newSuccesses = uncounted.filter((pod) => pod.status.phase === "Succeeded");
-  const newFailures = uncounted.filter((pod) => hasFailed(job, pod) && judgeFailure(job, pod).isCounted);
+  const newFailures = uncounted.filter((pod) => hasFailed(job, pod) && applyPodFailurePolicy(job, pod).isCounted);
 
   const end = spec.completions ?? 0;
-  const indexesOf = (some: readonly Pod[]) => indexSetOf(some.flatMap((pod) => indexOf(job, pod) ?? []));
+  const indexesOf = (some: readonly Pod[]) => indexSetOf(some.flatMap((pod) => completionIndexOf(job, pod) ?? []));
   const succeededIndexes = isIndexed(job)
     ? union(parseIndexSet(status.completedIndexes ?? "", end), indexesOf(newSuccesses))
     : noIndexes;
@@ -55,7 +55,7 @@ export function tallyOf(snapshot: JobSnapshot): Tally {
     ending: pods.filter(isEnding),
     tracked,
     succeeded: isIndexed(job)
-      ? sizeOf(succeededIndexes)
+      ? countIndexes(succeededIndexes)
       : (status.succeeded ?? 0) + succeeded.length + newSuccesses.length,
     failed: (status.failed ?? 0) + failed.length + newFailures.length,
     succeededIndexes,
@@ -63,28 +63,28 @@ export function tallyOf(snapshot: JobSnapshot): Tally {
   };
 }
 
-/** Pods without a valid number of the Job do not count. */
+/** Whether the pod counts for the Job. In an indexed Job, it needs a valid completion index. */
 export function isCountable(job: Job, pod: Pod): boolean {
-  return !isIndexed(job) || indexOf(job, pod) !== undefined;
+  return !isIndexed(job) || completionIndexOf(job, pod) !== undefined;
 }
 
 function failsIndex(job: Job, pod: Pod): boolean {
   if (!hasFailed(job, pod)) return false;
-  const { isCounted, failsIndex } = judgeFailure(job, pod);
+  const { isCounted, failsIndex } = applyPodFailurePolicy(job, pod);
   return failsIndex || (isCounted && earlierFailures(pod).counted >= (job.spec.backoffLimitPerIndex ?? 0));
 }
 
 /**
- * The last failed pod of each number that must be repeated. It is kept until its successor exists, which takes over the
- * number of failures.
+ * Returns the last failed pod of each index that must be retried. The pod is kept until its replacement exists, which
+ * inherits its failure count.
  */
 export function podsToReplace({ job, active, tracked, succeededIndexes, failedIndexes }: Tally): Map<number, Pod> {
   const last = new Map<number, Pod>();
   if (job.spec.backoffLimitPerIndex === undefined) return last;
-  const running = new Set(active.map((pod) => indexOf(job, pod)));
+  const running = new Set(active.map((pod) => completionIndexOf(job, pod)));
   const failuresBefore = (pod: Pod) => earlierFailures(pod).counted + earlierFailures(pod).ignored;
   for (const pod of tracked) {
-    const index = indexOf(job, pod);
+    const index = completionIndexOf(job, pod);
     if (index === undefined || !hasFailed(job, pod) || running.has(index)) continue;
     if (hasIndex(succeededIndexes, index) || hasIndex(failedIndexes, index)) continue;
     const other = last.get(index);

@@ -2,12 +2,12 @@ import { expect, it } from "vitest";
 import { endpointSliceResource } from "../../api/kinds/discovery/endpoint-slice.ts";
 import { endpointsResource } from "../../api/kinds/endpoints.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
-import { planEndpointSlice, planEndpoints, wantedService } from "./plan.ts";
+import { buildKubernetesService, planEndpointSlice, planEndpoints } from "./plan.ts";
 
 const servers = { addresses: ["10.99.0.3", "10.99.0.1", "10.99.0.2"], port: 6443 };
 
 it("the kubernetes Service leads to every voter, in an order that does not change", () => {
-  expect(wantedService(servers, "10.43.0.1").spec).toMatchObject({
+  expect(buildKubernetesService(servers, "10.43.0.1").spec).toMatchObject({
     clusterIP: "10.43.0.1",
     ports: [{ port: 443, targetPort: 6443 }],
   });
@@ -26,7 +26,7 @@ it("the kubernetes Service leads to every voter, in an order that does not chang
 it("what is planned is valid, and planned once", () => {
   const endpoints = endpointsResource.schema.parse(planEndpoints(undefined, servers));
   const slice = endpointSliceResource.schema.parse(planEndpointSlice(undefined, servers));
-  const service = serviceResource.schema.parse(wantedService(servers, "10.43.0.1"));
+  const service = serviceResource.schema.parse(buildKubernetesService(servers, "10.43.0.1"));
   expect(serviceResource.validate(service)).toEqual([]);
   expect(endpointsResource.validate(endpoints)).toEqual([]);
   expect(endpointSliceResource.validate(slice)).toEqual([]);

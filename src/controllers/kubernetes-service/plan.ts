@@ -18,8 +18,8 @@ export interface ApiServers {
   readonly port: number;
 }
 
-/** `address` is the one for which the voters' certificates are valid. */
-export function wantedService({ port }: ApiServers, address: string): Service {
+/** Builds the `kubernetes` Service. `address` is its cluster IP, for which the voters' certificates are valid. */
+export function buildKubernetesService({ port }: ApiServers, address: string): Service {
   return {
     apiVersion: "v1",
     kind: "Service",
@@ -41,16 +41,16 @@ export function wantedService({ port }: ApiServers, address: string): Service {
 /** The desired Endpoints; undefined if `current` already matches. */
 export function planEndpoints(current: Endpoints | undefined, servers: ApiServers): Endpoints | undefined {
   const ports = [{ name: portName, port: servers.port, protocol } as const];
-  const addresses = sorted(servers).map((ip) => ({ ip }));
+  const addresses = sortedAddresses(servers).map((ip) => ({ ip }));
   const subsets = addresses.length === 0 ? [] : [{ addresses, ports }];
   if (current !== undefined && sameJson(current.subsets ?? [], subsets)) return undefined;
   const metadata = { name, namespace, labels: { "endpointslice.kubernetes.io/skip-mirror": "true" } };
   return { apiVersion: "v1", kind: "Endpoints", metadata: current?.metadata ?? metadata, subsets };
 }
 
-/** Like `planEndpoints`, for the EndpointSlice. */
+/** The desired EndpointSlice; undefined if `current` already matches. */
 export function planEndpointSlice(current: EndpointSlice | undefined, servers: ApiServers): EndpointSlice | undefined {
-  const endpoints = sorted(servers).map((address) => ({ addresses: [address], conditions: { ready: true } }));
+  const endpoints = sortedAddresses(servers).map((address) => ({ addresses: [address], conditions: { ready: true } }));
   const ports = [{ name: portName, port: servers.port, protocol } as const];
   if (current !== undefined && sameJson([current.endpoints, current.ports], [endpoints, ports])) return undefined;
   const metadata = { name, namespace, labels: { "kubernetes.io/service-name": name } };
@@ -64,6 +64,6 @@ export function planEndpointSlice(current: EndpointSlice | undefined, servers: A
   };
 }
 
-function sorted({ addresses }: ApiServers): readonly string[] {
+function sortedAddresses({ addresses }: ApiServers): readonly string[] {
   return [...new Set(addresses)].sort();
 }

@@ -7,7 +7,7 @@ import { kubernetesServiceName, kubernetesServiceNamespace } from "../../api/ser
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
-import { type ApiServers, planEndpointSlice, planEndpoints, wantedService } from "./plan.ts";
+import { type ApiServers, buildKubernetesService, planEndpointSlice, planEndpoints } from "./plan.ts";
 
 const key = `${kubernetesServiceNamespace}/${kubernetesServiceName}`;
 
@@ -30,13 +30,13 @@ export function kubernetesServiceController(
   async function reconcile(_key: string, signal: AbortSignal): Promise<Outcome> {
     const now = servers.current();
     if (services.cache.get(key) === undefined)
-      await client.create(serviceResource, wantedService(now, address), signal);
-    await bring(endpointsResource, planEndpoints(endpoints.cache.get(key), now), signal);
-    await bring(endpointSliceResource, planEndpointSlice(slices.cache.get(key), now), signal);
+      await client.create(serviceResource, buildKubernetesService(now, address), signal);
+    await createOrUpdate(endpointsResource, planEndpoints(endpoints.cache.get(key), now), signal);
+    await createOrUpdate(endpointSliceResource, planEndpointSlice(slices.cache.get(key), now), signal);
     return done;
   }
 
-  async function bring<T extends Endpoints | EndpointSlice>(
+  async function createOrUpdate<T extends Endpoints | EndpointSlice>(
     resource: Resource<T>,
     wanted: T | undefined,
     signal: AbortSignal,
@@ -46,15 +46,15 @@ export function kubernetesServiceController(
     else await client.update(resource, wanted, signal);
   }
 
-  const ifOwn = (change: { readonly key: string }) => (change.key === key ? [key] : []);
+  const keyIfKubernetesService = (change: { readonly key: string }) => (change.key === key ? [key] : []);
   return defineController(context, {
     name: "kubernetes-service",
     watches: [
       (wake) => wake(key),
       (wake) => servers.onChange(() => wake(key)),
-      watch(services, ifOwn),
-      watch(endpoints, ifOwn),
-      watch(slices, ifOwn),
+      watch(services, keyIfKubernetesService),
+      watch(endpoints, keyIfKubernetesService),
+      watch(slices, keyIfKubernetesService),
     ],
     reconcile,
   });

@@ -4,16 +4,16 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 
 export interface NamespaceContent<Kind> {
   readonly kind: Kind;
-  /** `pods`, `deployments.apps` */
+  /** The resource's plural name with its group, such as `pods` or `deployments.apps`. */
   readonly plural: string;
   readonly objects: readonly ApiObject[];
 }
 
-/** Why nobody can tell whether the namespace is empty: aggregated APIs that do not answer. */
+/** Errors of aggregated APIs. While there are any, the namespace may still contain objects. */
 export interface UnknownContent {
-  /** Groups whose kinds are unknown. */
+  /** Errors for API groups whose discovery failed. */
   readonly discovery: readonly string[];
-  /** Kinds whose objects cannot be listed. */
+  /** Errors for kinds whose objects could not be listed. */
   readonly content: readonly string[];
 }
 
@@ -34,7 +34,7 @@ export interface WaitingCondition {
 export const namespaceFinalizer = "kubernetes";
 const podsPlural = "pods";
 
-export function isEnding(namespace: Namespace): boolean {
+export function awaitsNamespaceCleanup(namespace: Namespace): boolean {
   return (
     namespace.metadata.deletionTimestamp !== undefined &&
     namespace.spec.finalizers?.includes(namespaceFinalizer) === true
@@ -46,11 +46,11 @@ export function planNamespace<Kind>(
   content: readonly NamespaceContent<Kind>[],
   failures: UnknownContent = { discovery: [], content: [] },
 ): NamespaceStep<Kind> {
-  if (!isEnding(namespace)) return { step: "none" };
+  if (!awaitsNamespaceCleanup(namespace)) return { step: "none" };
   const left = content.filter(({ objects }) => objects.length > 0);
   const isKnown = failures.discovery.length === 0 && failures.content.length === 0;
   if (left.length === 0 && isKnown) return { step: "finalize" };
-  // A running pod keeps its ConfigMaps, Secrets and volumes, and also its quotas and limits.
+  // Delete pods first, because a running pod needs its ConfigMaps, Secrets, volumes, quotas and limits.
   const pods = left.filter(({ plural }) => plural === podsPlural);
   const remove = (pods.length > 0 ? pods : left).flatMap(({ kind, objects }) =>
     objects.filter(({ metadata }) => metadata.deletionTimestamp === undefined).map((object) => ({ kind, object })),
@@ -104,11 +104,11 @@ function remainingCondition(left: readonly NamespaceContent<unknown>[]): Waiting
   const type = "NamespaceContentRemaining";
   if (left.length === 0)
     return { type, status: "False", reason: "ContentRemoved", message: "All content successfully removed" };
-  const message = `Some resources are remaining: ${instancesText(left)}`;
+  const message = `Some resources are remaining: ${describeRemainingObjects(left)}`;
   return { type, status: "True", reason: "SomeResourcesRemain", message };
 }
 
-function instancesText(left: readonly NamespaceContent<unknown>[]): string {
+function describeRemainingObjects(left: readonly NamespaceContent<unknown>[]): string {
   const named = (plural: string) => (plural.includes(".") ? plural : `${plural}.`);
   const texts = left.map(({ plural, objects }) => `${named(plural)} has ${objects.length} resource instances`);
   return texts.sort().join(", ");

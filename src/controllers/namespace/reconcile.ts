@@ -14,8 +14,8 @@ import { defineController, watch } from "../../client/define-controller.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { aggregatedKinds } from "../aggregated-kinds.ts";
-import { isEnding, namespaceFinalizer, planNamespace, type WaitingCondition } from "./plan.ts";
+import { discoverAggregatedKinds } from "../aggregated-kinds.ts";
+import { awaitsNamespaceCleanup, namespaceFinalizer, planNamespace, type WaitingCondition } from "./plan.ts";
 
 const writesMax = 16;
 
@@ -24,25 +24,25 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
   const namespaces = informers.for(namespaceResource);
   const definitions = informers.for(customResourceDefinitionResource);
   const apiServices = informers.for(apiServiceResource);
-  /** One version of each kind lists the objects of all its versions. */
-  const kinds = (): AnyResource[] => {
+  /** Returns all namespaced kinds. One version of each is enough, because it lists the objects of all versions. */
+  const namespacedKinds = (): AnyResource[] => {
     const custom = Array.from(definitions.cache.values()).flatMap((each) => mainResource(each) ?? []);
     return [...builtInKinds.stored, ...custom].filter((resource) => resource.namespaced);
   };
 
   async function reconcile(name: string, signal: AbortSignal): Promise<Outcome> {
     const namespace = namespaces.cache.get(name);
-    if (namespace === undefined || !isEnding(namespace)) return done;
-    const contentOf = async (kind: AnyResource) => ({
+    if (namespace === undefined || !awaitsNamespaceCleanup(namespace)) return done;
+    const listObjectsOfKind = async (kind: AnyResource) => ({
       kind,
       plural: qualifiedPlural(kind),
       objects: (await client.list(kind, { namespace: name }, signal)).items,
     });
-    const content = await Promise.all(kinds().map(contentOf));
-    // The fleet's own objects go even if an extension does not answer.
-    const extensions = await aggregatedKinds(client, apiServices.cache.values(), signal);
+    const content = await Promise.all(namespacedKinds().map(listObjectsOfKind));
+    // Delete the other objects even if an aggregated API does not answer.
+    const extensions = await discoverAggregatedKinds(client, apiServices.cache.values(), signal);
     const namespaced = extensions.kinds.filter((kind) => kind.namespaced);
-    const listed = await Promise.allSettled(namespaced.map(contentOf));
+    const listed = await Promise.allSettled(namespaced.map(listObjectsOfKind));
     signal.throwIfAborted();
     const failures = listed.flatMap((list) => (list.status === "rejected" ? [messageOf(list.reason)] : []));
     const further = listed.flatMap((list) => (list.status === "fulfilled" ? [list.value] : []));
@@ -52,19 +52,19 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
       case "none":
         return done;
       case "wait":
-        return waiting(namespace, plan.conditions, signal);
+        return writeConditionsAndRetry(namespace, plan.conditions, signal);
       case "empty":
         await inParallel(plan.remove, writesMax, async ({ kind, object }) => {
           await client.remove(kind, object, { propagationPolicy: "Background" }, signal);
         });
         return { kind: "after", delayMs: 0 };
       case "finalize":
-        return finalize(namespace, signal);
+        return removeNamespaceFinalizer(namespace, signal);
     }
   }
 
   /** Updates the conditions if they have changed, and tries again after a while. */
-  async function waiting(
+  async function writeConditionsAndRetry(
     namespace: Namespace,
     news: readonly WaitingCondition[],
     signal: AbortSignal,
@@ -80,7 +80,7 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
     return { kind: "retry", why: "it still has objects, or may have some" };
   }
 
-  async function finalize(namespace: Namespace, signal: AbortSignal): Promise<Outcome> {
+  async function removeNamespaceFinalizer(namespace: Namespace, signal: AbortSignal): Promise<Outcome> {
     const finalizers = namespace.spec.finalizers?.filter((name) => name !== namespaceFinalizer) ?? [];
     const next = { ...namespace, spec: { ...namespace.spec, finalizers } };
     await client.put(namespaceResource, next, "finalize", signal);
@@ -92,7 +92,7 @@ export function namespaceController(context: ControllerContext, builtInKinds: Ki
     concurrency: 2,
     for: namespaceResource,
     watches: [
-      // Pods take longest: their boards must end them.
+      // Wake on deleted pods. They take the longest, because their boards must stop them first.
       watch(informers.for(podResource), ({ type, object: { metadata } }) => {
         const { namespace = "" } = metadata;
         const isAwaited = namespaces.cache.get(namespace)?.metadata.deletionTimestamp !== undefined;

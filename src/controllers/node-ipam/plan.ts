@@ -8,7 +8,7 @@ import { formatPrefix, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
 
 export interface CidrAssignment {
   readonly node: Node;
-  /** `10.42.7.0/24` */
+  /** The board's range of pod addresses, such as `10.42.7.0/24`. */
   readonly podCIDR: string;
 }
 
@@ -47,7 +47,7 @@ export function planNodeIpam(fleet: Prefix, nodes: readonly Node[]): IpamPlan {
   }
   const waiting = nodes
     .filter((node) => node.spec.podCIDR === undefined && node.metadata.deletionTimestamp === undefined)
-    .sort((a, b) => (age(a) < age(b) ? -1 : 1));
+    .sort((a, b) => (ageSortKey(a) < ageSortKey(b) ? -1 : 1));
   const assign: CidrAssignment[] = [];
   const exhausted: Node[] = [];
   for (const node of waiting) {
@@ -63,7 +63,10 @@ export function planNodeIpam(fleet: Prefix, nodes: readonly Node[]): IpamPlan {
     findCondition(status.conditions, networkUnavailable)?.reason === noPodAddresses;
   const served = nodes.filter((node) => node.spec.podCIDR !== undefined && isMarked(node));
   const unmarked = exhausted.filter((node) => !isMarked(node));
-  return { assign, conditions: [...unmarked.map((node) => without(node, fleet)), ...served.map(withRange)] };
+  return {
+    assign,
+    conditions: [...unmarked.map((node) => noRangeCondition(node, fleet)), ...served.map(rangeAvailableCondition)],
+  };
 }
 
 function nextRange(map: AddressMap): Prefix | undefined {
@@ -74,18 +77,18 @@ function nextRange(map: AddressMap): Prefix | undefined {
   return undefined;
 }
 
-function without(node: Node, fleet: Prefix): ConditionChange {
+function noRangeCondition(node: Node, fleet: Prefix): ConditionChange {
   const message =
     `the fleet has no pod addresses left in ${formatPrefix(fleet)}: delete the Nodes of boards that are gone, ` +
     "or drain a board that has a /24 and delete its Node, which then returns with a smaller range";
   return { node, condition: { type: networkUnavailable, status: "True", reason: noPodAddresses, message } };
 }
 
-function withRange(node: Node): ConditionChange {
+function rangeAvailableCondition(node: Node): ConditionChange {
   const message = `the board's pods have ${node.spec.podCIDR}`;
   return { node, condition: { type: networkUnavailable, status: "False", reason: "CIDRAvailable", message } };
 }
 
-function age(node: Node): string {
+function ageSortKey(node: Node): string {
   return `${node.metadata.creationTimestamp ?? ""} ${node.metadata.name}`;
 }

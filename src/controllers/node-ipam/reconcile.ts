@@ -15,7 +15,7 @@ import { type ConditionChange, planNodeIpam } from "./plan.ts";
 /** A single key for all boards, so that ranges are assigned one after another. */
 const allBoards = "boards";
 
-/** `podCidr` is the fleet's, `10.42.0.0/16`. */
+/** `podCidr` is the pod network of the whole fleet, such as `10.42.0.0/16`. */
 export function nodeIpamController(context: ControllerContext, podCidr: string): Controller {
   const fleet = requirePrefix(podCidr);
   const { client, informers, clock } = context;
@@ -28,14 +28,14 @@ export function nodeIpamController(context: ControllerContext, podCidr: string):
     for (const { node, podCIDR } of plan.assign) {
       const { uid, resourceVersion } = node.metadata;
       const patch = { metadata: { uid, resourceVersion }, spec: { podCIDR, podCIDRs: [podCIDR] } };
-      await written(client.mergePatch(nodeResource, node.metadata, patch, signal), signal);
+      await waitForNodeWrite(client.mergePatch(nodeResource, node.metadata, patch, signal), signal);
     }
     return done;
   }
 
   async function writeCondition({ node, condition }: ConditionChange, signal: AbortSignal): Promise<void> {
     const conditions = withCondition(node.status.conditions, condition, formatTime(clock.nowMs()));
-    await written(
+    await waitForNodeWrite(
       client.updateStatus(nodeResource, { ...node, status: { ...node.status, conditions } }, signal),
       signal,
     );
@@ -44,7 +44,7 @@ export function nodeIpamController(context: ControllerContext, podCidr: string):
   }
 
   /** Waits until the cache shows the write. Ignores a Node that was deleted meanwhile. */
-  async function written(write: Promise<Node>, signal: AbortSignal): Promise<void> {
+  async function waitForNodeWrite(write: Promise<Node>, signal: AbortSignal): Promise<void> {
     try {
       const { metadata } = await write;
       await nodes.caughtUp(metadata.resourceVersion, signal);

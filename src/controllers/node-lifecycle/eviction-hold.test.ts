@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { holdMs, isMostLost, RecentLosses } from "./eviction-hold.ts";
+import { areMostBoardsLost, holdMs, RecentLosses } from "./eviction-hold.ts";
 
 describe("isMostLost", () => {
   it.each([
@@ -13,7 +13,7 @@ describe("isMostLost", () => {
     [100, 200, false],
     [101, 200, true],
   ])("%i of %i boards: %s", (lost, boards, expected) => {
-    expect(isMostLost(lost, boards)).toBe(expected);
+    expect(areMostBoardsLost(lost, boards)).toBe(expected);
   });
 });
 

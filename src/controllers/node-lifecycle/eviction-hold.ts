@@ -12,12 +12,12 @@ import { doublingMs } from "../../lib/backoff.ts";
 const restartMs = 20_000;
 /** The wait for a slow restart. If a new version of the program hangs, the old one is back within 90 s. */
 const slowRestartMs = 120_000;
-/** Only losses within this time count. */
+/** How long a board's disconnection is remembered for the eviction delay. */
 const memoryMs = 600_000;
 const holds = { delayMsMin: 10_000, delayMsMax: 300_000 };
 
 /** Whether more than half of the boards, and at least two, are lost. */
-export function isMostLost(lostCount: number, boardCount: number): boolean {
+export function areMostBoardsLost(lostCount: number, boardCount: number): boolean {
   return lostCount > 1 && lostCount > boardCount / 2;
 }
 
@@ -33,7 +33,7 @@ export function holdMs(lossCount: number): number {
 export class RecentLosses {
   readonly #lossesMs = new Map<string, readonly number[]>();
 
-  /** All times are monotonic. */
+  /** Records that the board was lost. `nowMs` is monotonic. */
   lost(board: string, nowMs: number): void {
     const recent = (this.#lossesMs.get(board) ?? []).filter((lossMs) => nowMs - lossMs < memoryMs);
     this.#lossesMs.set(board, [...recent, nowMs]);

@@ -4,7 +4,7 @@ import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { makeNode, makePod, readyConditions } from "../../client/testing/objects.ts";
-import { type BoardState, isUsable, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
+import { type BoardState, canRunPods, type PodsOfLostBoard, planNodeLifecycle } from "./plan.ts";
 
 const now = "2026-01-02T00:00:00Z";
 
@@ -136,7 +136,7 @@ describe("planNodeLifecycle", () => {
       });
       const { taints = [] } = planNodeLifecycle(node, [], "present", now, { hasUsableBoard });
       expect(taints.map(({ key }) => key.split("/")[1])).toEqual(keys);
-      expect(isUsable(node)).toBe(false);
+      expect(canRunPods(node)).toBe(false);
     },
   );
 

@@ -42,21 +42,21 @@ const lostWhileNotReady = "BoardUnreachableWhileNotReady";
 const neverReported = "NodeStatusNeverUpdated";
 const podReason = "BoardUnreachable";
 
-/** Consequences that the pods of a lost board are spared for now. */
+/** The effects of a board's loss that are delayed for its pods. */
 export interface PodsOfLostBoard {
-  /** They are not evicted, whatever their tolerations. */
+  /** The pods are not evicted, whatever their tolerations. */
   readonly stayBound?: boolean;
-  /** They stay ready, and so stay endpoints of their Services. */
+  /** The pods stay Ready, and so remain endpoints of their Services. */
   readonly stayReady?: boolean;
 }
 
 interface RestOfFleet {
-  /** Whether any board `isUsable`. If none is, a broken network does not block pods: they could run nowhere else. */
+  /** Whether any board can run pods. If none can, a broken network adds no taint: pods could run nowhere else. */
   readonly hasUsableBoard?: boolean;
 }
 
 /** Whether the board has a working network and takes ordinary pods. */
-export function isUsable({ spec, status }: Node): boolean {
+export function canRunPods({ spec, status }: Node): boolean {
   const isTainted = spec.taints?.some(
     ({ key, effect }) => key !== networkUnavailableTaint && effect !== "PreferNoSchedule",
   );
@@ -64,7 +64,7 @@ export function isUsable({ spec, status }: Node): boolean {
   return isWell && !isTainted && spec.unschedulable !== true;
 }
 
-/** `now` is RFC 3339. */
+/** Plans the conditions, taints and pod readiness for one board. `now` is an RFC 3339 timestamp. */
 export function planNodeLifecycle(
   node: Node,
   pods: readonly Pod[],
@@ -72,7 +72,7 @@ export function planNodeLifecycle(
   now: string,
   { stayBound = false, stayReady = false, hasUsableBoard = true }: PodsOfLostBoard & RestOfFleet = {},
 ): NodeLifecyclePlan {
-  const ready = nextReady(node, state);
+  const ready = nextReadyCondition(node, state);
   const current = findCondition(node.status.conditions, "Ready");
   if (ready === undefined) return { conditions: undefined, taints: undefined, pods: [], event: undefined };
   const conditions = ready === current ? undefined : withCondition(node.status.conditions, ready, now);
@@ -81,17 +81,18 @@ export function planNodeLifecycle(
   const taints =
     state === "missing"
       ? node.spec.taints
-      : withShortages(node, nextTaints(node, ready.status, lost && stayBound, now), hasUsableBoard, now);
+      : withPressureTaints(node, nextTaints(node, ready.status, lost && stayBound, now), hasUsableBoard, now);
   return {
     conditions,
     taints: sameJson(taints ?? [], node.spec.taints ?? []) ? undefined : taints,
-    pods: state === "missing" || (lost && stayReady) ? [] : pods.flatMap((pod) => nextPod(pod, lost, now) ?? []),
-    event: eventOf(node, current?.status, ready.status),
+    pods:
+      state === "missing" || (lost && stayReady) ? [] : pods.flatMap((pod) => planPodReadiness(pod, lost, now) ?? []),
+    event: readinessChangeEvent(node, current?.status, ready.status),
   };
 }
 
-/** Undefined while a connected board has not reported yet, because its own report comes first. */
-function nextReady(node: Node, state: BoardState): NodeCondition | undefined {
+/** Computes the Node's `Ready` condition. Undefined while a board that is not lost has not reported yet. */
+function nextReadyCondition(node: Node, state: BoardState): NodeCondition | undefined {
   const current = findCondition(node.status.conditions, "Ready");
   if (current === undefined) {
     if (state !== "lost") return undefined;
@@ -103,7 +104,7 @@ function nextReady(node: Node, state: BoardState): NodeCondition | undefined {
     return { ...current, status: "Unknown", reason, message: "the board is not connected to any voter" };
   }
   if (state !== "present" || current.status !== "Unknown") return current;
-  // The board reports only its own changes, and for the board nothing has changed.
+  // Restore the status here: the board sees no change itself, so it sends no new report.
   const back = { ...current, reason: "BoardReachable", message: "the board is connected again" };
   if (current.reason === lostWhileReady) return { ...back, status: "True" };
   return current.reason === lostWhileNotReady ? { ...back, status: "False" } : current;
@@ -128,8 +129,8 @@ const shortages = [
   { condition: networkUnavailable, taint: networkUnavailableTaint },
 ];
 
-/** A board that is short of something gets only pods that tolerate this. */
-function withShortages({ status }: Node, taints: Taint[], hasUsableBoard: boolean, now: string): Taint[] {
+/** Adds or removes the taints for disk, memory and PID pressure, and for an unavailable network. */
+function withPressureTaints({ status }: Node, taints: Taint[], hasUsableBoard: boolean, now: string): Taint[] {
   const isExcused = !hasUsableBoard && findCondition(status.conditions, networkUnavailable)?.reason !== noPodAddresses;
   const present = shortages.filter(
     ({ condition }) =>
@@ -147,7 +148,7 @@ function withShortages({ status }: Node, taints: Taint[], hasUsableBoard: boolea
 /**
  * The pods of a lost board become unready. When the board returns, their readiness is restored from `ContainersReady`.
  */
-function nextPod(pod: Pod, lost: boolean, now: string): NodeLifecyclePlan["pods"][number] | undefined {
+function planPodReadiness(pod: Pod, lost: boolean, now: string): NodeLifecyclePlan["pods"][number] | undefined {
   const ready = findCondition(pod.status.conditions, "Ready");
   if (ready === undefined) return undefined;
   if (lost && ready.status === "True") {
@@ -162,7 +163,7 @@ function nextPod(pod: Pod, lost: boolean, now: string): NodeLifecyclePlan["pods"
   return undefined;
 }
 
-function eventOf(node: Node, before: string | undefined, after: string): NodeLifecyclePlan["event"] {
+function readinessChangeEvent(node: Node, before: string | undefined, after: string): NodeLifecyclePlan["event"] {
   if (before === undefined || before === after) return undefined;
   const name = node.metadata.name;
   return after === "Unknown"

@@ -12,8 +12,8 @@ import { isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
 import { byNodeName } from "../indexes.ts";
-import { isMostLost, RecentLosses } from "./eviction-hold.ts";
-import { type BoardState, isUsable, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
+import { areMostBoardsLost, RecentLosses } from "./eviction-hold.ts";
+import { type BoardState, canRunPods, type NodeLifecyclePlan, planNodeLifecycle } from "./plan.ts";
 
 /** The leader's view of which boards are connected to any voter. */
 export interface PresenceSource {
@@ -56,7 +56,7 @@ export function nodeLifecycleController(
     const stayBound = isMostAway || holdMs > 0 || (isSlow && restartMs > 0);
     const kept = { stayBound, stayReady: restartMs > 0, hasUsableBoard: usable.size > 0 };
     const plan = planNodeLifecycle(node, podsByNode.get(name), state, formatTime(clock.nowMs()), kept);
-    // Pods before taints: endpoints depend on the readiness of pods.
+    // Write the pods before the taints, because Service endpoints depend on the pods' readiness.
     const known = await writeConditions(node, plan, signal);
     await writePods(plan, signal);
     await writeTaints(known, plan, signal);
@@ -92,28 +92,28 @@ export function nodeLifecycleController(
     });
   }
 
-  /** Counts the lost boards. Wakes all nodes when most boards become lost, or are no longer. */
+  /** Counts the lost boards. Wakes all Nodes when most boards become lost, and when that ends. */
   const watchLosses: Watch = (wake) => {
     const wakeAll = () => {
       for (const node of nodes.cache.values()) wake(node.metadata.name);
     };
-    const count = () => {
+    const checkMostBoardsLost = () => {
       const before = isMostAway;
-      isMostAway = isMostLost(lost.size, nodes.cache.size);
+      isMostAway = areMostBoardsLost(lost.size, nodes.cache.size);
       if (isMostAway === before) return;
       const facts = { lost: lost.size, boards: nodes.cache.size };
       if (isMostAway) context.log.warn("most boards are lost, so their pods are not evicted", facts);
       else context.log.info("most boards are connected again, so pods of lost boards are evicted", facts);
       wakeAll();
     };
-    const note = (board: string) => {
+    const updateLostSet = (board: string) => {
       if (presence.state(board) === "lost" && nodes.cache.get(board) !== undefined) lost.add(board);
       else lost.delete(board);
     };
     nodes.onChange(({ type, key }) => {
       if (type === "updated") return;
-      note(key);
-      count();
+      updateLostSet(key);
+      checkMostBoardsLost();
       if (type === "deleted") losses.forget(key);
     });
     presence.onChange((board) => {
@@ -123,17 +123,17 @@ export function nodeLifecycleController(
           // The previous leader may have begun to wait for the end of a slow restart.
           const isNews = findCondition(status.conditions, "Ready")?.status !== "Unknown" || mayRestartSlowly(node);
           if (isNews && presence.state(metadata.name) === "lost") losses.lost(metadata.name, clock.monotonicMs());
-          note(metadata.name);
+          updateLostSet(metadata.name);
         }
         wakeAll();
       } else {
         // A board that is already lost changes its state again when its whole machine is found to be down. That is not
         // another loss.
         if (presence.state(board) === "lost" && !lost.has(board)) losses.lost(board, clock.monotonicMs());
-        note(board);
+        updateLostSet(board);
         wake(board);
       }
-      count();
+      checkMostBoardsLost();
     });
   };
 
@@ -141,7 +141,7 @@ export function nodeLifecycleController(
   const watchUsable: Watch = (wake) => {
     nodes.onChange(({ type, key, object }) => {
       const before = usable.size > 0;
-      if (type !== "deleted" && isUsable(object)) usable.add(key);
+      if (type !== "deleted" && canRunPods(object)) usable.add(key);
       else usable.delete(key);
       if (before !== usable.size > 0) for (const node of nodes.cache.values()) wake(node.metadata.name);
     });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { makeNode, makePod } from "../../client/testing/objects.ts";
-import { isBeyondReach, surplusOfFinished } from "./plan.ts";
+import { finishedPodsBeyondLimit, isOnDeadBoard } from "./plan.ts";
 
 describe("isBeyondReach", () => {
   const taints = [{ key: "node.kubernetes.io/out-of-service", effect: "NoExecute" }];
@@ -18,7 +18,7 @@ describe("isBeyondReach", () => {
     ["one that is not to go from there", running, makeBoard("Unknown", { taints }), false],
     ["one on a board that is back in spite of it", leaving, makeBoard("True", { taints }), false],
   ])("%s", (_, pod, node, expected) => {
-    expect(isBeyondReach(pod, node)).toBe(expected);
+    expect(isOnDeadBoard(pod, node)).toBe(expected);
   });
 });
 
@@ -27,7 +27,7 @@ describe("surplusOfFinished", () => {
     const pods = ["2026-01-03", "2026-01-01", "2026-01-02"].map((day) =>
       makePod(day, { metadata: { creationTimestamp: `${day}T00:00:00Z` }, status: { phase: "Failed" } }),
     );
-    const surplus = (keptMax: number) => surplusOfFinished(pods, keptMax).map(({ metadata }) => metadata.name);
+    const surplus = (keptMax: number) => finishedPodsBeyondLimit(pods, keptMax).map(({ metadata }) => metadata.name);
     expect(surplus(3)).toEqual([]);
     expect(surplus(1)).toEqual(["2026-01-01", "2026-01-02"]);
   });

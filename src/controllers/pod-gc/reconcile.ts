@@ -10,9 +10,9 @@ import { endPod } from "../../client/end-pod.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { byNodeName } from "../indexes.ts";
-import { isBeyondReach, isOutOfService, surplusOfFinished } from "./plan.ts";
+import { finishedPodsBeyondLimit, isOnDeadBoard, isOutOfService } from "./plan.ts";
 
-/** For the whole fleet. Kubernetes keeps 12,500, which is too much for the memory of a small board. */
+/** The finished pods kept in the whole fleet. Kubernetes keeps 12,500, too many for a small board's memory. */
 const finishedPodsMax = 500;
 const deletionsMax = 8;
 const gatherMs = 1000;
@@ -21,7 +21,7 @@ const allFinished = "finished";
 
 const nodeIsGone = disruption("DeletionByPodGC", "PodGC: node no longer exists");
 
-function byEnd(pod: Pod): readonly string[] {
+function finishedPodIndexKeys(pod: Pod): readonly string[] {
   return isPodFinished(pod) ? [allFinished] : [];
 }
 
@@ -29,28 +29,28 @@ export function podGcController(context: ControllerContext): Controller {
   const { client, informers } = context;
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
-  const finishedPods = pods.cache.indexBy(byEnd);
+  const finishedPods = pods.cache.indexBy(finishedPodIndexKeys);
   const podsByNode = pods.cache.indexBy(byNodeName);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     if (key === allFinished) {
-      const surplus = surplusOfFinished(finishedPods.get(allFinished), finishedPodsMax);
-      await inParallel(surplus, deletionsMax, (pod) => remove(pod, signal));
+      const surplus = finishedPodsBeyondLimit(finishedPods.get(allFinished), finishedPodsMax);
+      await inParallel(surplus, deletionsMax, (pod) => forceDeletePod(pod, signal));
       return done;
     }
     const pod = pods.cache.get(key);
     const nodeName = pod?.spec.nodeName;
     if (pod === undefined || nodeName === undefined) return done;
-    if (!isBeyondReach(pod, nodes.cache.get(nodeName))) return done;
+    if (!isOnDeadBoard(pod, nodes.cache.get(nodeName))) return done;
     // The cache of nodes may be behind that of pods, so the API is asked for the node's state.
-    if (!isBeyondReach(pod, await client.find(nodeResource, { name: nodeName }, signal))) return done;
-    // Only a pod that stays for its finalizers can tell anybody why it ended.
-    if (isPodFinished(pod) || pod.metadata.finalizers === undefined) await remove(pod, signal);
+    if (!isOnDeadBoard(pod, await client.find(nodeResource, { name: nodeName }, signal))) return done;
+    // Record the reason only on a pod with finalizers: any other pod disappears at once.
+    if (isPodFinished(pod) || pod.metadata.finalizers === undefined) await forceDeletePod(pod, signal);
     else await endPod(context, pod, nodeIsGone, { gracePeriodSeconds: 0 }, signal);
     return done;
   }
 
-  async function remove(pod: Pod, signal: AbortSignal): Promise<void> {
+  async function forceDeletePod(pod: Pod, signal: AbortSignal): Promise<void> {
     await client.remove(podResource, pod, { gracePeriodSeconds: 0 }, signal);
   }
 
@@ -60,7 +60,7 @@ export function podGcController(context: ControllerContext): Controller {
     watches: [
       watch(pods, ({ type, key, object }) => {
         const { nodeName } = object.spec;
-        const isLeftOver = nodeName !== undefined && isBeyondReach(object, nodes.cache.get(nodeName));
+        const isLeftOver = nodeName !== undefined && isOnDeadBoard(object, nodes.cache.get(nodeName));
         return type !== "deleted" && isLeftOver ? [key] : [];
       }),
       watch(pods, ({ type, object }) => (type !== "deleted" && isPodFinished(object) ? [allFinished] : []), gatherMs),

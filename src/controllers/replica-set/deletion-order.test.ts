@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { makePod } from "../../client/testing/objects.ts";
-import { inDeletionOrder } from "./deletion-order.ts";
+import { sortForDeletion } from "./deletion-order.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 const ago = (seconds: number) => formatTime(nowMs - seconds * 1000);
@@ -61,7 +61,7 @@ const cases: readonly { readonly story: string; readonly first: Traits; readonly
 
 describe("inDeletionOrder", () => {
   const boards = { away: new Set(["away"]), siblings: new Map([["crowded", 5]]) };
-  const order = (...pods: Pod[]) => inDeletionOrder(pods, boards, nowMs).map(({ metadata }) => metadata.name);
+  const order = (...pods: Pod[]) => sortForDeletion(pods, boards, nowMs).map(({ metadata }) => metadata.name);
 
   it.each(cases)("takes pods $story", ({ first, second }) => {
     // By name alone the other one would go first.

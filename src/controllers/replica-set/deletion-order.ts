@@ -16,15 +16,15 @@ export interface BoardFacts {
 
 const phases = ["Pending", "Unknown", "Running"];
 
-export function inDeletionOrder(pods: readonly Pod[], boards: BoardFacts, nowMs: number): Pod[] {
+export function sortForDeletion(pods: readonly Pod[], boards: BoardFacts, nowMs: number): Pod[] {
   return pods
-    .map((pod) => ({ pod, ranks: ranksOf(pod, boards, nowMs) }))
+    .map((pod) => ({ pod, ranks: deletionSortKeys(pod, boards, nowMs) }))
     .sort((a, b) => compareRanks(a.ranks, b.ranks) || compareText(a.pod.metadata.uid, b.pod.metadata.uid))
     .map(({ pod }) => pod);
 }
 
-/** Compares number by number: the first difference decides, and the lower number is deleted first. */
-function ranksOf(pod: Pod, { away, siblings, emptiesFirst }: BoardFacts, nowMs: number): readonly number[] {
+/** Returns the pod's sort keys. The first key that differs decides, and the lower value is deleted first. */
+function deletionSortKeys(pod: Pod, { away, siblings, emptiesFirst }: BoardFacts, nowMs: number): readonly number[] {
   const { nodeName } = pod.spec;
   const isReady = isPodReady(pod) && !away.has(nodeName ?? "");
   const readySince = isReady ? findCondition(pod.status.conditions, "Ready")?.lastTransitionTime : undefined;
@@ -36,12 +36,12 @@ function ranksOf(pod: Pod, { away, siblings, emptiesFirst }: BoardFacts, nowMs: 
     deletionCostOf(pod),
     -(siblings.get(nodeName ?? "") ?? 0),
     ageBucket(readySince, nowMs),
-    -restartsOf(pod),
+    -maxRestartCount(pod),
     ageBucket(pod.metadata.creationTimestamp, nowMs),
   ];
 }
 
-function restartsOf({ status }: Pod): number {
+function maxRestartCount({ status }: Pod): number {
   return Math.max(0, ...(status.containerStatuses ?? []).map(({ restartCount }) => restartCount));
 }
 

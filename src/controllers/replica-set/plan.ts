@@ -4,7 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodActive } from "../../api/kinds/pod-state.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { doublingMs } from "../../lib/backoff.ts";
-import { type BoardFacts, inDeletionOrder } from "./deletion-order.ts";
+import { type BoardFacts, sortForDeletion } from "./deletion-order.ts";
 import type { Replicated } from "./replicated.ts";
 
 export interface ReplicaSnapshot {
@@ -32,16 +32,16 @@ export function planReplicas({ set, pods, boards, refusedWaitMs, nowMs }: Replic
   const waitMs = Math.max(refusedWaitMs, surplus < 0 ? replacementWaitMs(set, pods, nowMs) : 0);
   if (waitMs > 0) return { type: "wait", waitMs };
   if (surplus < 0) return { type: "create", count: -surplus };
-  return { type: "delete", pods: inDeletionOrder(active, boards, nowMs).slice(0, surplus) };
+  return { type: "delete", pods: sortForDeletion(active, boards, nowMs).slice(0, surplus) };
 }
 
 const replacementDelays = { delayMsMin: 1000, delayMsMax: 300_000 };
-/** Only failures within this time count. */
+/** Only failed pods created within this time count towards the back-off. */
 const failuresWithinMs = 900_000;
 
 /**
- * Milliseconds until failed pods are replaced. Each replica may fail once without a delay, because a board that evicts
- * its pods is no loop. Failed pods are kept, as in Kubernetes, so their number is the number of attempts.
+ * Returns the back-off before failed pods are replaced. Each replica may fail once without a delay, since an eviction
+ * is not a crash loop. Failed pods are kept, as in Kubernetes, so their number is the number of attempts.
  */
 function replacementWaitMs(set: Replicated, pods: readonly Pod[], nowMs: number): number {
   const bornMs = pods

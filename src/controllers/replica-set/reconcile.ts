@@ -14,11 +14,11 @@ import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { assert } from "../../lib/assert.ts";
-import { boardsAway } from "../away-boards.ts";
-import { carryOutClaims } from "../claim-writer.ts";
-import { planClaims } from "../claims.ts";
+import { notReadyBoardNames } from "../away-boards.ts";
+import { writeOwnerChanges } from "../claim-writer.ts";
+import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { byControllerUid, byOrphanage } from "../indexes.ts";
+import { byControllerUid, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { podFromTemplate } from "../pod-from-template.ts";
 import { PodWriter } from "../pod-writer.ts";
@@ -26,7 +26,7 @@ import { StatusWriter } from "../status-writer.ts";
 import type { BoardFacts } from "./deletion-order.ts";
 import { planReplicas, type ReplicaPlan } from "./plan.ts";
 import { type Replicated, selectorOf } from "./replicated.ts";
-import { knownFailure, observeReplicas, type ReplicaFailure } from "./status.ts";
+import { observeReplicas, type ReplicaFailure, readRecordedFailure } from "./status.ts";
 
 /** Delay after the API has refused a set's pods. */
 const refusalBackoff = { delayMsMin: 1000, delayMsMax: 30_000 };
@@ -37,7 +37,7 @@ export function replicaSetController(context: ControllerContext, hooks: Controll
   return replicaController(context, replicaSetResource, "replica-set", "replicaset-controller", hooks);
 }
 
-/** Only ReplicaSets have gates. */
+/** The controller for ReplicationControllers. They have no staged rollouts, so it gets no gates. */
 export function replicationControllerController(
   context: ControllerContext,
   { gates: _, ...hooks }: ControllerHooks = {},
@@ -64,7 +64,7 @@ function replicaController<T extends Replicated>(
   const nodes = informers.for(nodeResource);
   const setsByController = sets.cache.indexBy(byControllerUid);
   const podsByController = pods.cache.indexBy(byControllerUid);
-  const orphans = pods.cache.indexBy(byOrphanage);
+  const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, component);
   const podWriter = new PodWriter(context, recorder, podCreator);
   const refusals = new KeyedBackoff(refusalBackoff);
@@ -76,29 +76,29 @@ function replicaController<T extends Replicated>(
     const uid = set.metadata.uid ?? "";
     const matches = (pod: Pod) => matchesLabelSelector(selectorOf(set), pod.metadata.labels);
     const mine = podsByController.get(uid).filter(isPodActive);
-    const claims = planClaims(set, mine, orphans.get(set.metadata.namespace ?? "").filter(isPodActive), matches);
-    await carryOutClaims(context, { resource, object: set }, podResource, claims, signal);
+    const claims = planOwnerChanges(set, mine, orphans.get(set.metadata.namespace ?? "").filter(isPodActive), matches);
+    await writeOwnerChanges(context, { resource, object: set }, podResource, claims, signal);
 
-    // A changed set has a new key here, and so is tried at once.
+    // The back-off key includes the generation, so a changed set is retried at once.
     const attempt = `${uid} ${set.metadata.generation}`;
     const plan = planReplicas({
       set,
       pods: podsByController.get(uid),
-      boards: boardFacts(set),
+      boards: collectBoardFacts(set),
       refusedWaitMs: refusals.waitMs(attempt, clock.monotonicMs()),
       nowMs: clock.nowMs(),
     });
-    if (plan.type === "wait") return report(set, knownFailure(set), plan.waitMs, signal);
-    const failure = await carryOut(set, plan, signal);
+    if (plan.type === "wait") return writeStatus(set, readRecordedFailure(set), plan.waitMs, signal);
+    const failure = await applyPlan(set, plan, signal);
     if (failure === undefined) {
       refusals.succeeded(attempt);
-      return report(set, undefined, undefined, signal);
+      return writeStatus(set, undefined, undefined, signal);
     }
     refusals.failed(attempt, clock.monotonicMs());
-    return report(set, failure, refusals.waitMs(attempt, clock.monotonicMs()), signal);
+    return writeStatus(set, failure, refusals.waitMs(attempt, clock.monotonicMs()), signal);
   }
 
-  async function report(
+  async function writeStatus(
     set: T,
     failure: ReplicaFailure | undefined,
     waitMs: number | undefined,
@@ -114,8 +114,8 @@ function replicaController<T extends Replicated>(
     return statusWriter.write(set, status, Number.isFinite(recheckMs) ? recheckMs : undefined, signal);
   }
 
-  /** Returns the reason if the API refuses. */
-  async function carryOut(set: T, plan: ReplicaPlan, signal: AbortSignal): Promise<ReplicaFailure | undefined> {
+  /** Creates or deletes the planned pods. Returns the failure if the API refuses. */
+  async function applyPlan(set: T, plan: ReplicaPlan, signal: AbortSignal): Promise<ReplicaFailure | undefined> {
     const { template } = set.spec;
     assert(template !== undefined, "the API refuses sets without a template");
     try {
@@ -124,7 +124,7 @@ function replicaController<T extends Replicated>(
         const placed = gates?.replicaSet(set)?.place(template) ?? template;
         const templates = Array.from({ length: plan.count }, () => placed);
         const podOf = (of: typeof template, podName: string) => podFromTemplate(set, of, podName);
-        await podWriter.create(set, templates, podOf, signal, { isCautious: knownFailure(set) !== undefined });
+        await podWriter.create(set, templates, podOf, signal, { isCautious: readRecordedFailure(set) !== undefined });
       }
       return undefined;
     } catch (error) {
@@ -133,7 +133,7 @@ function replicaController<T extends Replicated>(
     }
   }
 
-  function boardFacts(set: T): BoardFacts {
+  function collectBoardFacts(set: T): BoardFacts {
     const controller = controllerOf(set);
     const like = controller === undefined ? [set] : setsByController.get(controller.uid);
     const siblings = new Map<string, number>();
@@ -142,7 +142,11 @@ function replicaController<T extends Replicated>(
         const { nodeName } = pod.spec;
         if (nodeName !== undefined && isPodActive(pod)) siblings.set(nodeName, (siblings.get(nodeName) ?? 0) + 1);
       }
-    return { away: boardsAway(nodes.cache.values()), siblings, emptiesFirst: gates?.replicaSet(set)?.emptiesFirst };
+    return {
+      away: notReadyBoardNames(nodes.cache.values()),
+      siblings,
+      emptiesFirst: gates?.replicaSet(set)?.emptiesFirst,
+    };
   }
 
   return defineController(context, {

@@ -17,7 +17,7 @@ export interface ReplicaFailure {
 const replicaFailure = "ReplicaFailure";
 
 /** The last failure, as the set's status shows it. */
-export function knownFailure({ status }: Replicated): ReplicaFailure | undefined {
+export function readRecordedFailure({ status }: Replicated): ReplicaFailure | undefined {
   const condition = findCondition(status.conditions, replicaFailure);
   if (condition?.status !== "True") return undefined;
   const reason = condition.reason === "FailedDelete" ? "FailedDelete" : "FailedCreate";
@@ -30,7 +30,7 @@ export interface ObservedReplicas {
   readonly availableInMs: number | undefined;
 }
 
-/** `pods` are the pods that the set controls. */
+/** Computes the set's status from `pods`, the pods that it controls. */
 export function observeReplicas(
   set: Replicated,
   pods: readonly Pod[],
@@ -41,7 +41,7 @@ export function observeReplicas(
   const waits = active.flatMap((pod) => availableInMs(pod, set.spec.minReadySeconds ?? 0, nowMs) ?? []);
   const templateLabels = { matchLabels: set.spec.template?.metadata.labels };
   const proving = waits.filter((waitMs) => waitMs > 0);
-  const conditions = conditionsOf(set, failure, nowMs);
+  const conditions = computeConditions(set, failure, nowMs);
   return {
     status: {
       replicas: active.length,
@@ -59,7 +59,7 @@ export function observeReplicas(
   };
 }
 
-function conditionsOf(set: Replicated, failure: ReplicaFailure | undefined, nowMs: number) {
+function computeConditions(set: Replicated, failure: ReplicaFailure | undefined, nowMs: number) {
   const known = set.status.conditions ?? [];
   if (failure === undefined) return known.filter(({ type }) => type !== replicaFailure);
   // Every attempt names another pod in its message. The first message is kept, so that an attempt does not cause a

@@ -49,7 +49,7 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
     return areFollowed ? done : { kind: "after", delayMs: recountMs };
   }
 
-  const follow = <T extends ApiObject>(resource: Resource<T>, hasFreed: (change: Change<T>) => boolean) =>
+  const watchFreedUsage = <T extends ApiObject>(resource: Resource<T>, hasFreed: (change: Change<T>) => boolean) =>
     watch(informers.for(resource), (change) =>
       hasFreed(change) ? quotasByNamespace.get(change.object.metadata.namespace ?? "").map(objectKey) : [],
     );
@@ -61,9 +61,12 @@ export function resourceQuotaController(context: ControllerContext, builtInKinds
         const isChargedOnly = change.type === "updated" && !needsRecount(change.old, change.object);
         return change.type === "deleted" || isChargedOnly ? [] : [change.key];
       }),
-      follow(podResource, (change) => change.type === "deleted" || (change.type === "updated" && hasJustEnded(change))),
-      follow(serviceResource, ({ type }) => type !== "added"),
-      follow(persistentVolumeClaimResource, ({ type }) => type === "deleted"),
+      watchFreedUsage(
+        podResource,
+        (change) => change.type === "deleted" || (change.type === "updated" && hasJustEnded(change)),
+      ),
+      watchFreedUsage(serviceResource, ({ type }) => type !== "added"),
+      watchFreedUsage(persistentVolumeClaimResource, ({ type }) => type === "deleted"),
     ],
     reconcile,
   });

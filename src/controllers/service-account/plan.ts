@@ -20,8 +20,11 @@ export type AccessStep =
   | { readonly type: "createRootCa"; readonly rootCa: ConfigMap }
   | { readonly type: "replaceRootCa"; readonly rootCa: ConfigMap };
 
-/** Empty for a namespace that is being deleted. `caPem` is the fleet's certificate. */
-export function planAccess({ namespace, account, rootCa }: NamespaceAccess, caPem: string): readonly AccessStep[] {
+/** Plans the default ServiceAccount and the CA ConfigMap. Returns no steps for a namespace that is being deleted. */
+export function planNamespaceDefaults(
+  { namespace, account, rootCa }: NamespaceAccess,
+  caPem: string,
+): readonly AccessStep[] {
   if (namespace === undefined || namespace.metadata.deletionTimestamp !== undefined) return [];
   const steps: AccessStep[] = [];
   const { name } = namespace.metadata;

@@ -6,7 +6,7 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
-import { type AccessStep, defaultAccountName, planAccess, rootCaName } from "./plan.ts";
+import { type AccessStep, defaultAccountName, planNamespaceDefaults, rootCaName } from "./plan.ts";
 
 export function serviceAccountController(context: ControllerContext, caPem: string): Controller {
   const { client, informers } = context;
@@ -20,11 +20,11 @@ export function serviceAccountController(context: ControllerContext, caPem: stri
       account: accounts.cache.get(`${name}/${defaultAccountName}`),
       rootCa: configMaps.cache.get(`${name}/${rootCaName}`),
     };
-    for (const step of planAccess(found, caPem)) await take(step, signal);
+    for (const step of planNamespaceDefaults(found, caPem)) await executeStep(step, signal);
     return done;
   }
 
-  async function take(step: AccessStep, signal: AbortSignal): Promise<void> {
+  async function executeStep(step: AccessStep, signal: AbortSignal): Promise<void> {
     switch (step.type) {
       case "createAccount":
         await client.create(serviceAccountResource, step.account, signal);

@@ -1,7 +1,7 @@
 /** Parses the ranges of the LAN from which Services get addresses: `192.168.1.240-192.168.1.250`, `192.168.1.96/28`. */
 import { formatAddress, parseAddress, parsePrefix } from "../../lib/ipv4.ts";
 
-/** Both ends belong to it. */
+/** A range of IPv4 addresses, including `first` and `last`. */
 export interface AddressRange {
   readonly first: number;
   readonly last: number;
@@ -9,7 +9,7 @@ export interface AddressRange {
 
 const sizeMax = 2 ** 16;
 
-/** Returns the reason if the text is invalid. Ranges are separated by commas or white space. */
+/** Parses ranges separated by commas or white space. Returns an error message if the text is invalid. */
 export function parseRanges(text: string): readonly AddressRange[] | string {
   const ranges: AddressRange[] = [];
   for (const part of text.replace(/\s*-\s*/g, "-").split(/[\s,]+/)) {

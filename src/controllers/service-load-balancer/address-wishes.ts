@@ -9,7 +9,7 @@ export function requestedAddress({ metadata, spec }: Service): string | undefine
     requestAnnotations.map((name) => metadata.annotations?.[name]).find((each) => each) ?? spec.loadBalancerIP;
   const addresses: readonly string[] = text?.match(/[^\s,]+/g) ?? [];
   const asked = addresses.find((address) => !address.includes(":")) ?? addresses[0];
-  // kube-vip's way to ask for any address.
+  // In kube-vip, `0.0.0.0` requests any address.
   return asked === "0.0.0.0" ? undefined : asked;
 }
 
@@ -25,7 +25,7 @@ export function sharingConflict(service: Service, holder: Service): string | und
   const key = sharingKey(service);
   if (key === undefined || key !== sharingKey(holder))
     return `${has} (to share it, give both the same annotation ${sharingAnnotations[0]})`;
-  const port = portsOf(service).find((each) => portsOf(holder).includes(each));
+  const port = servicePortKeys(service).find((each) => servicePortKeys(holder).includes(each));
   if (port !== undefined) return `${has} with port ${port}`;
   return sameJson(localTrafficKey(service), localTrafficKey(holder))
     ? undefined
@@ -37,8 +37,8 @@ function localTrafficKey({ metadata, spec }: Service): unknown {
   return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
 }
 
-/** `53/UDP` */
-export function portsOf({ spec }: Service): readonly string[] {
+/** Returns the Service's ports as texts such as `53/UDP`. */
+export function servicePortKeys({ spec }: Service): readonly string[] {
   return (spec.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
 }
 

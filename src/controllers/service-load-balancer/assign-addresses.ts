@@ -9,7 +9,7 @@ import { compareAge, requestedAddress, sharingConflict, sharingKey } from "./add
 export type Assignment = { readonly kind: "assigned"; readonly address: string } | Refusal;
 export interface Refusal {
   readonly kind: "refused";
-  /** For an event. */
+  /** Why the Service gets no address, as the message of an Event. */
   readonly reason: string;
 }
 
@@ -26,11 +26,11 @@ export function assignAddresses(
 ): ReadonlyMap<string, Assignment> {
   const assignments = new Map<string, Assignment>();
   const holders = new Map<string, readonly Service[]>();
-  const take = (service: Service, address: string) => {
+  const assignAddress = (service: Service, address: string) => {
     holders.set(address, [...(holders.get(address) ?? []), service]);
     assignments.set(service.metadata.uid ?? "", { kind: "assigned", address });
   };
-  const obstacle = (service: Service, address: string) => {
+  const whyAddressUnavailable = (service: Service, address: string) => {
     if (boards.has(address)) return "it is a board's own address";
     if (!includesAddress(ranges, parseAddress(address) ?? -1)) return `it is not in the range ${formatRanges(ranges)}`;
     return holders.get(address)?.flatMap((holder) => sharingConflict(service, holder) ?? [])[0];
@@ -39,24 +39,24 @@ export function assignAddresses(
   for (const service of byAge) {
     const current = lanAddressOf(service);
     const isWanted = current !== undefined && (requestedAddress(service) ?? current) === current;
-    if (isWanted && obstacle(service, current) === undefined) take(service, current);
+    if (isWanted && whyAddressUnavailable(service, current) === undefined) assignAddress(service, current);
   }
   const waiting = byAge.filter(({ metadata }) => !assignments.has(metadata.uid ?? ""));
   for (const service of waiting) {
     const requested = requestedAddress(service);
     if (requested === undefined) continue;
-    const why = obstacle(service, requested);
+    const why = whyAddressUnavailable(service, requested);
     const reason = `cannot assign the address ${requested}: ${why}; ask for another one, or for none`;
-    if (why === undefined) take(service, requested);
+    if (why === undefined) assignAddress(service, requested);
     else assignments.set(service.metadata.uid ?? "", { kind: "refused", reason });
   }
   const free = freeAddresses(ranges, (address) => !boards.has(address) && !holders.has(address));
-  const shared = (service: Service) =>
-    sharingKey(service) && holders.keys().find((address) => obstacle(service, address) === undefined);
+  const findSharedAddress = (service: Service) =>
+    sharingKey(service) && holders.keys().find((address) => whyAddressUnavailable(service, address) === undefined);
   for (const service of [...waiting.filter((each) => !isProxyService(each)), ...waiting.filter(isProxyService)]) {
     if (requestedAddress(service) !== undefined) continue;
-    const address: string | undefined = shared(service) ?? free.next().value;
-    if (address !== undefined) take(service, address);
+    const address: string | undefined = findSharedAddress(service) ?? free.next().value;
+    if (address !== undefined) assignAddress(service, address);
     else
       assignments.set(service.metadata.uid ?? "", {
         kind: "refused",
@@ -66,7 +66,7 @@ export function assignAddresses(
   return assignments;
 }
 
-/** Addresses that end with 0 or 255 are given only on request: they may be a network's own, or its broadcast address. */
+/** Yields the free addresses. Skips those ending in 0 or 255, which may be network or broadcast addresses. */
 function* freeAddresses(ranges: readonly AddressRange[], isUsable: (address: string) => boolean): Generator<string> {
   for (const { first, last } of ranges) {
     for (let number = first; number <= last; number += 1) {

@@ -1,6 +1,6 @@
 /** Decides which LoadBalancer Services are served on the boards' own addresses: one Service for each port. Pure. */
 import type { Service } from "../../api/kinds/service.ts";
-import { compareAge, portsOf } from "./address-wishes.ts";
+import { compareAge, servicePortKeys } from "./address-wishes.ts";
 
 export interface HeldPorts {
   /** The ports on which the boards' Ingress proxies listen. */
@@ -20,7 +20,7 @@ const remedy =
   "choose another port, or give the fleet a range of addresses for Services in the ConfigMap kube-system/load-balancer";
 
 /** Returns the conflicts by Service uid. A Service that is already served wins; among the others, the oldest. */
-export function portConflicts(services: readonly Service[], held: HeldPorts): ReadonlyMap<string, PortConflict> {
+export function findPortConflicts(services: readonly Service[], held: HeldPorts): ReadonlyMap<string, PortConflict> {
   const conflicts = new Map<string, PortConflict>();
   const holders = new Map<string, string>();
   const isShown = ({ status }: Service) => (status.loadBalancer.ingress ?? []).length > 0;
@@ -31,7 +31,7 @@ export function portConflicts(services: readonly Service[], held: HeldPorts): Re
     const { uid = "", namespace, name } = service.metadata;
     const refuse = (port: string, holder: string, isServed = false) =>
       conflicts.set(uid, { reason: `port ${port} of the boards' addresses belongs to ${holder}: ${remedy}`, isServed });
-    const ports = portsOf(service);
+    const ports = servicePortKeys(service);
     const taken = ports.find((port) => holders.has(port));
     const ofSites = ports.find((port) => port.endsWith("/TCP") && held.ingress.has(Number.parseInt(port, 10)));
     const forwarded = ports.filter((port) => !held.kept.has(Number.parseInt(port, 10)));

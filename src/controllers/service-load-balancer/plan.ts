@@ -8,7 +8,7 @@ import type { Assignment } from "./assign-addresses.ts";
 /** Kubernetes' label for nodes that do not serve load balancers. */
 const excludedLabel = "node.kubernetes.io/exclude-from-external-load-balancers";
 
-/** The addresses of the boards, sorted. */
+/** Returns the sorted addresses of the boards that can serve load balancer traffic. */
 export function balancerAddresses(nodes: Iterable<Node>): readonly string[] {
   const serving = Array.from(nodes).filter(
     (node) => isNodeReady(node) && !lacksNetwork(node) && node.metadata.labels?.[excludedLabel] === undefined,
@@ -19,8 +19,8 @@ export function balancerAddresses(nodes: Iterable<Node>): readonly string[] {
   return Array.from(new Set(addresses)).sort();
 }
 
-/** Whether Bramble serves it, and not the load balancer of another class. */
-export function isBalanced({ spec }: Service): boolean {
+/** Whether the Service is a LoadBalancer that Bramble serves: one without a `loadBalancerClass`. */
+export function isBrambleLoadBalancer({ spec }: Service): boolean {
   return spec.type === "LoadBalancer" && spec.loadBalancerClass === undefined;
 }
 
@@ -36,7 +36,7 @@ export function planLoadBalancer(
   isProxyService: (service: Service) => boolean = () => false,
 ): Service["status"] {
   const { spec, status } = service;
-  if (spec.type === "LoadBalancer" && !isBalanced(service)) return status;
+  if (spec.type === "LoadBalancer" && !isBrambleLoadBalancer(service)) return status;
   const isTyped = spec.type === "LoadBalancer";
   const own = isTyped && assignment?.kind === "assigned" ? assignment.address : undefined;
   // On the boards' own addresses, the Ingress proxies' Service would take the ports away from those proxies.

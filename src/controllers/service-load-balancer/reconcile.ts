@@ -23,13 +23,13 @@ import { StatusWriter } from "../status-writer.ts";
 import { parseRanges } from "./address-ranges.ts";
 import { requestedAddress } from "./address-wishes.ts";
 import { type Assignment, assignAddresses } from "./assign-addresses.ts";
-import { type PortConflict, portConflicts } from "./board-ports.ts";
-import { balancerAddresses, isBalanced, planLoadBalancer } from "./plan.ts";
+import { findPortConflicts, type PortConflict } from "./board-ports.ts";
+import { balancerAddresses, isBrambleLoadBalancer, planLoadBalancer } from "./plan.ts";
 
 /** Delay after changes of nodes: boards that start together cause one write for each Service. */
 const gatherMs = 1000;
 const settingsKey = "kube-system/load-balancer";
-/** For so long, the Ingresses leave an address that becomes free to its last holder, which may only be created again. */
+/** How long an Ingress Service waits before it takes a freed address: the last holder may be created again. */
 const leftToHolderMs = 60_000;
 const adviceWithoutRange = `the fleet has no addresses for Services, so the boards' own are used: create the ConfigMap ${settingsKey}, with a range of your LAN under the key addresses`;
 
@@ -46,41 +46,41 @@ export function serviceLoadBalancerController(
   const slices = informers.for(endpointSliceResource);
   const status = new StatusWriter(context, serviceResource);
   const events = new LastingEvents(new EventRecorder(context, "service-load-balancer"));
-  /** The Services of Ingresses that were refused an address, and since when one is free. */
+  /** For each Ingress Service that was refused an address: since when an address has been free. */
   const freeSinceMs = new Map<string, number | undefined>();
-  const balanced = () => Array.from(services.cache.values()).filter(isBalanced);
+  const loadBalancerServices = () => Array.from(services.cache.values()).filter(isBrambleLoadBalancer);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const service = services.cache.get(key);
     if (service === undefined || service.metadata.deletionTimestamp !== undefined) return done;
-    const ranges = rangesOf(configMaps.cache.get(settingsKey));
+    const ranges = readAddressRanges(configMaps.cache.get(settingsKey));
     if (ranges === "invalid") return done;
-    const conflict = ranges === undefined ? conflictOf(service) : undefined;
+    const conflict = ranges === undefined ? findPortConflict(service) : undefined;
     events.report(service, { type: "Warning", reason: "PortTaken" }, conflict?.reason);
-    const boards = conflict?.isServed === false ? [] : balancerAddresses(boardsFor(service));
-    const assignment = ranges === undefined ? undefined : assignmentOf(service, ranges);
-    const refusal = refusalOf(service, assignment);
+    const boards = conflict?.isServed === false ? [] : balancerAddresses(boardsServing(service));
+    const assignment = ranges === undefined ? undefined : assignAddressTo(service, ranges);
+    const refusal = explainAddressRefusal(service, assignment);
     events.report(service, { type: "Warning", reason: "AllocationFailed" }, refusal);
     const yields = isProxyService(service) && requestedAddress(service) === undefined;
-    const leftMs = yields ? untilFree(service, assignment) : 0;
+    const leftMs = yields ? freedAddressWaitMs(service, assignment) : 0;
     if (leftMs > 0) return { kind: "after", delayMs: leftMs };
     const next = planLoadBalancer(service, boards, assignment, formatTime(clock.nowMs()), isProxyService);
     return status.write(service, next, undefined, signal);
   }
 
-  function conflictOf(service: Service): PortConflict | undefined {
-    if (!isBalanced(service)) return undefined;
-    const rivals = balanced().filter((each) => !isProxyService(each));
+  function findPortConflict(service: Service): PortConflict | undefined {
+    if (!isBrambleLoadBalancer(service)) return undefined;
+    const rivals = loadBalancerServices().filter((each) => !isProxyService(each));
     const held = {
       ingress: new Set(Array.from(nodes.cache.values()).flatMap(ingressPortsOf)),
       kept: new Set(keptPorts),
     };
-    return portConflicts(rivals, held).get(service.metadata.uid ?? "");
+    return findPortConflicts(rivals, held).get(service.metadata.uid ?? "");
   }
 
-  /** With the policy `Local`, a board without a pod of the Service would drop its traffic. */
-  function boardsFor(service: Service): Iterable<Node> {
-    if (!isBalanced(service) || !isLocal(service)) return nodes.cache.values();
+  /** Returns the boards that may serve the Service. With the policy `Local`, one without its pod would drop traffic. */
+  function boardsServing(service: Service): Iterable<Node> {
+    if (!isBrambleLoadBalancer(service) || !hasLocalTrafficPolicy(service)) return nodes.cache.values();
     const own = Array.from(slices.cache.values()).filter((slice) => serviceKeyOf(slice) === objectKey(service));
     const serving = own
       .flatMap(({ endpoints }) => endpoints ?? [])
@@ -88,8 +88,8 @@ export function serviceLoadBalancerController(
     return serving.flatMap(({ nodeName = "" }) => nodes.cache.get(nodeName) ?? []);
   }
 
-  /** Milliseconds for which the address that the Service would get is left to others. */
-  function untilFree({ metadata: { uid = "" } }: Service, assignment: Assignment | undefined): number {
+  /** Returns how long the Service must still wait before it takes an address that has become free. */
+  function freedAddressWaitMs({ metadata: { uid = "" } }: Service, assignment: Assignment | undefined): number {
     if (assignment?.kind === "refused") freeSinceMs.set(uid, undefined);
     if (assignment?.kind !== "assigned" || !freeSinceMs.has(uid)) return 0;
     const nowMs = clock.monotonicMs();
@@ -100,8 +100,8 @@ export function serviceLoadBalancerController(
     return leftMs;
   }
 
-  /** Undefined if the fleet has no range. An invalid one is reported, and changes nothing. */
-  function rangesOf(settings: ConfigMap | undefined) {
+  /** Reads the address ranges; undefined if there are none. Reports invalid ranges in an Event. */
+  function readAddressRanges(settings: ConfigMap | undefined) {
     const ranges = parseRanges(settings?.data?.["addresses"] ?? "");
     const isInvalid = typeof ranges === "string";
     if (settings !== undefined) {
@@ -112,34 +112,38 @@ export function serviceLoadBalancerController(
     return ranges.length === 0 ? undefined : ranges;
   }
 
-  function assignmentOf(service: Service, ranges: Parameters<typeof assignAddresses>[1]): Assignment | undefined {
-    if (!isBalanced(service)) return undefined;
+  function assignAddressTo(service: Service, ranges: Parameters<typeof assignAddresses>[1]): Assignment | undefined {
+    if (!isBrambleLoadBalancer(service)) return undefined;
     const boards = Array.from(nodes.cache.values()).flatMap((node) => node.status.addresses ?? []);
     const taken = new Set(boards.map(({ address }) => address));
-    return assignAddresses(balanced(), ranges, taken, isProxyService).get(service.metadata.uid ?? "");
+    return assignAddresses(loadBalancerServices(), ranges, taken, isProxyService).get(service.metadata.uid ?? "");
   }
 
-  const all = () => balanced().map(objectKey);
+  const loadBalancerKeys = () => loadBalancerServices().map(objectKey);
   return defineController(context, {
     name: "service-load-balancer",
-    // One by one: each assignment depends on those before it.
+    // Reconcile one Service at a time, because each assignment depends on the earlier ones.
     concurrency: 1,
     for: serviceResource,
     watches: [
-      watch(nodes, (change) => (changesAddresses(change) ? all() : []), gatherMs),
-      watch(configMaps, ({ key }) => (key === settingsKey ? all() : [])),
-      watch(slices, ({ object }) => (isLocal(services.cache.get(serviceKeyOf(object))) ? [serviceKeyOf(object)] : [])),
+      watch(nodes, (change) => (changesAddresses(change) ? loadBalancerKeys() : []), gatherMs),
+      watch(configMaps, ({ key }) => (key === settingsKey ? loadBalancerKeys() : [])),
+      watch(slices, ({ object }) =>
+        hasLocalTrafficPolicy(services.cache.get(serviceKeyOf(object))) ? [serviceKeyOf(object)] : [],
+      ),
       // An address that another Service waits for may be free now.
-      watch(services, (change) => (change.type !== "added" && versionsOf(change).some(isBalanced) ? all() : [])),
+      watch(services, (change) =>
+        change.type !== "added" && versionsOf(change).some(isBrambleLoadBalancer) ? loadBalancerKeys() : [],
+      ),
     ],
     reconcile,
   });
 }
 
 /** Why the Service has no address of its own, or not the one that it asks for. */
-function refusalOf(service: Service, assignment: Assignment | undefined): string | undefined {
+function explainAddressRefusal(service: Service, assignment: Assignment | undefined): string | undefined {
   if (assignment !== undefined) return assignment.kind === "refused" ? assignment.reason : undefined;
-  return isBalanced(service) && requestedAddress(service) !== undefined ? adviceWithoutRange : undefined;
+  return isBrambleLoadBalancer(service) && requestedAddress(service) !== undefined ? adviceWithoutRange : undefined;
 }
 
 function changesAddresses(change: Change<Node>): boolean {
@@ -148,7 +152,7 @@ function changesAddresses(change: Change<Node>): boolean {
   return !sameJson(before, change.type === "deleted" ? [] : offerOf(change.object));
 }
 
-function isLocal(service: Service | undefined): boolean {
+function hasLocalTrafficPolicy(service: Service | undefined): boolean {
   return service?.spec.externalTrafficPolicy === "Local";
 }
 

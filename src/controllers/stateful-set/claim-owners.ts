@@ -43,7 +43,7 @@ export function planClaimOwner(
  * Whether the claim is being deleted, or will be together with its surplus pod. A new pod of that name must wait for a
  * new claim.
  */
-export function isLeaving({ spec }: StatefulSet, claim: PersistentVolumeClaim, podName: string): boolean {
+export function isClaimBeingRemoved({ spec }: StatefulSet, claim: PersistentVolumeClaim, podName: string): boolean {
   if (claim.metadata.deletionTimestamp !== undefined) return true;
   const owner = controllerOf(claim);
   const goesWithPod = owner?.kind === "Pod" && owner.name === podName;

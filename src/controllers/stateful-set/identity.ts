@@ -1,6 +1,4 @@
-/**
- * The permanent identity of a pod in a StatefulSet: its number, and the names, labels and claims that follow from it.
- */
+/** The stable identity of a StatefulSet's pod: its ordinal, and the names, labels and claims derived from it. */
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -30,7 +28,7 @@ export function parseMemberName(name: string): { readonly set: string; readonly 
   return set === undefined ? undefined : { set, ordinal: Number(digits) };
 }
 
-/** The pod's number in the set; undefined if the set does not use the pod's name. */
+/** Returns the pod's ordinal; undefined if its name does not belong to this StatefulSet. */
 export function ordinalOf(set: StatefulSet, { metadata }: Pick<Pod, "metadata">): number | undefined {
   const parsed = parseMemberName(metadata.name);
   return parsed?.set === set.metadata.name ? parsed.ordinal : undefined;
@@ -44,7 +42,7 @@ export function identityLabels(set: StatefulSet, ordinal: number): Readonly<Reco
   };
 }
 
-export function memberPod(set: StatefulSet, ordinal: number, { name: revision, template }: Revision): Pod {
+export function buildMemberPod(set: StatefulSet, ordinal: number, { name: revision, template }: Revision): Pod {
   const name = memberName(set, ordinal);
   const { metadata, spec, ...rest } = podFromTemplate(set, template, name);
   const { serviceName } = set.spec;
@@ -74,7 +72,7 @@ export function claimNames(set: StatefulSet, ordinal: number): ReadonlyMap<strin
   return new Map(templates.map(({ metadata: { name = "" } }) => [name, `${name}-${memberName(set, ordinal)}`]));
 }
 
-export function memberClaims(set: StatefulSet, ordinal: number): readonly PersistentVolumeClaim[] {
+export function buildMemberClaims(set: StatefulSet, ordinal: number): readonly PersistentVolumeClaim[] {
   const { namespace } = set.metadata;
   const names = claimNames(set, ordinal);
   const owner = claimOwner(set, undefined);

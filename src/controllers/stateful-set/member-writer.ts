@@ -11,7 +11,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import type { StatefulSetPlan } from "./plan.ts";
 
-/** Number of writes at the same time. */
+/** The maximum number of concurrent writes. */
 const writesMax = 32;
 
 export class MemberWriter {
@@ -23,9 +23,7 @@ export class MemberWriter {
     this.#recorder = recorder;
   }
 
-  /**
-   * Returns once the cache shows the claims. An existing claim belongs to an earlier pod of the same name, and is kept.
-   */
+  /** Creates the claims and waits for the cache. An existing claim is from an earlier pod of that name, and is kept. */
   async createClaims(set: StatefulSet, missing: StatefulSetPlan["createClaims"], signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;
     await inParallel(missing, writesMax, async ({ podName, claim }) => {
@@ -33,12 +31,12 @@ export class MemberWriter {
       const whose = `Pod ${podName} in StatefulSet ${set.metadata.name}`;
       try {
         const { metadata } = await client.create(persistentVolumeClaimResource, claim, signal);
-        this.#record(set, "SuccessfulCreate", `${what} ${whose} success`);
+        this.#recordEvent(set, "SuccessfulCreate", `${what} ${whose} success`);
         await informers.for(persistentVolumeClaimResource).caughtUp(metadata.resourceVersion, signal);
       } catch (error) {
         if (isAlreadyExists(error)) return;
         if (!signal.aborted)
-          this.#record(set, "FailedCreate", `${what} for ${whose} failed error: ${messageOf(error)}`);
+          this.#recordEvent(set, "FailedCreate", `${what} for ${whose} failed error: ${messageOf(error)}`);
         throw error;
       }
     });
@@ -51,7 +49,7 @@ export class MemberWriter {
   async create(set: StatefulSet, pods: readonly Pod[], signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;
     const createOne = (pod: Pod) =>
-      this.#recorded("create", set, pod, signal, async () => {
+      this.#writeWithEvent("create", set, pod, signal, async () => {
         const { metadata } = await client.create(podResource, pod, signal);
         await informers.for(podResource).caughtUp(metadata.resourceVersion, signal);
       });
@@ -65,7 +63,7 @@ export class MemberWriter {
     await inParallel(pods, writesMax, async (pod) => {
       const { uid } = pod.metadata;
       try {
-        await this.#recorded("delete", set, pod, signal, () =>
+        await this.#writeWithEvent("delete", set, pod, signal, () =>
           client.delete(podResource, pod.metadata, { preconditions: { uid } }, signal),
         );
       } catch (error) {
@@ -78,7 +76,7 @@ export class MemberWriter {
   async relabel(set: StatefulSet, changes: StatefulSetPlan["relabel"], signal: AbortSignal): Promise<void> {
     const { client, informers } = this.#context;
     await inParallel(changes, writesMax, ({ pod, labels }) =>
-      this.#recorded("update", set, pod, signal, async () => {
+      this.#writeWithEvent("update", set, pod, signal, async () => {
         const { uid, resourceVersion } = pod.metadata;
         const patch = { metadata: { uid, resourceVersion, labels } };
         const { metadata } = await client.mergePatch(podResource, pod.metadata, patch, signal);
@@ -87,7 +85,7 @@ export class MemberWriter {
     );
   }
 
-  async #recorded(
+  async #writeWithEvent(
     verb: "create" | "update" | "delete",
     set: StatefulSet,
     pod: Pod,
@@ -98,17 +96,17 @@ export class MemberWriter {
     const what = `${verb} Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
     try {
       await write();
-      this.#record(set, `Successful${suffix}`, `${what} successful`);
+      this.#recordEvent(set, `Successful${suffix}`, `${what} successful`);
     } catch (error) {
-      // The next reconcile reads newer caches and resolves these.
+      // These errors mean that the cache was outdated, so they get no event: the next reconcile resolves them.
       const isBehind = isNotFound(error) || isConflict(error) || isAlreadyExists(error);
       if (!signal.aborted && !isBehind)
-        this.#record(set, `Failed${suffix}`, `${what} failed error: ${messageOf(error)}`);
+        this.#recordEvent(set, `Failed${suffix}`, `${what} failed error: ${messageOf(error)}`);
       throw error;
     }
   }
 
-  #record(set: StatefulSet, reason: string, message: string): void {
+  #recordEvent(set: StatefulSet, reason: string, message: string): void {
     this.#recorder.record(set, { type: reason.startsWith("Failed") ? "Warning" : "Normal", reason, message });
   }
 }

@@ -1,4 +1,4 @@
-/** The state of a StatefulSet for each number: which pods exist, and which of them the others must wait for. */
+/** The state of each ordinal of a StatefulSet: which pods exist, and which of them block the others. */
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
@@ -14,22 +14,22 @@ export interface Member {
    * Milliseconds until the pod counts as available: 0 if it does, undefined if it is not ready or is being deleted.
    */
   readonly availableInMs: number | undefined;
-  /** Whether the pod's board is not Ready. Then nothing can be done about the pod. */
+  /** Whether the pod's board is not Ready, so that the pod cannot be started or stopped. */
   readonly isAway: boolean;
   /**
    * Whether the board went away while the pod was starting or ending. The set waits for such a board for a limited
    * time.
    */
   readonly isAwaited: boolean;
-  /** How long the board has been away; 0 if it is not. */
+  /** How long the board has been not Ready; 0 if it is Ready. */
   readonly awayMs: number;
 }
 
 export interface Members {
   readonly byOrdinal: ReadonlyMap<number, Member>;
-  /** The numbers that the set should have, the lowest first. */
+  /** The ordinals that the set should have, the lowest first. */
   readonly wanted: readonly number[];
-  /** Pods with other numbers, the highest first. */
+  /** The pods whose ordinals are not wanted, the highest first. */
   readonly surplus: readonly Member[];
   /** How long the set waits for boards that went away in the middle of a change. */
   readonly timeoutMs: number;
@@ -44,8 +44,8 @@ export interface MembersSnapshot {
   readonly nowMs: number;
 }
 
-export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Members {
-  const timeoutMs = rolloutTimeoutMs(pods.filter((pod) => hasVanished(pod, awayMs)).length);
+export function buildMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Members {
+  const timeoutMs = rolloutTimeoutMs(pods.filter((pod) => wentOfflineDuringChange(pod, awayMs)).length);
   const members = pods.flatMap((pod): Member | [] => {
     const ordinal = ordinalOf(set, pod);
     if (ordinal === undefined) return [];
@@ -55,7 +55,7 @@ export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Memb
       pod,
       availableInMs: isTerminating(pod) ? undefined : availableInMs(pod, set.spec.minReadySeconds ?? 0, nowMs),
       isAway: boardAwayMs !== undefined,
-      isAwaited: hasVanished(pod, awayMs) && (boardAwayMs ?? 0) < timeoutMs,
+      isAwaited: wentOfflineDuringChange(pod, awayMs) && (boardAwayMs ?? 0) < timeoutMs,
       awayMs: boardAwayMs ?? 0,
     };
   });
@@ -71,13 +71,13 @@ export function viewMembers({ set, pods, awayMs, nowMs }: MembersSnapshot): Memb
   };
 }
 
-/** Whether the pod is unavailable and must be waited for. A pod on a board that was away before its update is not. */
+/** Whether other pods must wait for this unavailable pod. False if its board went offline before its update. */
 export function blocksOthers({ availableInMs, isAway, isAwaited }: Member): boolean {
   return availableInMs !== 0 && (!isAway || isAwaited);
 }
 
 /** Whether the pod's board went away while the pod was being deleted, or before it had run. */
-function hasVanished(pod: Pod, awayMs: ReadonlyMap<string, number>): boolean {
+function wentOfflineDuringChange(pod: Pod, awayMs: ReadonlyMap<string, number>): boolean {
   if (!awayMs.has(pod.spec.nodeName ?? "")) return false;
   if (isTerminating(pod)) return !isEvicted(pod);
   return !isPodReady(pod) && !isConditionTrue(pod.status.conditions, "ContainersReady");

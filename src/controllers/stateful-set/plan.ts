@@ -1,16 +1,23 @@
 /**
- * Plans numbered pods. Each has its own name and claims, and there are never two pods with the same name: while a pod
- * exists, on any board and in any state, its number gets no other. Pure: the same snapshot always yields the same plan.
+ * Plans a StatefulSet's pods. Each has its own name and claims. While a pod exists, on any board and in any state, no
+ * second pod is created for its ordinal. Pure: the same snapshot always yields the same plan.
  */
 import type { PersistentVolumeClaim } from "../../api/kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import type { Claim } from "../claims.ts";
-import { earliest } from "../earliest.ts";
-import { isLeaving, planClaimOwner } from "./claim-owners.ts";
-import { claimNames, identityLabels, memberClaims, memberName, memberPod, type Revision } from "./identity.ts";
-import { blocksOthers, type Member, type Members, type MembersSnapshot, viewMembers } from "./members.ts";
-import { isBelowPartition, isDue, planRollout, type Staging, withoutStages } from "./rollout.ts";
+import { shortestWaitMs } from "../earliest.ts";
+import { isClaimBeingRemoved, planClaimOwner } from "./claim-owners.ts";
+import {
+  buildMemberClaims,
+  buildMemberPod,
+  claimNames,
+  identityLabels,
+  memberName,
+  type Revision,
+} from "./identity.ts";
+import { blocksOthers, buildMembers, type Member, type Members, type MembersSnapshot } from "./members.ts";
+import { isBelowPartition, isDueForReplacement, planRollout, type Staging, withoutStages } from "./rollout.ts";
 
 export interface StatefulSetSnapshot extends MembersSnapshot {
   /** The templates before and after the current update. */
@@ -31,7 +38,7 @@ export interface StatefulSetPlan {
   readonly createClaims: readonly { readonly podName: string; readonly claim: PersistentVolumeClaim }[];
   /** Claims with new owners. They are written before any pod is deleted. */
   readonly claimOwners: readonly Claim<PersistentVolumeClaim>[];
-  /** Pods without the labels of their number. */
+  /** Pods that lack the labels of their ordinal. */
   readonly relabel: readonly { readonly pod: Pod; readonly labels: Readonly<Record<string, string>> }[];
   readonly remove: readonly Pod[];
   /** Pods in `remove` that have failed. */
@@ -42,7 +49,7 @@ export interface StatefulSetPlan {
   readonly recheckMs: number | undefined;
 }
 
-/** What to do about one number, and whether higher numbers of an ordered set must wait for it. */
+/** The action for one ordinal. In an ordered set, higher ordinals wait unless it is `settled`. */
 type Step =
   | { readonly type: "settled" | "wait" | "create" | "taken" }
   | { readonly type: "remove"; readonly pod: Pod }
@@ -50,24 +57,24 @@ type Step =
 
 export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan {
   const { set } = snapshot;
-  const members = viewMembers(snapshot);
+  const members = buildMembers(snapshot);
   const isOrdered = set.spec.podManagementPolicy === "OrderedReady";
-  const steps = planNumbers(snapshot, members, isOrdered);
+  const steps = planOrdinals(snapshot, members, isOrdered);
   const isSettled = steps.every(({ step }) => step.type === "settled");
   const surplus = isOrdered && !isSettled ? [] : planSurplus(members, isOrdered);
   // Surplus pods are deleted before new ones are created. Pods on absent boards are not waited for.
   const isScaled = surplus.length === 0 && members.surplus.every(({ isAway, isAwaited }) => isAway && !isAwaited);
   const isRolling = !isOrdered || (isSettled && isScaled);
-  const replaced = isRolling ? planRollout(set, stagingOf(snapshot), members) : [];
+  const replaced = isRolling ? planRollout(set, stagingOrDefault(snapshot), members) : [];
 
   const create = steps.flatMap(({ ordinal, step }) => (step.type === "create" ? ordinal : []));
   const failed = steps.flatMap(({ step }) => (step.type === "failed" && step.waitMs === 0 ? step.pod : []));
   const stuck = steps.flatMap(({ step }) => (step.type === "remove" ? step.pod : []));
   const waiting = members.wanted.filter((ordinal) => isWaitingForClaims(members.byOrdinal.get(ordinal)));
   return {
-    create: create.map((ordinal) => memberPod(set, ordinal, revisionFor(snapshot, ordinal))),
+    create: create.map((ordinal) => buildMemberPod(set, ordinal, revisionFor(snapshot, ordinal))),
     createClaims: [...create, ...waiting].flatMap((ordinal) =>
-      memberClaims(set, ordinal)
+      buildMemberClaims(set, ordinal)
         .filter(({ metadata }) => snapshot.claim(metadata.name) === undefined)
         .map((claim) => ({ podName: memberName(set, ordinal), claim })),
     ),
@@ -76,48 +83,49 @@ export function planStatefulSet(snapshot: StatefulSetSnapshot): StatefulSetPlan 
     remove: Array.from(new Set([...failed, ...stuck, ...surplus, ...replaced])),
     failed,
     taken: steps.flatMap(({ ordinal, step }) => (step.type === "taken" ? memberName(set, ordinal) : [])),
-    recheckMs: earliest([
+    recheckMs: shortestWaitMs([
       ...steps.map(({ step }) => (step.type === "failed" && step.waitMs > 0 ? step.waitMs : undefined)),
       ...Array.from(members.byOrdinal.values(), (member) => waitMs(member, members.timeoutMs)),
     ]),
   };
 }
 
-/**
- * The numbers that the set should have. In an ordered set, they end at the first one that the others must wait for.
- */
-function planNumbers(snapshot: StatefulSetSnapshot, { wanted, byOrdinal }: Members, isOrdered: boolean) {
+/** Plans a step for each wanted ordinal. In an ordered set, stops at the first one that blocks the others. */
+function planOrdinals(snapshot: StatefulSetSnapshot, { wanted, byOrdinal }: Members, isOrdered: boolean) {
   const steps: { readonly ordinal: number; readonly step: Step }[] = [];
   for (const ordinal of wanted) {
     const member = byOrdinal.get(ordinal);
-    const step = member === undefined ? stepWithoutPod(snapshot, ordinal) : stepOf(snapshot, member, isOrdered);
+    const step =
+      member === undefined ? stepForMissingPod(snapshot, ordinal) : stepForExistingPod(snapshot, member, isOrdered);
     steps.push({ ordinal, step });
     if (isOrdered && step.type !== "settled") break;
   }
   return steps;
 }
 
-function stepWithoutPod({ set, claim, isTaken }: StatefulSetSnapshot, ordinal: number): Step {
+function stepForMissingPod({ set, claim, isTaken }: StatefulSetSnapshot, ordinal: number): Step {
   const name = memberName(set, ordinal);
   if (isTaken(name)) return { type: "taken" };
   const claims = Array.from(claimNames(set, ordinal).values(), claim);
-  return { type: claims.some((each) => each !== undefined && isLeaving(set, each, name)) ? "wait" : "create" };
+  return {
+    type: claims.some((each) => each !== undefined && isClaimBeingRemoved(set, each, name)) ? "wait" : "create",
+  };
 }
 
-function stagingOf({ staging, revisions }: StatefulSetSnapshot): Staging {
+function stagingOrDefault({ staging, revisions }: StatefulSetSnapshot): Staging {
   return staging ?? withoutStages(revisions.update);
 }
 
-function stepOf(snapshot: StatefulSetSnapshot, member: Member, isOrdered: boolean): Step {
+function stepForExistingPod(snapshot: StatefulSetSnapshot, member: Member, isOrdered: boolean): Step {
   const { set, failedWaitMs } = snapshot;
-  const staging = stagingOf(snapshot);
+  const staging = stagingOrDefault(snapshot);
   const { pod } = member;
   if (isPodFinished(pod) && !isTerminating(pod))
     return { type: "failed", pod, waitMs: failedWaitMs(pod.metadata.name) };
   if (!isOrdered || !blocksOthers(member)) return { type: "settled" };
   // The pod cannot start with its old template, so waiting for it would never end.
   const isStuck = !isTerminating(pod) && !member.isAway && (!hasStarted(pod) || staging.isGivenUp(pod));
-  return isStuck && isDue(set, staging, member) ? { type: "remove", pod } : { type: "wait" };
+  return isStuck && isDueForReplacement(set, staging, member) ? { type: "remove", pod } : { type: "wait" };
 }
 
 function hasStarted({ status }: Pod): boolean {
@@ -126,8 +134,8 @@ function hasStarted({ status }: Pod): boolean {
 }
 
 /**
- * An ordered set deletes one pod at a time, the highest number first, and only while all lower ones are available. Pods
- * that have ended are never available.
+ * Chooses the surplus pods to delete. An ordered set deletes ended pods at once, and others one at a time, the highest
+ * ordinal first, and only while all lower ones are available.
  */
 function planSurplus({ surplus }: Members, isOrdered: boolean): readonly Pod[] {
   const leaving = surplus.filter(({ pod }) => !isTerminating(pod));
@@ -139,12 +147,12 @@ function planSurplus({ surplus }: Members, isOrdered: boolean): readonly Pod[] {
   return blocksOthers(next) && next !== awaited.at(-1) ? [] : [next.pod];
 }
 
-/** A number below the partition is created with the template from before the update. */
+/** Returns the revision for a new pod. An ordinal below the partition gets the one from before the update. */
 function revisionFor(snapshot: StatefulSetSnapshot, ordinal: number): Revision {
   const { set, revisions } = snapshot;
   const { type, rollingUpdate } = set.spec.updateStrategy;
   const isOld = type === "RollingUpdate" && isBelowPartition(set, ordinal, rollingUpdate?.partition);
-  return isOld ? revisions.current : stagingOf(snapshot).revisionOf(ordinal, undefined);
+  return isOld ? revisions.current : stagingOrDefault(snapshot).revisionOf(ordinal, undefined);
 }
 
 function isWaitingForClaims(member: Member | undefined): boolean {

@@ -18,11 +18,11 @@ import { controllerKey, defineController, versionsOf, watch } from "../../client
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
-import { carryOutClaims } from "../claim-writer.ts";
-import { planClaims } from "../claims.ts";
+import { writeOwnerChanges } from "../claim-writer.ts";
+import { planOwnerChanges } from "../claims.ts";
 import type { ControllerHooks } from "../controller-hooks.ts";
-import { earliest } from "../earliest.ts";
-import { byControllerUid, byNodeName, byOrphanage } from "../indexes.ts";
+import { shortestWaitMs } from "../earliest.ts";
+import { byControllerUid, byNodeName, orphansByNamespace } from "../indexes.ts";
 import { KeyedBackoff } from "../keyed-backoff.ts";
 import { LastingEvents } from "../lasting-events.ts";
 import { type KeptRevisions, RevisionKeeper } from "../revision-keeper.ts";
@@ -56,7 +56,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   const services = informers.for(serviceResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
   const podsByNode = pods.cache.indexBy(byNodeName);
-  const orphans = pods.cache.indexBy(byOrphanage);
+  const orphans = pods.cache.indexBy(orphansByNamespace);
   const recorder = new EventRecorder(context, "statefulset-controller");
   const lasting = new LastingEvents(recorder);
   const writer = new MemberWriter(context, recorder);
@@ -69,11 +69,11 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     const set = sets.cache.get(key);
     // The garbage collector deletes the dependents of a deleted set.
     if (set === undefined || set.metadata.deletionTimestamp !== undefined) return done;
-    await takeAndRelease(set, signal);
+    await adoptAndReleasePods(set, signal);
     const gate = gates?.statefulSet(set);
     if (gate === "pending") return done;
-    const kept = await keepRevisions(set, gate, signal);
-    const revisions = revisionsOf(set, kept);
+    const kept = await syncRevisions(set, gate, signal);
+    const revisions = currentAndUpdateRevisions(set, kept);
     const members = () => ({
       set,
       pods: podsOf(set),
@@ -84,7 +84,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     const plan = planStatefulSet({
       ...members(),
       revisions,
-      staging: gate && stagingOf(set, gate, kept, revisions.update),
+      staging: gate && buildStaging(set, gate, kept, revisions.update),
       claim: (name) => claims.cache.get(objectKey({ metadata: { name, namespace } })),
       isTaken: (name) => {
         const holder = pods.cache.get(objectKey({ metadata: { name, namespace } }));
@@ -93,39 +93,39 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       failedWaitMs: (name) => backoff.waitMs(`${uid} ${name}`, clock.monotonicMs()),
     });
     for (const { metadata } of plan.failed) backoff.failed(`${uid} ${metadata.name}`, clock.monotonicMs());
-    const report = () => {
+    const writeStatus = () => {
       const { current, update } = revisions;
       const observed = { current: current.name, update: update.name, collisions: kept.collisions };
       const status = statefulSetStatus({ ...members(), ...observed });
-      explain(set, plan, status);
+      reportProblems(set, plan, status);
       const gateMs = status.updatedReplicas !== status.replicas ? gate?.recheckMs() : undefined;
-      return statusWriter.write(set, status, earliest([plan.recheckMs, gateMs]), signal);
+      return statusWriter.write(set, status, shortestWaitMs([plan.recheckMs, gateMs]), signal);
     };
     try {
-      await carryOut(set, plan, signal);
+      await applyPlan(set, plan, signal);
     } catch (error) {
       // The status must be up to date even if no pod can be created.
-      if (!signal.aborted) await report();
+      if (!signal.aborted) await writeStatus();
       throw error;
     }
-    return report();
+    return writeStatus();
   }
 
   function podsOf({ metadata }: StatefulSet): readonly Pod[] {
     return podsByController.get(metadata.uid ?? "");
   }
 
-  /** Selects the set's pods by their labels and their names. */
-  function takeAndRelease(set: StatefulSet, signal: AbortSignal): Promise<void> {
+  /** Adopts and releases pods. A pod belongs to the set if both its labels and its name match. */
+  function adoptAndReleasePods(set: StatefulSet, signal: AbortSignal): Promise<void> {
     const matches = (pod: Pod) =>
       matchesLabelSelector(set.spec.selector, pod.metadata.labels) && ordinalOf(set, pod) !== undefined;
     const owned = podsOf(set).filter((pod) => !isTerminating(pod));
     const others = orphans.get(set.metadata.namespace ?? "").filter((pod) => !isTerminating(pod));
-    const taken = planClaims(set, owned, others, matches);
-    return carryOutClaims(context, { resource: statefulSetResource, object: set }, podResource, taken, signal);
+    const taken = planOwnerChanges(set, owned, others, matches);
+    return writeOwnerChanges(context, { resource: statefulSetResource, object: set }, podResource, taken, signal);
   }
 
-  function stagingOf(set: StatefulSet, gate: StatefulSetGate, { owned }: KeptRevisions, update: Revision): Staging {
+  function buildStaging(set: StatefulSet, gate: StatefulSetGate, { owned }: KeptRevisions, update: Revision): Staging {
     const versions = new Map(owned.map(({ metadata }) => [metadata.name, metadata.labels?.[revisionHashLabel]]));
     const versionOf = ({ metadata }: Pod) => versions.get(metadata.labels?.[revisionLabel] ?? "") ?? "";
     return {
@@ -139,7 +139,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     };
   }
 
-  function keepRevisions(
+  function syncRevisions(
     set: StatefulSet,
     gate: StatefulSetGate | undefined,
     signal: AbortSignal,
@@ -151,17 +151,17 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     return revisionKeeper.keep(set, templateHash(set), isNeeded, signal);
   }
 
-  async function carryOut(set: StatefulSet, plan: StatefulSetPlan, signal: AbortSignal): Promise<void> {
+  async function applyPlan(set: StatefulSet, plan: StatefulSetPlan, signal: AbortSignal): Promise<void> {
     const owner = { resource: statefulSetResource, object: set };
     await writer.createClaims(set, plan.createClaims, signal);
-    // Before the pods are deleted: a claim without an owner would stay.
-    await carryOutClaims(context, owner, persistentVolumeClaimResource, plan.claimOwners, signal);
+    // Set the claims' owners before the pods are deleted: a claim without an owner would never be deleted.
+    await writeOwnerChanges(context, owner, persistentVolumeClaimResource, plan.claimOwners, signal);
     await writer.relabel(set, plan.relabel, signal);
     await writer.remove(set, plan.remove, signal);
     await writer.create(set, plan.create, signal);
   }
 
-  function explain(set: StatefulSet, { taken }: StatefulSetPlan, status: StatefulSet["status"]): void {
+  function reportProblems(set: StatefulSet, { taken }: StatefulSetPlan, status: StatefulSet["status"]): void {
     const { name, namespace } = set.metadata;
     const podName = taken.find((each) => {
       const holder = pods.cache.get(objectKey({ metadata: { name: each, namespace } }));
@@ -195,7 +195,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
     concurrency: 4,
     for: statefulSetResource,
     owns: [podResource],
-    // A pod with such a name blocks the set's own, whatever its labels.
+    // An orphan with a matching name blocks the set's own pod, whatever its labels.
     adopts: (set, orphan) => ordinalOf(set, orphan) !== undefined,
     gatherMs,
     watches: [
@@ -211,7 +211,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
   });
 }
 
-function revisionsOf({ spec, status }: StatefulSet, { current, owned }: KeptRevisions) {
+function currentAndUpdateRevisions({ spec, status }: StatefulSet, { current, owned }: KeptRevisions) {
   const update: Revision = { name: current.metadata.name, template: spec.template };
   const before = owned.find(({ metadata }) => metadata.name === status.currentRevision);
   const isSame = before === undefined || before.metadata.name === update.name;

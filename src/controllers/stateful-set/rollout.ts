@@ -9,7 +9,7 @@ import { blocksOthers, type Member, type Members } from "./members.ts";
 
 /** The revision that each ordinal should have, and when its pod may be replaced. */
 export interface Staging {
-  /** `pod` is the current pod with this ordinal. */
+  /** Returns the revision that the ordinal should have. `pod` is its current pod, if any. */
   revisionOf(ordinal: number, pod: Pod | undefined): Revision;
   mayReplace(pod: Pod): boolean;
   /** Whether the pod's version was abandoned, so that the rollout does not wait for the pod to work. */
@@ -30,13 +30,13 @@ export function isOutdated(set: StatefulSet, updateRevision: string, { ordinal, 
   return pod.metadata.labels?.[revisionLabel] !== updateRevision;
 }
 
-/** Whether the partition keeps the number at the template from before the update. */
+/** Whether the ordinal is below the partition, and so keeps the template from before the update. */
 export function isBelowPartition({ spec }: StatefulSet, ordinal: number, partition = 0): boolean {
   return ordinal < (spec.ordinals?.start ?? 0) + partition;
 }
 
 /** Whether the pod should be replaced as soon as the limits allow. */
-export function isDue(set: StatefulSet, staging: Staging, member: Member): boolean {
+export function isDueForReplacement(set: StatefulSet, staging: Staging, member: Member): boolean {
   return isOutdated(set, staging.revisionOf(member.ordinal, member.pod).name, member) && staging.mayReplace(member.pod);
 }
 
@@ -49,8 +49,8 @@ export function planRollout(set: StatefulSet, staging: Staging, members: Members
   const replace: Pod[] = [];
   for (const member of present.toReversed()) {
     // The deletion of a pod on an absent board could not finish until the board returns.
-    if (!isDue(set, staging, member) || isTerminating(member.pod) || member.isAway) continue;
-    // The pod is already unavailable.
+    if (!isDueForReplacement(set, staging, member) || isTerminating(member.pod) || member.isAway) continue;
+    // Replacing a pod that is already unavailable uses none of the budget.
     if (blocksOthers(member)) replace.push(member.pod);
     else if (budget > 0) {
       replace.push(member.pod);

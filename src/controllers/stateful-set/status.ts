@@ -2,13 +2,13 @@
 import type { StatefulSet } from "../../api/kinds/apps/stateful-set.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodReady, isTerminating } from "../../api/kinds/pod-state.ts";
-import { withBoardsReached } from "../boards-reached.ts";
+import { withBoardsReachedCondition } from "../boards-reached.ts";
 import { revisionLabel } from "./identity.ts";
-import { type Members, type MembersSnapshot, viewMembers } from "./members.ts";
+import { buildMembers, type Members, type MembersSnapshot } from "./members.ts";
 import { isOutdated } from "./rollout.ts";
 
 export interface StatusSnapshot extends MembersSnapshot {
-  /** The names of the revisions. */
+  /** The names of the current revision and of the update revision. */
   readonly current: string;
   readonly update: string;
   readonly collisions: number;
@@ -16,7 +16,7 @@ export interface StatusSnapshot extends MembersSnapshot {
 
 export function statefulSetStatus(snapshot: StatusSnapshot): StatefulSet["status"] {
   const { set, pods, current, update, collisions, nowMs } = snapshot;
-  const members = viewMembers(snapshot);
+  const members = buildMembers(snapshot);
   const ofRevision = (name: string) => pods.filter((pod) => !isTerminating(pod) && revisionOf(pod) === name).length;
   const available = Array.from(members.byOrdinal.values()).filter(({ availableInMs }) => availableInMs === 0);
   const status = {
@@ -30,7 +30,7 @@ export function statefulSetStatus(snapshot: StatusSnapshot): StatefulSet["status
     updateRevision: update,
     collisionCount: Math.max(collisions, set.status.collisionCount ?? 0),
   };
-  const conditions = withBoardsReached(set.status.conditions, unreachedBoards(snapshot, members), nowMs);
+  const conditions = withBoardsReachedCondition(set.status.conditions, unreachedBoards(snapshot, members), nowMs);
   const isComplete = [status.replicas, status.updatedReplicas, status.readyReplicas].every(
     (count) => count === set.spec.replicas,
   );

@@ -20,8 +20,8 @@ export interface TaintEvictionPlan {
 }
 
 /**
- * `taints` have the effect `NoExecute`. `isTied` tells whether a pod's data is on this board: then it can run nowhere
- * else, and waits for the board.
+ * Plans the evictions for `NoExecute` taints. A pod for which `isTied` is true has its data on this board, so it can
+ * run nowhere else, and is not evicted because the board is unreachable or not Ready.
  */
 export function planTaintEviction(
   taints: readonly TimedTaint[],
@@ -33,7 +33,11 @@ export function planTaintEviction(
   let recheckMs: number | undefined;
   for (const pod of pods) {
     if (pod.metadata.deletionTimestamp !== undefined || isPodFinished(pod)) continue;
-    const waitMs = stayMs(pod, isTied(pod) ? taints.filter(({ taint }) => !isAway(taint)) : taints, nowMs);
+    const waitMs = msUntilEviction(
+      pod,
+      isTied(pod) ? taints.filter(({ taint }) => !isBoardAwayTaint(taint)) : taints,
+      nowMs,
+    );
     if (waitMs === undefined) continue;
     if (waitMs <= 0) evict.push(pod);
     else recheckMs = Math.min(waitMs, recheckMs ?? waitMs);
@@ -41,30 +45,32 @@ export function planTaintEviction(
   return { evict, recheckMs };
 }
 
-function isAway({ key }: Taint): boolean {
+function isBoardAwayTaint({ key }: Taint): boolean {
   return key === notReadyTaint || key === unreachableTaint;
 }
 
 /** How much longer the pod tolerates all taints; undefined if for ever. */
-function stayMs(pod: Pod, taints: readonly TimedTaint[], nowMs: number): number | undefined {
-  // Pods from before every pod got default tolerations of these taints have none.
+function msUntilEviction(pod: Pod, taints: readonly TimedTaint[], nowMs: number): number | undefined {
+  // Add the default tolerations, because pods created by older releases lack them.
   const tolerations = withBoardTolerations(pod.spec.tolerations);
   const waits = taints.flatMap(({ taint, sinceMs }) => {
     const toleration = tolerations.find((each) => toleratesTaint(each, taint));
-    return toleration === undefined ? 0 : (leftMs(toleration, Math.max(sinceMs, boundMs(pod)), nowMs) ?? []);
+    return toleration === undefined
+      ? 0
+      : (remainingTolerationMs(toleration, Math.max(sinceMs, bindingTimeMs(pod)), nowMs) ?? []);
   });
   return waits.length === 0 ? undefined : Math.min(...waits);
 }
 
-function leftMs({ tolerationSeconds }: Toleration, sinceMs: number, nowMs: number): number | undefined {
+function remainingTolerationMs({ tolerationSeconds }: Toleration, sinceMs: number, nowMs: number): number | undefined {
   if (tolerationSeconds === undefined) return undefined;
   const wholeMs = Math.max(0, tolerationSeconds) * 1000;
-  // The clock of an earlier leader may have been ahead of ours. No pod stays longer than it asked for.
+  // Limit the wait to `tolerationSeconds`, because an earlier leader's clock may have been ahead.
   return Math.min(wholeMs, sinceMs + wholeMs - nowMs);
 }
 
-/** For a pod that was bound after the taint, the time starts with the pod. */
-function boundMs({ metadata, status }: Pod): number {
+/** Returns when the pod was bound. The toleration time of a pod bound after the taint starts then. */
+function bindingTimeMs({ metadata, status }: Pod): number {
   const bound = findCondition(status.conditions, "PodScheduled")?.lastTransitionTime ?? metadata.creationTimestamp;
   return parseTime(bound ?? "") ?? 0;
 }

@@ -34,12 +34,12 @@ export function taintEvictionController(context: ControllerContext): Controller 
     const nowMs = clock.nowMs();
     const taints = seen.timed(name, nodes.cache.get(name), nowMs);
     if (taints.length === 0) return done;
-    const { evict, recheckMs } = planTaintEviction(taints, podsByNode.get(name), isTied, nowMs);
-    await inParallel(evict, writesMax, (pod) => remove(pod, signal));
+    const { evict, recheckMs } = planTaintEviction(taints, podsByNode.get(name), hasLocalVolume, nowMs);
+    await inParallel(evict, writesMax, (pod) => evictPod(pod, signal));
     return recheckMs === undefined ? done : { kind: "after", delayMs: recheckMs };
   }
 
-  async function remove(pod: Pod, signal: AbortSignal): Promise<void> {
+  async function evictPod(pod: Pod, signal: AbortSignal): Promise<void> {
     const { uid } = pod.metadata;
     const why = disruption("DeletionByTaintManager", "Taint manager: deleting due to NoExecute taint");
     await endPod(context, pod, why, {}, signal);
@@ -49,7 +49,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
   }
 
   /** Whether one of the pod's volumes is a directory of its board. */
-  function isTied(pod: Pod): boolean {
+  function hasLocalVolume(pod: Pod): boolean {
     return byClaimKey(pod).some((key) => {
       const volume = volumeOfClaim(claims.cache.get(key), (name) => volumes.cache.get(name));
       return volume?.spec.local !== undefined;
@@ -75,7 +75,7 @@ function noExecuteTaints(node: Node | undefined) {
   return (node?.spec.taints ?? []).filter(({ effect }) => effect === "NoExecute");
 }
 
-/** When each taint was added: as the taint itself says, or else when this leader first saw it. */
+/** Tracks when each taint was added: its `timeAdded`, or else when this leader first saw it. */
 class SeenTaints {
   readonly #seenMs = new Map<string, ReadonlyMap<string, number>>();
 

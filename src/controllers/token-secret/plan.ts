@@ -22,7 +22,6 @@ export function accountNameOf({ type, metadata }: Secret): string | undefined {
   return type === tokenSecretType ? metadata.annotations?.[nameAnnotation] : undefined;
 }
 
-/** Pure. */
 export function planTokenSecret(secret: Secret, account: ServiceAccount | undefined, caPem: string): TokenSecretStep {
   const { metadata, data } = secret;
   if (accountNameOf(secret) === undefined || metadata.deletionTimestamp !== undefined) return { step: "none" };

@@ -14,7 +14,7 @@ import { successBody } from "../../client/reply.ts";
 import { objectPath } from "../../client/resource-path.ts";
 import { accountNameOf, planTokenSecret } from "./plan.ts";
 
-/** The longest lifetime that the API accepts. The token ends with its Secret. */
+/** The longest lifetime that the API accepts. The token becomes invalid when its Secret is deleted. */
 const expirationSeconds = 2 ** 32;
 
 /** `caPem` is the fleet's certificate. */
@@ -32,8 +32,8 @@ export function tokenSecretController(context: ControllerContext, caPem: string)
       case "none":
         return done;
       case "remove":
-        // The cache of accounts may be behind: a new account can have its Secret at once.
-        if (await isAccountThere(secret, signal)) return { kind: "retry", why: "the cache lacks its account" };
+        // Ask the API, because the cache may not show a ServiceAccount that was created together with its Secret.
+        if (await serviceAccountExists(secret, signal)) return { kind: "retry", why: "the cache lacks its account" };
         await client.delete(secretResource, secret.metadata, { preconditions: { uid } }, signal);
         return done;
       case "fill": {
@@ -44,7 +44,7 @@ export function tokenSecretController(context: ControllerContext, caPem: string)
     }
   }
 
-  async function isAccountThere(secret: Secret, signal: AbortSignal): Promise<boolean> {
+  async function serviceAccountExists(secret: Secret, signal: AbortSignal): Promise<boolean> {
     const { namespace } = secret.metadata;
     const found = await client.find(serviceAccountResource, { namespace, name: accountNameOf(secret) ?? "" }, signal);
     return found !== undefined && planTokenSecret(secret, found, caPem).step !== "remove";
@@ -61,14 +61,14 @@ export function tokenSecretController(context: ControllerContext, caPem: string)
     return { ...secret, data: { ...secret.data, token: base64OfText(token) } };
   }
 
-  const secretsOf = ({ metadata }: ServiceAccount) =>
+  const tokenSecretsOf = ({ metadata }: ServiceAccount) =>
     Array.from(secrets.cache.values()).filter(
       (secret) => secret.metadata.namespace === metadata.namespace && accountNameOf(secret) === metadata.name,
     );
   return defineController(context, {
     name: "token-secret",
     for: secretResource,
-    watches: [watch(accounts, ({ object }) => secretsOf(object).map(objectKey))],
+    watches: [watch(accounts, ({ object }) => tokenSecretsOf(object).map(objectKey))],
     reconcile,
   });
 }

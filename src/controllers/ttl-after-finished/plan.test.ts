@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { makeJob } from "../../client/testing/objects.ts";
-import { keptMs } from "./plan.ts";
+import { remainingTtlMs } from "./plan.ts";
 
 const ended = (type: string, status = "True") => ({
   conditions: [{ type, status, lastTransitionTime: "2026-01-01T00:00:00Z" }],
@@ -16,6 +16,6 @@ describe("a Job is kept", () => {
     ["while it runs", 0, ended("Suspended"), undefined],
     ["until a person deletes it", undefined, ended("Complete"), undefined],
   ])("%s", (_, ttlSecondsAfterFinished, status, expected) => {
-    expect(keptMs(makeJob("sum", { spec: { ttlSecondsAfterFinished }, status }), nowMs)).toBe(expected);
+    expect(remainingTtlMs(makeJob("sum", { spec: { ttlSecondsAfterFinished }, status }), nowMs)).toBe(expected);
   });
 });

@@ -3,7 +3,7 @@ import { jobResource } from "../../api/kinds/batch/job.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController } from "../../client/define-controller.ts";
-import { keptMs } from "./plan.ts";
+import { remainingTtlMs } from "./plan.ts";
 
 /** Longest time between checks, because the board's wall clock may be set meanwhile. */
 const waitMsMax = 3_600_000;
@@ -14,12 +14,12 @@ export function ttlAfterFinishedController(context: ControllerContext): Controll
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
     const cached = jobs.cache.get(key);
-    const waitMs = cached && keptMs(cached, clock.nowMs());
+    const waitMs = cached && remainingTtlMs(cached, clock.nowMs());
     if (cached === undefined || waitMs === undefined) return done;
     if (waitMs > 0) return { kind: "after", delayMs: Math.min(waitMs, waitMsMax) };
     // The cache may be behind, and a person may just have extended the time.
     const job = await client.find(jobResource, cached.metadata, signal);
-    if (job === undefined || keptMs(job, clock.nowMs()) !== 0) return done;
+    if (job === undefined || remainingTtlMs(job, clock.nowMs()) !== 0) return done;
     const { uid, resourceVersion } = job.metadata;
     const options = { propagationPolicy: "Foreground", preconditions: { uid, resourceVersion } } as const;
     await client.delete(jobResource, job.metadata, options, signal);

@@ -14,7 +14,7 @@ export const awayFromPods: FleetRule<Filter> = ({ pod, namespaceLabels }, fleet)
       if (count > 0) avoided.add(node, term.topologyKey, count);
     }
   }
-  return emptyOf(avoided, "away-from-pods", "node(s) didn't match pod anti-affinity rules");
+  return requireEmptyDomains(avoided, "away-from-pods", "node(s) didn't match pod anti-affinity rules");
 };
 
 const podsWithAntiAffinity = memoize((pods: readonly Pod[]) =>
@@ -30,10 +30,10 @@ export const keptAwayByPods: FleetRule<Filter> = ({ pod, namespaceLabels }, flee
         if (matchesPodTerm(term, other, pod, namespaceLabels)) closed.add(node, term.topologyKey, 1);
     }
   }
-  return emptyOf(closed, "kept-away-by-pods", "node(s) didn't satisfy existing pods anti-affinity rules");
+  return requireEmptyDomains(closed, "kept-away-by-pods", "node(s) didn't satisfy existing pods anti-affinity rules");
 };
 
-function emptyOf(places: DomainCounts, name: string, reason: string): Filter | undefined {
+function requireEmptyDomains(places: DomainCounts, name: string, reason: string): Filter | undefined {
   if (places.isEmpty) return undefined;
   return {
     name,

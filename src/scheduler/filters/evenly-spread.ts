@@ -3,7 +3,7 @@
  */
 import { isSpreadAmong } from "../../api/rules/scheduling/other-pods.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
-import { hasDomains, spreadCounts } from "../spread-counts.ts";
+import { countPodsByDomain, hasTopologyLabels } from "../spread-counts.ts";
 
 const uneven = "node(s) didn't match pod topology spread constraints";
 
@@ -14,7 +14,7 @@ export const evenlySpread: FleetRule<Filter> = ({ pod }, fleet) => {
   if (constraints.length === 0) return undefined;
   const rules = constraints.map((constraint) => {
     const { topologyKey, maxSkew, minDomains = 1 } = constraint;
-    const counts = spreadCounts(constraint, constraints, pod, fleet);
+    const counts = countPodsByDomain(constraint, constraints, pod, fleet);
     const all = counts.all(topologyKey);
     // With fewer domains than `minDomains`, the missing ones count as empty.
     const fewest = all.length < minDomains ? 0 : Math.min(...all);
@@ -25,7 +25,7 @@ export const evenlySpread: FleetRule<Filter> = ({ pod }, fleet) => {
     name: "evenly-spread",
     check: (placement, candidate) => filter.explain(placement, candidate).length === 0,
     explain(_, { node }) {
-      if (!hasDomains(node, constraints)) return [`${uneven} (missing required label)`];
+      if (!hasTopologyLabels(node, constraints)) return [`${uneven} (missing required label)`];
       const isUneven = rules.some(({ topologyKey, counts, countMax }) => counts.at(node, topologyKey) > countMax);
       return isUneven ? [uneven] : [];
     },

@@ -5,15 +5,15 @@ import type { Taint } from "../../api/kinds/taint.ts";
 import { untoleratedTaints } from "../../api/rules/scheduling/taints.ts";
 import type { Filter } from "../candidate.ts";
 
-function firstUntolerated(pod: Pod, node: Node): Taint | undefined {
+function firstUntoleratedTaint(pod: Pod, node: Node): Taint | undefined {
   return untoleratedTaints(pod.spec.tolerations, node.spec.taints).find(({ effect }) => effect !== "PreferNoSchedule");
 }
 
 export const taintsTolerated: Filter = {
   name: "taints-tolerated",
-  check: ({ pod }, { node }) => firstUntolerated(pod, node) === undefined,
+  check: ({ pod }, { node }) => firstUntoleratedTaint(pod, node) === undefined,
   explain({ pod }, { node }) {
-    const taint = firstUntolerated(pod, node);
+    const taint = firstUntoleratedTaint(pod, node);
     return taint === undefined ? [] : [`node(s) had untolerated taint {${taint.key}: ${taint.value ?? ""}}`];
   },
 };

@@ -8,20 +8,20 @@ import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 
 export const volumesAvailable: Filter = {
   name: "volumes-available",
-  check: (placement, candidate) => obstacle(placement, candidate) === undefined,
-  explain: (placement, candidate) => obstacle(placement, candidate) ?? [],
+  check: (placement, candidate) => findVolumeProblems(placement, candidate) === undefined,
+  explain: (placement, candidate) => findVolumeProblems(placement, candidate) ?? [],
 };
 
-function obstacle({ unbound }: Placement, { node }: Candidate): readonly string[] | undefined {
+function findVolumeProblems({ unbound }: Placement, { node }: Candidate): readonly string[] | undefined {
   if (unbound === undefined) return undefined;
   const toCreate = volumesToCreate(unbound, node);
-  if (!toCreate.every((volume) => isProvisioned(volume, node)))
+  if (!toCreate.every((volume) => canProvision(volume, node)))
     return ["node(s) didn't find available persistent volumes to bind"];
   return bytesToCreate(toCreate) > diskBytes(node) ? ["node(s) did not have enough free storage"] : undefined;
 }
 
-/** Bramble provisions only directories. */
-function isProvisioned({ claim, storageClass }: NewVolume, node: Node): boolean {
+/** Whether Bramble can create the volume on the board. It provisions only directories, not block volumes. */
+function canProvision({ claim, storageClass }: NewVolume, node: Node): boolean {
   if (storageClass.provisioner !== localProvisioner || claim.spec.volumeMode === "Block") return false;
   return allowsNode(storageClass, node);
 }

@@ -1,7 +1,7 @@
 import type { Candidate } from "../candidate.ts";
 
 /** Scales values to scores: 0 for the lowest and 100 for the highest. If all values are equal, all scores are 0. */
-export function betweenExtremes(
+export function normalizeScores(
   fleet: readonly Candidate[],
   rateOf: (candidate: Candidate) => number,
 ): (candidate: Candidate) => number {

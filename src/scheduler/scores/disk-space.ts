@@ -8,7 +8,7 @@ import { bytesToCreate, volumesToCreate } from "../new-volumes.ts";
 
 export const diskSpace: Score = {
   name: "disk-space",
-  // More than all others together: data stays where it once is.
+  // This weight exceeds all others together, because a volume stays on the board where it is created.
   weight: 10,
   rate({ unbound }, { node }) {
     if (unbound === undefined) return 0;

@@ -4,7 +4,7 @@ import type { Score } from "../candidate.ts";
 
 export const imageLocality: Score = {
   name: "image-locality",
-  // Less than `spreadByOwner` takes for the first pod of the same owner: replicas go to other boards all the same.
+  // Less than the penalty of `spreadByOwner` for one pod of the same owner, so that replicas still spread out.
   weight: 0.9,
   rate({ pod }, { node }) {
     const images = imagesOfNode(node);

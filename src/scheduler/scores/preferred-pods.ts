@@ -5,7 +5,7 @@ import { matchesPodTerm } from "../../api/rules/scheduling/other-pods.ts";
 import { memoize } from "../../lib/memoize.ts";
 import type { FleetRule, Score } from "../candidate.ts";
 import { DomainCounts } from "../domain-counts.ts";
-import { betweenExtremes } from "./between-extremes.ts";
+import { normalizeScores } from "./between-extremes.ts";
 
 interface Preference {
   readonly weight: number;
@@ -15,7 +15,7 @@ interface Preference {
 const none: readonly Preference[] = [];
 
 /** Positive weights attract the pod to the domain, negative ones keep it away. */
-function preferences(affinity: Affinity | undefined): readonly Preference[] {
+function weightedAffinityTerms(affinity: Affinity | undefined): readonly Preference[] {
   if (affinity === undefined) return none;
   const { podAffinity, podAntiAffinity } = affinity;
   const near = podAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
@@ -24,22 +24,22 @@ function preferences(affinity: Affinity | undefined): readonly Preference[] {
 }
 
 const podsWithPreferences = memoize((pods: readonly Pod[]) =>
-  pods.filter(({ spec }) => preferences(spec.affinity).length > 0),
+  pods.filter(({ spec }) => weightedAffinityTerms(spec.affinity).length > 0),
 );
 
-/** The preferences of other pods about this one count equally. */
+/** Scores boards by this pod's preferred affinities and, equally, by those of other pods towards it. */
 export const preferredPods: FleetRule<Score> = ({ pod, namespaceLabels }, fleet) => {
-  const own = preferences(pod.spec.affinity);
+  const own = weightedAffinityTerms(pod.spec.affinity);
   const weights = new DomainCounts();
   for (const { node, pods } of fleet) {
-    const add = (terms: ReturnType<typeof preferences>, owner: Pod, other: Pod) => {
+    const add = (terms: ReturnType<typeof weightedAffinityTerms>, owner: Pod, other: Pod) => {
       for (const { weight, podAffinityTerm: term } of terms)
         if (matchesPodTerm(term, owner, other, namespaceLabels)) weights.add(node, term.topologyKey, weight);
     };
     if (own.length > 0) for (const other of pods) add(own, pod, other);
-    for (const other of podsWithPreferences(pods)) add(preferences(other.spec.affinity), other, pod);
+    for (const other of podsWithPreferences(pods)) add(weightedAffinityTerms(other.spec.affinity), other, pod);
   }
   if (weights.isEmpty) return undefined;
-  const rate = betweenExtremes(fleet, ({ node }) => weights.around(node));
+  const rate = normalizeScores(fleet, ({ node }) => weights.around(node));
   return { name: "preferred-pods", weight: 2, rate: (_, candidate) => rate(candidate) };
 };

@@ -6,9 +6,9 @@ import { formatTime } from "../../../src/api/meta/time.ts";
 import type { TimeZone } from "../../../src/api/rules/cron-job/time-zone.ts";
 import {
   announcedVersion,
+  buildReadinessCondition,
   isSwitchOverdue,
   type Readiness,
-  readinessCondition,
   readNextVersionReadiness,
   reasonToWaitForHours,
 } from "../../../src/capabilities/rollouts/contract/next-version.ts";
@@ -73,7 +73,7 @@ export class ModelBoard {
     if (readNextVersionReadiness(ran, next.version)?.reason === answer.reason) return ran;
     const conditions = withCondition(
       ran.status.conditions,
-      readinessCondition(next.version, answer),
+      buildReadinessCondition(next.version, answer),
       formatTime(nowMs),
     );
     return { ...ran, status: { ...ran.status, conditions } };

@@ -9,7 +9,7 @@ import type { TimeZones } from "../../../src/api/rules/cron-job/time-zone.ts";
 import { hashLabel, templateHash, versionOfPod } from "../../../src/api/rules/daemon-set/template-hash.ts";
 import type { RolloutPolicy } from "../../../src/capabilities/rollouts/contract/rollout-policy.ts";
 import type { RolloutStatus } from "../../../src/capabilities/rollouts/contract/rollout-state.ts";
-import { switchHoursCheck } from "../../../src/capabilities/rollouts/contract/stages/switch-hours.ts";
+import { createHoursCheck } from "../../../src/capabilities/rollouts/contract/stages/switch-hours.ts";
 import { readRolloutSettings } from "../../../src/capabilities/rollouts/contract/stages/terms.ts";
 import {
   daemonSetRules,
@@ -54,7 +54,7 @@ export class ModelLeader {
     const { set, nodes } = stored;
     const pods = Array.from(stored.pods.values());
     const terms = readRolloutSettings(set, () => stored.policy);
-    const closedFor = switchHoursCheck(terms.hours, nowMs, this.#zones);
+    const closedFor = createHoursCheck(terms.hours, nowMs, this.#zones);
     const view = daemonSetView(set, stored.revisions, { nodes, podsOf: () => pods });
     const { status } = this.#judge.plan(
       { previous: stored.status, view, terms, closedFor },

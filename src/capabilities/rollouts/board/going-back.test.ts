@@ -2,7 +2,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { label } from "../../../agent/pod/observed-pod.ts";
 import { makeService } from "../../../client/testing/objects.ts";
 import { apiObject } from "../../../protocol/board-link.ts";
-import { crashedContainer } from "../contract/trial.ts";
+import { findCrashedContainer } from "../contract/trial.ts";
 import { linkAwayMs, unwantedMs } from "./plan.ts";
 import {
   announcement,
@@ -105,7 +105,7 @@ describe("a pod on trial", () => {
   it("is left to the leader while the link is there", async () => {
     await switchTo("crashes");
     await bench.pass(100_000);
-    expect(crashedContainer(bench.reported("crashes"))).toEqual({ name: "main", exitCode: 7 });
+    expect(findCrashedContainer(bench.reported("crashes"))).toEqual({ name: "main", exitCode: 7 });
     expect(bench.statusOf("sensor-crashes")?.phase).toBe("Running");
   });
 
@@ -119,7 +119,7 @@ describe("a pod on trial", () => {
     }
     mendLink();
     await bench.until("it is reported", () => bench.restarts("sensor-2") === 4);
-    expect([bench.images(), crashedContainer(bench.reported("2"))]).toEqual([["sensor:2"], undefined]);
+    expect([bench.images(), findCrashedContainer(bench.reported("2"))]).toEqual([["sensor:2"], undefined]);
   });
 
   it("is ended after three crashes without the link, and reported with its log", async () => {

@@ -14,7 +14,7 @@ import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { sameJson } from "../../../lib/same-json.ts";
-import { trialOf } from "../contract/trial.ts";
+import { readTrialSettings } from "../contract/trial.ts";
 import { addStandInPod, owningDaemonSetKey, withSavedConfiguration } from "./good-pod.ts";
 import { ImagePrefetch } from "./images-ahead.ts";
 import type { KeptSet, KeptSets, Sets } from "./kept-sets.ts";
@@ -36,7 +36,7 @@ export class LocalRollback {
   readonly #histories: PodHistories;
   /** The current state. It matches the disk unless writes fail. */
   #sets: Sets;
-  /** The slice's pods by their DaemonSets. */
+  /** The pods of the slice, grouped by DaemonSet. */
   #pods: ReadonlyMap<string | undefined, readonly Pod[]> = new Map();
   /** Image prefetches for pods that wait for a stand-in to end, by pod uid. */
   readonly #prefetches = new Map<string, ImagePrefetch>();
@@ -99,7 +99,7 @@ export class LocalRollback {
   }
 
   podSeen(pod: Pod, status: PodStatus | undefined): void {
-    const set = trialOf(pod) && owningDaemonSetKey(pod);
+    const set = readTrialSettings(pod) && owningDaemonSetKey(pod);
     if (set === undefined) return;
     const isNews = this.#histories.recordStatus(pod, status, this.#sets.get(set)?.good);
     if (this.#hasBegun && (isNews || !this.#sets.has(set))) this.#loop.wake();
@@ -119,7 +119,7 @@ export class LocalRollback {
   get neededImages(): readonly string[] {
     return Array.from(this.#sets.values()).flatMap(({ good: { images, pod } }) => [
       ...images.map(({ id }) => id),
-      // The images of image volumes.
+      // Also keep the images that the pod mounts as volumes.
       ...imageUsesOf(pod).flatMap(({ image }) => (images.some((one) => one.image === image) ? [] : image)),
     ]);
   }
@@ -135,7 +135,7 @@ export class LocalRollback {
     try {
       await this.#keptSets.save(sets);
     } finally {
-      // A pod that has arrived meanwhile may have started, and no stand-in must start beside it.
+      // The pods changed during the write. A new pod may be running, so plan again before starting a stand-in.
       if (known !== this.#pods) this.#loop.wake();
       // Apply the decision even if the write fails: after a power cut the board just decides again.
       else this.#applyDecisions(sets);
@@ -144,7 +144,9 @@ export class LocalRollback {
       const live = livePods(this.#podsOfDaemonSet(name), standing);
       return standing.hasStandIn || standing.verdict !== undefined || live.length === 0 || live.some(isOnTrial);
     });
-    const faults = Array.from(sets).flatMap(([name, set]) => (set.standing.hasStandIn ? standInFault(name, set) : []));
+    const faults = Array.from(sets).flatMap(([name, set]) =>
+      set.standing.hasStandIn ? describeStandInFault(name, set) : [],
+    );
     return { faults, againMs: isPending ? untilNext(this.#context.clock, checkMs) : undefined };
   }
 
@@ -153,7 +155,7 @@ export class LocalRollback {
     for (const [name, pods] of this.#pods) {
       const { standing = firstStanding, good: known } = sets.get(name ?? "") ?? {};
       if (name === undefined || standing.hasStandIn) continue;
-      const good = livePods(pods, standing).filter((pod) => trialOf(pod) !== undefined && !isOnTrial(pod));
+      const good = livePods(pods, standing).filter((pod) => readTrialSettings(pod) !== undefined && !isOnTrial(pod));
       // If two pods are good, as during a surge, the one that is already saved stays until it ends.
       const pod = good.find(({ metadata }) => metadata.uid === known?.pod.metadata.uid) ?? good[0];
       const next = pod && (await this.#histories.snapshotGoodPod(pod));
@@ -274,7 +276,7 @@ const failure: Fault = {
   condition: "Degraded",
 };
 
-function standInFault(name: string, { good, standing }: KeptSet): Fault {
+function describeStandInFault(name: string, { good, standing }: KeptSet): Fault {
   const why = standing.verdict === undefined ? "until the next one can start" : `because ${standing.verdict.cause}`;
   return {
     reason: "WentBack",

@@ -15,7 +15,7 @@ import { isStandIn } from "./stand-in-uid.ts";
 
 export const goodPodSchema = z.object({
   pod: podSchema,
-  /** Its ConfigMaps, Secrets, claims and volumes, as they were when its containers last became Ready. */
+  /** The pod's ConfigMaps, Secrets, claims and volumes, as they were when its containers last became Ready. */
   values: z.array(apiObject).readonly(),
   /** The pod's NetworkPolicies and its Namespace. */
   policies: z.array(apiObject).readonly(),

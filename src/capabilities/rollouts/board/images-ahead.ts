@@ -32,7 +32,7 @@ export class ImagePrefetch {
   #failures = 0;
   #cancelRetry = () => {};
 
-  /** `nextVersion` is set if the pod is only announced, and names its version. */
+  /** `nextVersion` is the pod's version if the pod is announced but not created yet. */
   constructor(context: AgentContext, nextVersion: string | undefined, onChange: () => void) {
     this.#context = context;
     this.#nextVersion = nextVersion;

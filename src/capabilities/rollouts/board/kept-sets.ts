@@ -11,7 +11,7 @@ export interface KeptSet {
   readonly standing: Standing;
 }
 
-/** Keyed by `owningDaemonSetKey`. */
+/** The saved state of each DaemonSet, by `namespace/name`. */
 export type Sets = ReadonlyMap<string, KeptSet>;
 
 export class KeptSets {

@@ -11,10 +11,10 @@ import {
   announcedPodPlaceholder,
   announcedVersion,
   type BoardTime,
+  buildReadinessCondition,
   isSwitchOverdue,
   type NextVersion,
   type Readiness,
-  readinessCondition,
   readNextVersionReadiness,
   reasonToWaitForHours,
 } from "../contract/next-version.ts";
@@ -22,9 +22,9 @@ import { ImagePrefetch } from "./images-ahead.ts";
 
 /** The board's clock and time zone, for evaluating rollout hours. */
 export interface LocalTime {
-  /** Undefined while the clock may be wrong. */
+  /** Returns the current time, or undefined while the clock may be wrong. */
   trustedMs(): number | undefined;
-  /** `Europe/Berlin` */
+  /** Returns the name of the board's time zone, such as `Europe/Berlin`. */
   zoneName(): string;
   readonly zones: TimeZones;
 }
@@ -32,7 +32,7 @@ export interface LocalTime {
 /** Maximum time between checks, because the clock or the zone's offset may change. */
 const checkMsMax = 60_000;
 const untrustedCheckMs = 8_000;
-/** Fetched images stay protected from clean-up between the old pod's end and the next one's arrival. */
+/** How long prefetched images are protected from clean-up, so that they are still there for the next pod. */
 const gapMs = 600_000;
 
 interface Announced {
@@ -88,13 +88,13 @@ export class NextVersions {
       this.#cancelTimer = this.#host.context.clock.after(againMs, this.#host.readSliceAgain);
   }
 
-  nextVersionConditionFor(uid: string): ReturnType<typeof readinessCondition> | undefined {
+  nextVersionConditionFor(uid: string): ReturnType<typeof buildReadinessCondition> | undefined {
     const announced = this.#announced.get(uid);
     const readiness = announced && this.#switchReadiness(uid, announced);
-    return announced && readiness && readinessCondition(announced.next.version, readiness);
+    return announced && readiness && buildReadinessCondition(announced.next.version, readiness);
   }
 
-  /** Ids of fetched images that no pod names yet. */
+  /** The IDs of prefetched images that no pod uses yet. */
   get neededImages(): readonly string[] {
     const nowMs = this.#host.context.clock.monotonicMs();
     this.#fetched = this.#fetched.filter(({ untilMs }) => untilMs > nowMs);
@@ -107,7 +107,7 @@ export class NextVersions {
     for (const { images } of this.#announced.values()) images.end();
   }
 
-  /** Updates the answer to an announcement. Returns the time until the hours must be checked again. */
+  /** Updates the prefetch and readiness for an announced version. Returns the time until the next check. */
   #updateAnnouncement(uid: string, next: NextVersion, nextPod: Pod): number {
     const onChange = () => this.#host.wake(uid);
     const announced = this.#announced.get(uid) ?? {

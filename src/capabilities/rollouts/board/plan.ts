@@ -6,13 +6,19 @@ import type { PodStatus } from "../../../api/kinds/pod-status.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
 import { announcedVersion } from "../contract/next-version.ts";
-import { crashedContainer, crashesMax, trialOf, wentBackInVainReason, wentBackReason } from "../contract/trial.ts";
+import {
+  crashesMax,
+  findCrashedContainer,
+  readTrialSettings,
+  wentBackInVainReason,
+  wentBackReason,
+} from "../contract/trial.ts";
 
 /** How long the link must be down before a rollback. A change of leader or a voter's restart takes less time. */
 export const linkAwayMs = 45_000;
-/** The same delay if the link was never up. After a site's power cut, voters and routers must start, too. */
+/** Replaces `linkAwayMs` if the link was never up: after a power cut, voters and routers need time to start. */
 const linkAwayAfterStartMs = 90_000;
-/** The delay if the old pod has ended and the next has not arrived. An unneeded stand-in costs little then. */
+/** How long the link must be down before a stand-in fills the gap between two pods. Short, as the risk is low. */
 const gapAwayMs = 15_000;
 /** If the link returns within this time after a rollback, the pod on trial is blamed for the outage. */
 const linkBackMs = 60_000;
@@ -45,7 +51,7 @@ export type Standing = z.infer<typeof standingSchema>;
 
 export const firstStanding: Standing = { expectsSuccessor: false, hasStandIn: false, standIns: 0 };
 
-/** Durations start no earlier than this process, because the clock cannot measure the time before a power cut. */
+/** The input for one DaemonSet's plan. Durations count from this process's start at most: earlier time is unknown. */
 export interface SetFacts {
   readonly good: Pod;
   /** The DaemonSet's pods in the slice. */
@@ -53,7 +59,7 @@ export interface SetFacts {
   readonly link: { readonly isUp: boolean; readonly wasEverUp: boolean; readonly forMs: number };
   /** How long `pods` has been empty. */
   readonly vacantMs: number;
-  /** Time since the pod with the verdict was completely removed. */
+  /** Time since the rolled-back pod was completely removed. */
   readonly backMs: number;
   readonly podHistory: (pod: Pod) => PodHistory;
   readonly hasImages: (pod: Pod) => boolean;
@@ -74,7 +80,8 @@ export function planLocalRollback(before: Standing, facts: SetFacts): Standing |
   const live = livePods(pods, before);
   if (link.isUp && pods.length === 0 && Math.min(link.forMs, facts.vacantMs) >= unwantedMs) return undefined;
   if (live.some((pod) => controllerOf(pod)?.uid !== controllerOf(good)?.uid)) return undefined;
-  if (!before.hasStandIn && live.length > 0 && live.every((pod) => trialOf(pod) === undefined)) return undefined;
+  if (!before.hasStandIn && live.length > 0 && live.every((pod) => readTrialSettings(pod) === undefined))
+    return undefined;
   const expectsSuccessor =
     pods.length === 0
       ? before.expectsSuccessor
@@ -96,18 +103,18 @@ export function livePods(pods: readonly Pod[], { verdict }: Pick<Standing, "verd
 }
 
 export function isOnTrial(pod: Pod): boolean {
-  return trialOf(pod)?.deadlineSeconds !== undefined;
+  return readTrialSettings(pod)?.deadlineSeconds !== undefined;
 }
 
 function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | undefined {
   const { uid = "" } = pod.metadata;
   const { status, begunMs, unreadyMs } = podHistory(pod);
-  const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : crashedContainer({ status });
+  const crashed = isConditionTrue(status.conditions, "ContainersReady") ? undefined : findCrashedContainer({ status });
   if (crashed !== undefined) {
     const cause = `container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
     return { uid, cause, container: crashed.name, reason: wentBackReason };
   }
-  const { deadlineSeconds = Number.POSITIVE_INFINITY } = trialOf(pod) ?? {};
+  const { deadlineSeconds = Number.POSITIVE_INFINITY } = readTrialSettings(pod) ?? {};
   if (unreadyMs > 0 && unreadyMs >= deadlineSeconds * 1_000)
     return { uid, cause: `the pod was not Ready within ${deadlineSeconds} s`, reason: wentBackReason };
   // A pod may provide the link itself, so the timeout counts from the pod's start at the earliest.
@@ -118,7 +125,7 @@ function findRollbackCause(pod: Pod, { link, podHistory }: SetFacts): Verdict | 
   return { uid, cause: "the board lost its link after the pod began" };
 }
 
-/** A verdict is kept until the fleet has received it. */
+/** Decides the reason of a rollback if it is still open. Drops the verdict once the fleet has received it. */
 function updateVerdict(verdict: Verdict, { pods, link, backMs }: SetFacts): Verdict | undefined {
   const { uid, cause, reason } = verdict;
   if (reason !== undefined)

@@ -15,7 +15,7 @@ const waitsForImage: ReadonlySet<string | undefined> = new Set(["ErrImagePull", 
 interface TrackedPod {
   status: PodStatus;
   begunAtMs?: number;
-  /** Undefined while the pod is Ready or waits for an image. */
+  /** When the pod became unready. Undefined while the pod is Ready or waits for an image. */
   unreadyAtMs?: number | undefined;
   /** A snapshot from when the containers last became Ready. Values that changed later are untested. */
   proof?: { readonly containers: string; readonly values: readonly SliceObject[]; images?: GoodPod["images"] };
@@ -79,7 +79,7 @@ export class PodHistories {
 
   async #readPodImages(uid: string): Promise<GoodPod["images"]> {
     const { containers } = observePod(uid, await this.#context.runtime.list(`${label.uid}=${uid}`));
-    // The newest container comes last, and wins.
+    // Put the newest container last, so that its image overwrites the others in the map.
     const ran = containers.filter(({ role }) => role !== "ephemeral").toReversed();
     const images = ran.map(({ image, imageId: id, labels }) => ({ image, id, digest: labels[label.imageDigest] }));
     return [...new Map(images.map((one) => [one.image, one])).values()];

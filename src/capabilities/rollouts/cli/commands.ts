@@ -4,8 +4,8 @@ import { type Command, Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
 import { naturalValue, optionalDuration } from "../../../cli/objects/object-values.ts";
-import { rolloutStatus } from "./rollout-status.ts";
-import { approveStage, restartRollout, rolloutHistory, setPaused, undoRollout } from "./steer-rollout.ts";
+import { showRolloutStatus } from "./rollout-status.ts";
+import { approveStage, restartRollout, setPaused, showRolloutHistory, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
 
 export const rolloutCommands: CommandSet = {
@@ -36,14 +36,14 @@ function addRolloutCommands(program: Command, open: Open): void {
         .argParser(optionalDuration("--timeout")),
     )
     .action(async (words: string[], flags: Flags & { readonly watch: boolean; readonly timeout: number }) =>
-      rolloutStatus(await open(flags), words, { watch: flags.watch, timeoutMs: flags.timeout }),
+      showRolloutStatus(await open(flags), words, { watch: flags.watch, timeoutMs: flags.timeout }),
     );
   namespacedCommand(rollout.command("restart").description("replace all pods, with the same template"))
     .argument("<object...>")
     .action(async (words: string[], flags: Flags) => restartRollout(await open(flags), words));
   namespacedCommand(rollout.command("history").description("show the revisions to which a workload can return"))
     .argument("<object...>")
-    .action(async (words: string[], flags: Flags) => rolloutHistory(await open(flags), words));
+    .action(async (words: string[], flags: Flags) => showRolloutHistory(await open(flags), words));
   namespacedCommand(rollout.command("undo").description("return to an earlier revision"))
     .argument("<object...>")
     .addOption(

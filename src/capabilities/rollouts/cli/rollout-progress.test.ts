@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { rolloutProgress } from "./rollout-progress.ts";
+import { describeRolloutProgress } from "./rollout-progress.ts";
 
 describe("rolloutProgress", () => {
   const set = (status: object, generation = 2) => ({
@@ -42,7 +42,7 @@ describe("rolloutProgress", () => {
       'daemonset "web" successfully rolled out',
     ],
   ])("tells a rollout that is %s", (_, status, done, words) => {
-    const progress = rolloutProgress("daemonset", "web", set(status));
+    const progress = describeRolloutProgress("daemonset", "web", set(status));
     expect(progress.done).toBe(done);
     expect(progress.line).toContain(words);
   });
@@ -52,8 +52,11 @@ describe("rolloutProgress", () => {
   it("of a Deployment lasts until its old pods are gone", () => {
     const pods = { updatedReplicas: 2, availableReplicas: 2 };
     const line = 'Waiting for deployment "web" rollout to finish: 1 old replicas are pending termination...';
-    expect(rolloutProgress("deployment", "web", deployment({ ...pods, replicas: 3 }))).toEqual({ done: false, line });
-    expect(rolloutProgress("deployment", "web", deployment({ ...pods, replicas: 2 })).done).toBe(true);
+    expect(describeRolloutProgress("deployment", "web", deployment({ ...pods, replicas: 3 }))).toEqual({
+      done: false,
+      line,
+    });
+    expect(describeRolloutProgress("deployment", "web", deployment({ ...pods, replicas: 2 })).done).toBe(true);
   });
 
   it.each([
@@ -62,7 +65,7 @@ describe("rolloutProgress", () => {
   ])("of a StatefulSet %s", (_, pods, done) => {
     const status = { observedGeneration: 2, replicas: 3, availableReplicas: 3, ...pods };
     const spec = { replicas: 3, updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 2 } } };
-    expect(rolloutProgress("statefulset", "web", { ...set(status), spec }).done).toBe(done);
+    expect(describeRolloutProgress("statefulset", "web", { ...set(status), spec }).done).toBe(done);
   });
 
   it.each([
@@ -71,7 +74,7 @@ describe("rolloutProgress", () => {
   ])("fails where a Deployment got stuck in revision %s", (revision, advice) => {
     const metadata = { generation: 2, annotations: { "deployment.kubernetes.io/revision": revision } };
     const conditions = [{ type: "Progressing", reason: "ProgressDeadlineExceeded", message: "It timed out." }];
-    expect(() => rolloutProgress("deployment", "web", { ...deployment({ conditions }), metadata })).toThrow(
+    expect(() => describeRolloutProgress("deployment", "web", { ...deployment({ conditions }), metadata })).toThrow(
       `It timed out. ${advice}`,
     );
   });

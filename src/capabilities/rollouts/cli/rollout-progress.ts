@@ -36,7 +36,11 @@ export function isGenerationObserved(object: PlainObject): boolean {
 }
 
 /** Returns a progress line, and whether the rollout is complete. Throws `UsageError` if it is stuck. */
-export function rolloutProgress(kind: string, name: string, object: PlainObject): { done: boolean; line: string } {
+export function describeRolloutProgress(
+  kind: string,
+  name: string,
+  object: PlainObject,
+): { done: boolean; line: string } {
   const { spec, status } = workloadSchema.parse(object);
   if (!isGenerationObserved(object)) return { done: false, line: `Waiting for ${kind} spec update to be observed...` };
   const isDaemonSet = kind === "daemonset";

@@ -9,11 +9,11 @@ import { rollbackWarnings } from "../contract/annotations.ts";
 import type { NodeStep } from "../contract/board-steps.ts";
 import { findMainFailure } from "../contract/failure-text.ts";
 import { readBoardSteps, readRolloutStatus } from "./rollout-objects.ts";
-import { isGenerationObserved, rolloutProgress } from "./rollout-progress.ts";
+import { describeRolloutProgress, isGenerationObserved } from "./rollout-progress.ts";
 import { formatBoardSteps, formatRolloutFailure, formatWaitReason, indentLog } from "./rollout-report.ts";
 import { requireRollout } from "./steer-rollout.ts";
 
-export async function rolloutStatus(
+export async function showRolloutStatus(
   session: ObjectSession,
   words: readonly string[],
   { watch, timeoutMs }: { readonly watch: boolean; readonly timeoutMs: number },
@@ -100,7 +100,7 @@ function createProgressPrinter(
       if (log) out(`The last log lines of the version that failed:\n${indentLog(log)}`);
       throw new UsageError(failed);
     }
-    const progress = rolloutProgress(kind, name, workload);
+    const progress = describeRolloutProgress(kind, name, workload);
     const wait = known && formatWaitReason(known);
     if (wait !== undefined && wait !== shownWait) out(`${wait}\n`);
     shownWait = wait;

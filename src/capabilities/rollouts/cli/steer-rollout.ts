@@ -24,7 +24,7 @@ export async function restartRollout(session: ObjectSession, words: readonly str
   session.io.out(`${shownName(target.kind, target.name)} restarted\n`);
 }
 
-/** A paused workload keeps its pods, however its template changes. */
+/** Pauses or resumes a workload. A paused workload keeps its pods even if its template changes. */
 export async function setPaused(session: ObjectSession, words: readonly string[], isPaused: boolean): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const { group, plural, singular } = target.kind;
@@ -55,7 +55,7 @@ function mergePatch(session: ObjectSession, target: Target, body: object): Promi
   });
 }
 
-export async function rolloutHistory(session: ObjectSession, words: readonly string[]): Promise<void> {
+export async function showRolloutHistory(session: ObjectSession, words: readonly string[]): Promise<void> {
   const target = parseTarget(session.kinds, words);
   const revisions = await readRevisions(session, target);
   const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), oneLine(cause)]);

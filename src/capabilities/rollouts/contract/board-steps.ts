@@ -53,7 +53,7 @@ export function boardSteps({ set, nodes, pods, status, isAway }: Steps): readonl
     .sort((one, other) => (one.node < other.node ? -1 : 1));
 }
 
-/** Pods on a disconnected board are not Ready, so their container statuses show whether they ran. */
+/** Checks `ContainersReady` instead of `Ready`, because pods on a disconnected board are never Ready. */
 function hasReadyContainers(pod: Pod): boolean {
   return !isTerminating(pod) && isConditionTrue(pod.status.conditions, "ContainersReady");
 }

@@ -22,7 +22,7 @@ const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
 const form = "must be days, times or both, such as 02:00-05:00, Sat,Sun or Mon-Fri 22:00-05:00";
 
-/** Returns the window, or an error message. */
+/** Parses a time window such as `Mon-Fri 22:00-05:00`. Returns an error message if the text is invalid. */
 export function parseWindow(text: string): Window | string {
   if (text.length > 100) return form;
   const tight = text

@@ -71,7 +71,7 @@ export function supportsImagePrefetch({ metadata }: Node): boolean {
 const reasons = [
   "Ready",
   "Fetching",
-  /** The download is tried again, and may succeed: no link, no space, a rate limit. */
+  /** A temporary failure, such as no link, no space or a rate limit. The download is tried again. */
   "FetchDelayed",
   /** The name is invalid, the registry lacks the image or a build for this board, or it refuses the credentials. */
   "FetchFailed",
@@ -85,7 +85,7 @@ export interface Readiness {
   readonly message: string;
 }
 
-export function readinessCondition(version: string, { reason, message }: Readiness) {
+export function buildReadinessCondition(version: string, { reason, message }: Readiness) {
   const status = reason === "Ready" ? ("True" as const) : ("False" as const);
   return { type: nextVersionCondition, status, reason, message: `${version}: ${message}` };
 }
@@ -101,11 +101,11 @@ export function readNextVersionReadiness(pod: Pod, version: string): Readiness |
 export interface BoardTime {
   /** Undefined while the clock may be wrong. */
   readonly nowMs: number | undefined;
-  /** The zone that the hours name, or else the board's own. */
+  /** The time zone of the rollout hours, or the board's own zone if they name none. */
   readonly zone: TimeZone;
 }
 
-/** Why the hours forbid this step now; undefined if they allow it. */
+/** Returns why the rollout hours forbid fetching or switching now; undefined if they allow it. */
 export function reasonToWaitForHours(
   purpose: "fetch" | "switch",
   hours: RolloutHours | undefined,

@@ -8,7 +8,7 @@ export function pausePatch(resource: string, isPaused: boolean): object {
   return { spec: { paused: isPaused }, ...(!isPaused && { metadata }) };
 }
 
-/** `approval` is that of the workload's RolloutState, and names one stage of one version. */
+/** Returns the patch that approves one stage of one version. `approval` comes from the workload's RolloutState. */
 export function approvalPatch(approval: string): object {
   return { metadata: { annotations: { [approvedAnnotation]: approval } } };
 }

@@ -22,7 +22,7 @@ export type Trial = z.infer<typeof trialSchema>;
 
 export const trialOrder = defineJsonAnnotation(trialAnnotation, trialSchema);
 
-export function trialOf(pod: Pod): Trial | undefined {
+export function readTrialSettings(pod: Pod): Trial | undefined {
   return trialOrder.read(pod).value;
 }
 
@@ -37,7 +37,7 @@ export const wentBackInVainReason = "WentBackInVain";
 export const crashesMax = 3;
 
 /** The container that has exited `crashesMax` times, with its last exit code. Exits caused by a reboot do not count. */
-export function crashedContainer({
+export function findCrashedContainer({
   status,
 }: Pick<Pod, "status">): { readonly name: string; readonly exitCode: number } | undefined {
   const { initContainerStatuses = [], containerStatuses = [] } = status;

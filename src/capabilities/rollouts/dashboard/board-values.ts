@@ -1,4 +1,4 @@
-/** ConfigMaps and Secrets with their variants. Each function throws `RefusedError`. */
+/** Reads and changes ConfigMaps and Secrets with their variants. Each function may throw `RefusedError`. */
 import { z } from "zod";
 import { labelValue } from "../../../api/validation/names.ts";
 import { type KubeApi, objectPath, RefusedError } from "../../../dashboard/link/kube-api.ts";

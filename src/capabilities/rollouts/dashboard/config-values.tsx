@@ -7,7 +7,7 @@ import { type ConfigPlace, hrefOf } from "../../../dashboard/routes.ts";
 import { boardsByName, session } from "../../../dashboard/store.ts";
 import {
   describeSelectedBoards,
-  familyFaults,
+  listVariantProblems,
   type ShownValue,
   sortLeastSpecificFirst,
   valuesOnBoard,
@@ -43,7 +43,7 @@ function FamilyValues(props: FamilyProps) {
   const takesVariants = baseName === undefined && family.isComplete;
   const board = takesVariants ? boards.find(({ name }) => name === props.board) : undefined;
   const values = board === undefined ? valuesStoredIn(family.base) : valuesOnBoard(family, board);
-  const faults = boards.length === 0 ? [] : familyFaults(family, boards, board);
+  const faults = boards.length === 0 ? [] : listVariantProblems(family, boards, board);
   return (
     <>
       {baseName !== undefined && (

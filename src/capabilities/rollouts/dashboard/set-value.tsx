@@ -8,7 +8,7 @@ import { changeValue } from "./board-values.ts";
 
 export interface SetValueProps {
   readonly place: ConfigPlace;
-  /** The board that is chosen at first. */
+  /** The board that is preselected in the form. */
   readonly board: string | undefined;
   /** The keys that the form suggests while the user types. */
   readonly keys: readonly string[];

@@ -8,8 +8,8 @@ import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/b
 import { invalidBooleanWarnings, needsRolloutState, rollbackWarnings } from "../contract/annotations.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
-import { guardSelectingLabels, isVariantForOthers } from "./values/board-access.ts";
-import { guardVariants, validateVariantMetadata } from "./values/check-variants.ts";
+import { isVariantForOthers, protectSecretSelectorLabels } from "./values/board-access.ts";
+import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
 
 export const rolloutsApiPlugin: ApiPlugin = {
   kindRules: [daemonSetResource, deploymentResource, statefulSetResource].map((resource) => ({
@@ -17,7 +17,10 @@ export const rolloutsApiPlugin: ApiPlugin = {
     warnings: invalidBooleanWarnings,
     readWarnings: rollbackWarnings,
   })),
-  admission: { afterDefaults: [validateVariantMetadata], authorize: [guardVariants, guardSelectingLabels] },
+  admission: {
+    afterDefaults: [validateVariantMetadata],
+    authorize: [authorizeVariantWrite, protectSecretSelectorLabels],
+  },
   features: [
     {
       name: "safe rollouts",

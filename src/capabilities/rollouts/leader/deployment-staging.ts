@@ -3,7 +3,7 @@
 import type { Deployment } from "../../../api/kinds/apps/deployment.ts";
 import type { ReplicaSet } from "../../../api/kinds/apps/replica-set.ts";
 import type { StrategyStep } from "../../../controllers/deployment/gate.ts";
-import { presentSizes, type Sizes, sum } from "../../../controllers/deployment/sizes.ts";
+import { currentSizes, type Sizes, sum } from "../../../controllers/deployment/sizes.ts";
 import { templateVersion } from "../../../controllers/deployment/template-text.ts";
 import type { Gate } from "./stages/gate.ts";
 
@@ -11,7 +11,7 @@ export function replicaSetVersion({ spec }: ReplicaSet): string {
   return templateVersion(spec.template);
 }
 
-/** `isClosed`: whether a board with an old pod is outside its hours for switching. */
+/** Limits the ReplicaSets' sizes to the stage. `isClosed`: a board with an old pod is outside its switch hours. */
 export function limitSizesToStage(
   { spec: { replicas, strategy } }: Deployment,
   { current, old, sizes, isRescaling }: StrategyStep,
@@ -28,7 +28,7 @@ export function limitSizesToStage(
   // `Recreate` replaces all pods at once, in the first stage.
   const admitted = isRecreated && gate.admitted > 0 ? replicas : gate.admitted;
   const currentMax = Math.min(replicas, isHeld ? current.spec.replicas : admitted);
-  const staged = new Map(isHeld && !isRescaling ? presentSizes([...old, current]) : sizes);
+  const staged = new Map(isHeld && !isRescaling ? currentSizes([...old, current]) : sizes);
   if (staged.has(current)) staged.set(current, Math.min(staged.get(current) ?? 0, currentMax));
   const missing = replicas - currentMax - sum(old.map((set) => staged.get(set) ?? 0));
   return missing > 0 ? staged.set(filler, (staged.get(filler) ?? 0) + missing) : staged;

@@ -2,8 +2,8 @@ import type { ControllerExtension, LeaderContext } from "../../../controllers/co
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import { RolloutGates } from "./stages/gates.ts";
 import { rolloutControllers } from "./stages/reconcile.ts";
-import { restartHolds } from "./stages/restart-holds.ts";
-import { updateGates } from "./update-gates.ts";
+import { createRestartHolds } from "./stages/restart-holds.ts";
+import { createUpdateGates } from "./update-gates.ts";
 import { valuesRestartController } from "./values/restart/reconcile.ts";
 import { variantController } from "./values/variant/reconcile.ts";
 export function rolloutsLeader(context: LeaderContext & { readonly boardStreams: BoardStreams }): ControllerExtension {
@@ -12,8 +12,8 @@ export function rolloutsLeader(context: LeaderContext & { readonly boardStreams:
     controllers: [
       ...rolloutControllers(context, gates, context.boardStreams),
       variantController(context),
-      valuesRestartController(context, restartHolds(context, gates)),
+      valuesRestartController(context, createRestartHolds(context, gates)),
     ],
-    hooks: { gates: updateGates(context, gates) },
+    hooks: { gates: createUpdateGates(context, gates) },
   };
 }

@@ -26,7 +26,7 @@ export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
     findInApplication(found, application) {
       const { namespace, resource, name } = application;
       const status = findRolloutState(states, application)?.status;
-      // A person acknowledges an undone version by removing its annotation.
+      // A user acknowledges a rollback by removing the annotation `bramble.io/undone`.
       if (status === undefined || (status.phase === "Undone" && rollbackWarnings(application).length === 0)) return;
       found.note(`version.${namespace}.${resource}.${name}`, findRolloutProblem(application, status));
     },

@@ -19,13 +19,13 @@ import type { DaemonSetGate, ReplicaSetGate, StatefulSetGate, UpdateGates } from
 import { approvedAnnotation, pausedAnnotation, undoneAnnotation } from "../contract/annotations.ts";
 import { isNoticePod } from "../contract/notice-pod.ts";
 import { daemonSetRules, planAnnotations, withTrialAnnotation } from "./daemon-set/fetch-first.ts";
-import { noticePod, noticeStatus, planNotice } from "./daemon-set/notice.ts";
+import { buildNoticePod, buildNoticePodStatus, planNotice } from "./daemon-set/notice.ts";
 import { limitSizesToStage, replicaSetVersion } from "./deployment-staging.ts";
 import type { TimedGate } from "./stages/gate.ts";
 import type { RolloutGates } from "./stages/gates.ts";
 import { restrictToBoards } from "./stages/on-boards.ts";
 
-export function updateGates(context: ControllerContext, gates: RolloutGates): UpdateGates {
+export function createUpdateGates(context: ControllerContext, gates: RolloutGates): UpdateGates {
   const { informers } = context;
   const nodes = informers.for(nodeResource);
   const pods = informers.for(podResource);
@@ -35,7 +35,7 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
     gate.closedFor(nodes.cache.get(spec.nodeName ?? "")) !== undefined;
 
   /** Every DaemonSet has a gate, because boards fetch the next version first even without a policy. */
-  function daemonSet(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
+  function daemonSetGate(set: DaemonSet, owned: readonly Pod[]): DaemonSetGate | "pending" {
     const current = templateHash(set);
     const gate = gates.of(set, () => current);
     if (gate === "pending") return gate;
@@ -60,17 +60,17 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
         events.report(set, { type: "Warning", reason: "FailedFetch" }, notice?.message);
         if (notice === undefined) return;
         // The new pod causes another reconcile, which gives it its status.
-        if (notice.pod === undefined) await writer.create(set, [notice], noticePod, signal);
-        else await noticeWriter.write(notice.pod, noticeStatus(notice.pod, notice.message), undefined, signal);
+        if (notice.pod === undefined) await writer.create(set, [notice], buildNoticePod, signal);
+        else await noticeWriter.write(notice.pod, buildNoticePodStatus(notice.pod, notice.message), undefined, signal);
       },
     };
   }
 
-  function deployment(workload: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined {
+  function deploymentGate(workload: Deployment, sets: readonly ReplicaSet[]): DeploymentGate | "pending" | undefined {
     const current = () => templateVersion(workload.spec.template);
     const gate = gates.of(workload, current);
     if (gate === undefined || gate === "pending") return gate;
-    // Any old pod may be the next to go, so the hours must be open on all their boards.
+    // Any old pod may be deleted next, so all their boards must be within the switch hours.
     const isClosed = sets
       .filter((set) => replicaSetVersion(set) !== current())
       .flatMap(({ metadata }) => podsByController.get(metadata.uid ?? ""))
@@ -84,7 +84,7 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
     };
   }
 
-  function statefulSet(set: StatefulSet): StatefulSetGate | "pending" | undefined {
+  function statefulSetGate(set: StatefulSet): StatefulSetGate | "pending" | undefined {
     const gate = gates.of(set, () => templateHash(set));
     if (gate === undefined || gate === "pending") return gate;
     const isGivenUp = (pod: Pod, version: string) => gate.isGivenUp(pod.metadata.name, version);
@@ -98,7 +98,7 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
   }
 
   /** In a stage with a selector, new pods go to the stage's boards, and old pods leave these boards first. */
-  function replicaSet(set: ApiObject): ReplicaSetGate | undefined {
+  function replicaSetGate(set: ApiObject): ReplicaSetGate | undefined {
     const stage = gates.currentStageSelector(set);
     if (stage === undefined) return undefined;
     return {
@@ -109,10 +109,10 @@ export function updateGates(context: ControllerContext, gates: RolloutGates): Up
   }
 
   return {
-    daemonSet,
-    deployment,
-    statefulSet,
-    replicaSet,
+    daemonSet: daemonSetGate,
+    deployment: deploymentGate,
+    statefulSet: statefulSetGate,
+    replicaSet: replicaSetGate,
     annotations: [approvedAnnotation, pausedAnnotation, undoneAnnotation],
     watches: (kind, workloads) => gates.watches(kind, workloads),
   };

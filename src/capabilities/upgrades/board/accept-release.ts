@@ -15,7 +15,7 @@ export type Acceptance =
   | { readonly file: ReleaseFile }
   | { readonly state: "unfit" | "refused"; readonly message: string };
 
-export function acceptRelease(order: UpgradeOrder, board: Acceptor): Acceptance {
+export function checkOrderedRelease(order: UpgradeOrder, board: Acceptor): Acceptance {
   const { version, target } = order;
   const refused = (message: string) => ({ state: "refused", message }) as const;
   const verified = verifyRelease(order, board.keys.map(parsePublicKey));

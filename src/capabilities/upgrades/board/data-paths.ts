@@ -4,7 +4,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 
 export interface DataPath {
   readonly path: string;
-  /** The user of the path, as shown in messages, such as `the pod home/mosquitto`. */
+  /** The pod or volume that uses the path, as shown in messages, such as `the pod home/mosquitto`. */
   readonly user: string;
   readonly isReadOnly: boolean;
 }

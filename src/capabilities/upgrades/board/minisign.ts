@@ -37,7 +37,7 @@ const signatureBytes = 74;
 const publicDer = Buffer.from("302a300506032b6570032100", "hex");
 const secretDer = Buffer.from("302e020100300506032b657004220420", "hex");
 
-/** Parses a public key file, or its second line alone. Throws `UsageError` that names what the text is instead. */
+/** Parses a public key file, or its second line alone. Throws `UsageError` for any other text. */
 export function parsePublicKey(text: string): PublicKey {
   const bytes = decodeKeyBytes(text);
   if (bytes?.length === secretKeyBytes)

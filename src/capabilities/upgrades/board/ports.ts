@@ -10,13 +10,13 @@ export interface Installed {
   readonly previous?: string;
   /** The version that is complete in the other slot, and not yet started. */
   readonly staged?: string;
-  /** Set while `running` is unconfirmed. Without a confirmation in time, `previous` runs again. */
+  /** Set while the running version is on trial. If it is not confirmed in time, `previous` runs again. */
   readonly trial?: {
     readonly note: string;
     /** Time since the program started or the system booted, and the limit after which the board rolls back. */
     readonly time?: { readonly elapsedMs: number; readonly limitMs: number };
   };
-  /** Set if the last trial failed, until the next `start`. */
+  /** Describes the rollback after a failed trial. Set until the next `start`. */
   readonly returned?: { readonly from: string; readonly cause: string; readonly note: string };
 }
 
@@ -36,5 +36,5 @@ export interface Slots {
   giveUp(cause: string): Promise<void>;
 }
 
-/** `unavailable` gives cause and remedy, such as "runs from a checkout" or "the card has one slot". */
+/** The board's slots, or why it has none and what to do, such as "runs from a checkout". */
 export type FoundSlots = { readonly slots: Slots; readonly compatible?: string } | { readonly unavailable: string };

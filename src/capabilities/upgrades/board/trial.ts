@@ -15,7 +15,7 @@ export interface BoardCondition {
   readonly uptimeMs: number;
 }
 
-/** Older and newer releases read each other's notes, so add only optional fields. */
+/** The board's state before the upgrade. Other releases read this note too, so add only optional fields. */
 const noteSchema = z.object({
   round: z.string().default(""),
   faults: z.array(z.string()).default([]),
@@ -43,7 +43,7 @@ export function parseTrialNote(text: string): TrialNote {
   return jsonAs(noteSchema, text) ?? noteSchema.parse({});
 }
 
-/** Gives up shortly before the slots' own timeout, because only this process can record the cause. */
+/** Decides to confirm, wait or roll back. Rolls back just before the slots' timeout, so that the cause is recorded. */
 export function evaluateTrial(
   target: UpgradeTarget,
   trial: NonNullable<Installed["trial"]>,
@@ -56,7 +56,7 @@ export function evaluateTrial(
   return { type: hasLasted ? "confirm" : "wait" };
 }
 
-/** A board starts a trial only on a voter's order, so the previous version is known to have reached a voter. */
+/** Returns what is worse than before the upgrade. The old version reached a voter, since a voter ordered the trial. */
 function findTrialProblem(target: UpgradeTarget, before: TrialNote, board: BoardCondition): string | undefined {
   const fault = board.faults.find(
     (row) => row.part !== "upgrade" && !faultsOfSite.includes(row.reason) && !before.faults.includes(faultKey(row)),

@@ -8,7 +8,7 @@ import { oneLine } from "../../../lib/one-line.ts";
 import type { UpgradeAnswer } from "../contract/board-report.ts";
 import { type UpgradeOrder, type UpgradeTarget, upgradeTargets } from "../contract/orders.ts";
 import type { ReleaseFile } from "../contract/release-list.ts";
-import { acceptRelease } from "./accept-release.ts";
+import { checkOrderedRelease } from "./accept-release.ts";
 import type { DataPath } from "./data-paths.ts";
 import type { FoundSlots, Installed, Slots } from "./ports.ts";
 import { type BoardCondition, evaluateTrial, parseTrialNote, serializeTrialNote } from "./trial.ts";
@@ -96,7 +96,7 @@ export class Upgrader {
       };
     if (this.#failure?.round === round) return { state: "failed", running, message: this.#failure.message };
     if (isBack) return { running, ...this.#planRollback(order, found.slots, installed) };
-    const accepted = acceptRelease(order, { ...found, architecture: this.#options.architecture, running, keys });
+    const accepted = checkOrderedRelease(order, { ...found, architecture: this.#options.architecture, running, keys });
     if ("state" in accepted) return { running, ...accepted };
     return {
       running,
@@ -144,7 +144,7 @@ export class Upgrader {
     return { state: "staging", act };
   }
 
-  /** A voter must confirm the order first: an order read from the board's own disk may have been withdrawn. */
+  /** Plans the restart, but only while connected: an order read from the board's disk may have been withdrawn. */
   #planRestart(version: string, { step, round, target }: UpgradeOrder, slots: Slots): Verdict {
     const condition = this.#options.condition();
     if (step !== "start" || !condition.reachesFleet) return { state: "staged" };

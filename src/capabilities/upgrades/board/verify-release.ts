@@ -20,28 +20,31 @@ export type VerifiedRelease =
 /** Verifies the release's signature against `keys`. Pass `""` as the signature if its file is missing. */
 export function verifyRelease(signed: SignedRelease, keys: readonly PublicKey[]): VerifiedRelease {
   if (signed.signature.trim() === "")
-    return refused("Unsigned", "the release is not signed: sign it with 'bramble release sign DIRECTORY --key FILE'");
+    return buildRefusal(
+      "Unsigned",
+      "the release is not signed: sign it with 'bramble release sign DIRECTORY --key FILE'",
+    );
   const signature = parseSignature(signed.signature);
   if (signature === undefined)
-    return refused("Malformed", `${signatureName} is cut short or is not a signature: copy the release again`);
+    return buildRefusal("Malformed", `${signatureName} is cut short or is not a signature: copy the release again`);
   const { keyId } = signature;
   const candidates = keys.filter(({ id }) => id === keyId);
   if (candidates.length === 0) {
     const known =
       keys.length === 0 ? "no key is trusted" : `only these are trusted: ${keys.map(({ id }) => id).join(", ")}`;
-    return refused(
+    return buildRefusal(
       "UnknownKey",
       `the release is signed with the key ${keyId}, and ${known}; trust that key, or sign with a trusted one`,
     );
   }
   if (!candidates.some((key) => isSignedBy(Buffer.from(signed.list), signature, key)))
-    return refused(
+    return buildRefusal(
       "Changed",
       `${releaseListName} was changed or cut short after it was signed: copy the release again, or sign it again`,
     );
   const list = parseReleaseList(signed.list);
   return list === undefined
-    ? refused(
+    ? buildRefusal(
         "Malformed",
         `${releaseListName} is signed, but is not the file list of a release: make it with scripts/release`,
       )
@@ -54,6 +57,6 @@ export function parseReleaseList(text: string): ReleaseList | undefined {
   return list !== undefined && isVersion(list.version) ? list : undefined;
 }
 
-function refused(refusal: ReleaseRefusal, message: string): VerifiedRelease {
+function buildRefusal(refusal: ReleaseRefusal, message: string): VerifiedRelease {
   return { refusal, message };
 }

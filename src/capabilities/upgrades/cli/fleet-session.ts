@@ -41,7 +41,7 @@ export class FleetSession {
     return items.find(({ metadata }) => metadata.name === name);
   }
 
-  /** If two commands replace the same object at once, one of them fails. */
+  /** Deletes the old object and creates the new one. If two commands do this at once, one of them fails. */
   async replace<T extends ApiObject>(resource: Resource<T>, before: T | undefined, next: T): Promise<T> {
     if (before !== undefined) await this.client.remove(resource, before);
     return this.client.create(resource, next).catch((cause: unknown) => {
@@ -87,7 +87,7 @@ export class FleetSession {
 }
 
 /** Returns a function that prints a subject's line whenever that line changes. */
-export function changePrinter(io: CliContext): (subject: string, text: string) => void {
+export function createChangePrinter(io: CliContext): (subject: string, text: string) => void {
   const printed = new Map<string, string>();
   return (subject, text) => {
     if (printed.get(subject) !== text) io.out(`${subject}: ${text}\n`);

@@ -9,7 +9,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import { type Reboot, rebootResource } from "../contract/reboot.ts";
-import { changePrinter, FleetSession } from "./fleet-session.ts";
+import { createChangePrinter, FleetSession } from "./fleet-session.ts";
 import { requireBoards } from "./start-upgrade.ts";
 
 interface RebootFlags extends AdministratorFiles {
@@ -80,7 +80,7 @@ async function cancelReboot({ client, io }: FleetSession, reboot: Reboot | undef
 }
 
 async function followReboot(session: FleetSession, reboot: Reboot): Promise<void> {
-  const print = changePrinter(session.io);
+  const print = createChangePrinter(session.io);
   const { status } = await session.follow(
     rebootResource,
     reboot,

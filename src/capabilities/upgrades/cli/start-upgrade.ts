@@ -13,7 +13,7 @@ import { checkName, findReleaseFile, type UpgradeTarget, upgradeName } from "../
 import type { ReleaseFile, ReleaseList } from "../contract/release-list.ts";
 import { releaseTrustResource, trustedKeysOf } from "../contract/release-trust.ts";
 import { type Upgrade, type UpgradeFile, upgradeResource } from "../contract/upgrade.ts";
-import { isUnderWay, type UpgradeBoard } from "../contract/upgrade-status.ts";
+import { isUpgradeInProgress, type UpgradeBoard } from "../contract/upgrade-status.ts";
 import type { FleetSession } from "./fleet-session.ts";
 import type { OpenedRelease } from "./upgrade-actions.ts";
 import { formatBoardTable, hasSettled } from "./upgrade-status.ts";
@@ -26,7 +26,7 @@ export interface StartFlags extends AdministratorFiles {
   readonly skip?: readonly string[];
 }
 
-/** A date before the first signed release. */
+/** A date before the first signed release. A clock that shows an earlier time is wrong. */
 const earliestMs = Date.UTC(2026, 0, 1);
 /** Timeout for the checks. The leader gives the boards half of this time. */
 const checkMsMax = 60_000;
@@ -87,7 +87,7 @@ export function requireBoards(names: readonly string[] | undefined, nodes: reado
 /** The fleet's last upgrade. Throws if it is still in progress. */
 async function requireNoActiveUpgrade(session: FleetSession): Promise<Upgrade | undefined> {
   const last = await session.find(upgradeResource, upgradeName);
-  if (last === undefined || !isUnderWay(last.status)) return last;
+  if (last === undefined || !isUpgradeInProgress(last.status)) return last;
   throw new UsageError(
     `the upgrade to ${oneLine(last.spec.version)} is under way, and a fleet has one at a time: see \`bramble upgrade status\`, or end it with \`bramble upgrade cancel\``,
   );

@@ -39,7 +39,7 @@ export async function trustKeys(
   const before = await session.find(releaseTrustResource, upgradeName);
   if (before === undefined || !areSameKeys(trustedKeysOf(before), keys)) {
     const last = readKeyList(before?.spec.changes.at(-1)?.list ?? "");
-    // Based on the time, so that serials still increase after a fleet is restored or recreated.
+    // The serial is based on the time, so that it still increases after a fleet is restored or recreated.
     const serial = Math.max(Math.floor(io.nowMs() / 1_000), (last?.serial ?? 0) + 1);
     const list = JSON.stringify({ serial, keys } satisfies KeyList);
     await appendKeyChange(session, before, { list, signature: await signKeyChange(list, last, flags, actions) });

@@ -11,9 +11,9 @@ export interface OpenedRelease extends SignedRelease, AsyncDisposable {
   readonly isRemote: boolean;
   /** Returns the release list if one of the keys has signed it. */
   verify(keys: readonly string[]): ReleaseList;
-  /** Gets the file, and compares it with the list. */
+  /** Downloads the file if needed, and verifies it against the release list. */
   check(file: ReleaseFile, onProgress: OnProgress): Promise<void>;
-  /** Call after `check`. Resolves when the board has the whole file. Resumes an interrupted upload. */
+  /** Uploads the file to the board, resuming an interrupted upload. Call this after `check`. */
   send(file: ReleaseFile, board: string, onProgress: OnProgress): Promise<UpgradeFile & { readonly sentBytes: number }>;
 }
 

@@ -5,7 +5,7 @@ import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
 import { type Upgrade, upgradeResource } from "../contract/upgrade.ts";
 import { formatDoneCount, type UpgradeBoard, upgradeRemedy } from "../contract/upgrade-status.ts";
-import { changePrinter, type FleetSession } from "./fleet-session.ts";
+import { createChangePrinter, type FleetSession } from "./fleet-session.ts";
 
 export function formatStatusJson({ spec: { version, target, policy }, status }: Upgrade): string {
   const { phase = "Checking", message, approval } = status;
@@ -39,7 +39,7 @@ export function hasSettled({ metadata, status: { phase = "Checking", observedGen
 
 /** Throws `UsageError` if the upgrade is refused or stopped, or if a connected board cannot upgrade. */
 export async function followUpgrade(session: FleetSession, upgrade: Upgrade): Promise<void> {
-  const print = changePrinter(session.io);
+  const print = createChangePrinter(session.io);
   const ended = await session.follow(upgradeResource, upgrade, (now) => {
     const { boards = [], phase, message = "", observedGeneration } = now.status;
     if (observedGeneration !== now.metadata.generation) return false;

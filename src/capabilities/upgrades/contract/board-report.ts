@@ -8,14 +8,14 @@ import { memoize } from "../../../lib/memoize.ts";
 
 /** The Node annotation in which a board reports on upgrades, trusted keys and reboots, as JSON. */
 export const upgradeAnnotation = "bramble.io/upgrade";
-/** The first release with the part `upgrade`. */
+/** The first release whose boards can carry out upgrade and reboot orders. */
 const firstVersion = "0.6.0";
 
 const answerSchema = z.object({
   /** The id of the order. */
   order: z.string(),
   state: z.enum([
-    /** The board can never replace this target. */
+    /** The board can never install this release for this target (program or system). */
     "unfit",
     /** The board does not accept this release, or not yet. */
     "refused",

@@ -12,14 +12,14 @@ export const signedTextBytesMax = 32_768;
 export const upgradeTargets = ["program", "system"] as const;
 export type UpgradeTarget = (typeof upgradeTargets)[number];
 
-/** Each step includes the earlier steps. */
+/** The steps of an upgrade, in order. An order for one step also allows the earlier steps. */
 export const upgradeSteps = ["check", "fetch", "stage", "start"] as const;
 export type UpgradeStep = (typeof upgradeSteps)[number];
 
 export const upgradeOrderSchema = z.object({
   /** The order's id, which changes with each step. */
   id: z.string(),
-  /** A board tries a release once in each round. */
+  /** Identifies the upgrade attempt. A board tries a release only once per attempt. */
   round: z.string(),
   step: z.enum(upgradeSteps),
   /** Whether the board must roll back from `version` to its previous version. */

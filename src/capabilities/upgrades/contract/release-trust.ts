@@ -42,7 +42,7 @@ const releaseTrustSchema = define(
 );
 export type ReleaseTrust = z.infer<typeof releaseTrustSchema>;
 
-/** The keys of the last list. */
+/** Returns the currently trusted keys: those of the newest key list. */
 export function trustedKeysOf({ spec }: ReleaseTrust): readonly string[] {
   return readKeyList(spec.changes.at(-1)?.list ?? "")?.keys ?? [];
 }

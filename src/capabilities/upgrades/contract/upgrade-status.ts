@@ -75,7 +75,7 @@ export const upgradeStatusSchema = define(
 export type UpgradeStatus = z.infer<typeof upgradeStatusSchema>;
 
 /** Whether the upgrade can still continue, by itself or after `resume`. Another upgrade must then wait. */
-export function isUnderWay({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
+export function isUpgradeInProgress({ phase = "Checking", boards = [] }: UpgradeStatus): boolean {
   const hasEnded = ["Refused", "Stopped", "Complete", "Undone"].includes(phase);
   return !hasEnded || boards.some(({ state }) => state === "Switching");
 }
@@ -91,7 +91,7 @@ export function formatDoneCount(status: UpgradeStatus): string {
   return `${done} of ${total}`;
 }
 
-/** What the user can do about an upgrade that does not continue by itself. */
+/** Returns advice for the user if the upgrade is refused or stopped. */
 export function upgradeRemedy({ phase, back }: UpgradeStatus): string | undefined {
   if (phase === "Refused") return "Nothing has changed. Remove the cause, then run: bramble upgrade resume";
   if (phase !== "Stopped") return undefined;

@@ -99,7 +99,7 @@ function UpgradeProgress({ upgrade, onChange }: UpgradeProgressProps) {
   );
 }
 
-function Buttons({ upgrade, onChange }: UpgradeProgressProps) {
+function UpgradeButtons({ upgrade, onChange }: UpgradeProgressProps) {
   const { version, target, paused } = upgrade.spec;
   const hasFailed = toneForState(upgrade.status.phase ?? "") === "bad";
   const button = (how: Steering, props: Omit<ActionButtonProps, "action" | "run">) => {

@@ -20,9 +20,9 @@ const boardStatusByName = memoize(({ status }: Upgrade) => new Map(status.boards
 
 export function buildBoardOrders(node: Node, { upgrades, trusts, reboots }: OrderSources): readonly SliceObject[] {
   return [
-    ...trusts.map(({ metadata, spec }) => sliceObject("ReleaseTrust", metadata.name, spec satisfies TrustOrder)),
-    ...upgrades.flatMap((upgrade) => upgradeOrder(upgrade, node.metadata.name) ?? []),
-    ...(rebootOrder(reboots, node) ?? []),
+    ...trusts.map(({ metadata, spec }) => buildSliceObject("ReleaseTrust", metadata.name, spec satisfies TrustOrder)),
+    ...upgrades.flatMap((upgrade) => buildUpgradeOrder(upgrade, node.metadata.name) ?? []),
+    ...(buildRebootOrder(reboots, node) ?? []),
   ];
 }
 
@@ -33,7 +33,7 @@ export function fileToKeep(upgrade: Upgrade, board: string): UpgradeFile | undef
 }
 
 /** Builds a board's order from the status, so that no board acts on a spec change before the leader processes it. */
-function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
+function buildUpgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined {
   const { metadata, spec, status } = upgrade;
   const { step, order = 0 } = boardStatusByName(upgrade).get(board) ?? {};
   if (step === undefined) return undefined;
@@ -43,19 +43,24 @@ function upgradeOrder(upgrade: Upgrade, board: string): SliceObject | undefined 
   const round = `${metadata.uid}/${status.attempt}${isBack ? "/back" : ""}`;
   const blobs = files.map(({ name, layer }) => ({ name, digest: layer.digest }));
   const given: UpgradeOrder = { id, round, step, isBack, target, version, list, signature, blobs };
-  return sliceObject("Upgrade", metadata.name, given, id);
+  return buildSliceObject("Upgrade", metadata.name, given, id);
 }
 
-function rebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {
+function buildRebootOrder(reboots: readonly Reboot[], node: Node): [SliceObject] | undefined {
   const board = node.metadata.name;
   const isWatched = reboots.some((reboot) => reboot.spec.whenRequired && rebootSelectsBoard(reboot, node));
   const own = reboots
     .flatMap(({ status }) => status.boards ?? [])
     .find(({ name, ordered }) => name === board && ordered);
   const order: RebootOrder = { isWatched, ...(own && { bootID: own.bootID }) };
-  return isWatched || own ? [sliceObject("Reboot", board, order)] : undefined;
+  return isWatched || own ? [buildSliceObject("Reboot", board, order)] : undefined;
 }
 
-function sliceObject(kind: string, name: string, spec: object, resourceVersion = contentVersion(spec)): SliceObject {
+function buildSliceObject(
+  kind: string,
+  name: string,
+  spec: object,
+  resourceVersion = contentVersion(spec),
+): SliceObject {
   return { apiVersion: "bramble.io/v1", kind, metadata: { name, resourceVersion }, spec };
 }

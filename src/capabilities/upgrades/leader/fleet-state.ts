@@ -46,7 +46,7 @@ export type Turn =
   | { readonly type: "wait"; readonly why: string }
   | { readonly type: "handOver"; readonly to: string };
 
-/** Decides whether the board may restart now. `isDone` marks voters that need not hand over leadership again. */
+/** Decides whether the board may restart now. A leader first hands over, preferably to a voter that `isDone`. */
 export function decideRestartTurn(board: string, fleet: FleetState, isDone: (voter: string) => boolean): Turn {
   const own = findVoter(fleet, board);
   if (own === undefined) return { type: "go" };
@@ -58,7 +58,7 @@ export function decideRestartTurn(board: string, fleet: FleetState, isDone: (vot
   return to === undefined ? { type: "go" } : { type: "handOver", to };
 }
 
-/** The restart order: plain boards, then voters, then the leader. */
+/** Returns the board's place in the restart order: non-voters first, then voters, then the leader. */
 export function restartRank(board: string, fleet: FleetState): number {
   const voter = findVoter(fleet, board);
   return voter === undefined ? 0 : voter.isLeader ? 2 : 1;

@@ -30,7 +30,7 @@ export function hasFailed({ state }: Pick<UpgradeBoard, "state">): boolean {
   return state === "Returned" || state === "Failed" || state === "Missing";
 }
 
-/** Whether a person has asked for another attempt, or for going back, since the status was written. */
+/** Whether the user has requested another attempt or a rollback since the status was written. */
 export function isNewRound({ spec, status }: Upgrade): boolean {
   return spec.attempt !== status.attempt || isChangingDirection({ spec, status });
 }
@@ -88,7 +88,7 @@ function nextBoardState(
 }
 
 function isRestarting({ state }: UpgradeAnswer, before: UpgradeBoard): boolean {
-  // The board was fit when its turn began. So the new version is answering; it cannot confirm, and will be undone.
+  // The board was fit when its turn began, so this answer is from the new version, which will be rolled back.
   if (state === "unfit") return isSwitching(before);
   return (
     state === "trying" || (before.step === "start" && ["fetching", "fetched", "staging", "staged"].includes(state))

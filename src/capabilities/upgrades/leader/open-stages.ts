@@ -42,7 +42,7 @@ export function unreadyUpgradedBoards({ stages, boards, skip }: StageFacts, flee
     .map(({ name }) => name);
 }
 
-/** A stage with a wait passes only if a member stays Ready with the release for that time, or all are skipped. */
+/** Finds the started stages. One with a wait passes only if a board stays Ready for that time, or all are skipped. */
 export function findOpenStages(facts: StageFacts, fleet: FleetState): OpenStages {
   const stages = [...facts.stages];
   const stageNamesFrom = (index: number) => new Set(stages.slice(index).map(({ name }) => name));

@@ -1,7 +1,7 @@
 /** Computes a Reboot's next status, from which the boards' orders are derived. Pure. */
 
 import type { Node } from "../../../api/kinds/node.ts";
-import { switchHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
+import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
 import { upgradeReportOf, whyOrdersUnsupported } from "../contract/board-report.ts";
 import { rebootSelectsBoard } from "../contract/chooses-board.ts";
 import type { Reboot, RebootBoard } from "../contract/reboot.ts";
@@ -15,7 +15,7 @@ import {
 } from "./fleet-state.ts";
 
 export interface RebootFacts {
-  /** For how long this leader has seen the board's state unchanged. */
+  /** Returns how long this leader has seen the board in its current state. */
   stateMs(board: string): number;
   /** A board that an upgrade or another Reboot is restarting. */
   readonly busy: string | undefined;
@@ -45,7 +45,7 @@ export function planReboot(reboot: Reboot, fleet: FleetState, facts: RebootFacts
   const waiting = boards
     .filter(({ state }) => state === "Waiting")
     .sort((one, other) => restartRank(one.name, fleet) - restartRank(other.name, fleet));
-  const closedFor = rebootHoursCheck(reboot, fleet);
+  const closedFor = createRebootHoursCheck(reboot, fleet);
   const next = begun ?? waiting.find(({ name }) => closedFor(name) === undefined) ?? waiting[0];
   if (next === undefined)
     return reboot.spec.whenRequired
@@ -110,11 +110,11 @@ function nextRebootState(before: RebootBoard, node: Node, fleet: FleetState, { s
   );
 }
 
-function rebootHoursCheck({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {
+function createRebootHoursCheck({ spec }: Reboot, fleet: FleetState): (board: string) => string | undefined {
   const { policy: name } = spec;
   const policy = name === undefined ? undefined : fleet.policy(name);
   if (name !== undefined && policy === undefined) return () => missingPolicyText(name);
-  const closedFor = switchHoursCheck(policy?.spec.hours, fleet.timeMs, fleet.zones);
+  const closedFor = createHoursCheck(policy?.spec.hours, fleet.timeMs, fleet.zones);
   return (board) => closedFor(fleet.nodes.get(board));
 }
 

@@ -25,7 +25,7 @@ export function planRestarts(
   stopwatches: Stopwatches,
   monotonicMs: number,
 ): RestartsPlan {
-  const ageOf = stopwatches.read(timedValues(before, state), monotonicMs);
+  const ageOf = stopwatches.read(listTimedStates(before, state), monotonicMs);
   const fleet = { ...state, presenceMs: (board: string) => ageOf(`presence/${board}`) };
   const stateTimers = ({ metadata: { uid } }: Upgrade | Reboot) => ({
     stateMs: (board: string) => ageOf(`${uid}/${board}`),
@@ -57,7 +57,7 @@ function findUpgradingBoard(upgrades: readonly Upgrade[]): string | undefined {
   return boards.find(({ state, step }) => state === "Switching" || step === "stage")?.name;
 }
 
-function* timedValues({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {
+function* listTimedStates({ upgrades, reboots }: Restarts, { nodes }: Pick<FleetState, "nodes">) {
   for (const [name, node] of nodes)
     yield [`presence/${name}`, `${nodeReadiness(node)} ${node.status.nodeInfo.bootID}`] as const;
   for (const { metadata, spec } of upgrades) yield [`${metadata.uid}`, `${spec.attempt}`] as const;

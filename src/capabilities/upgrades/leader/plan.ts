@@ -1,6 +1,6 @@
 /** Computes an Upgrade's next status, from which the boards' orders are derived. Pure. */
 
-import { switchHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
+import { createHoursCheck } from "../../rollouts/contract/stages/switch-hours.ts";
 import { oneStage } from "../../rollouts/contract/stages/terms.ts";
 import { whyOrdersUnsupported } from "../contract/board-report.ts";
 import { checkName, type UpgradeStep } from "../contract/orders.ts";
@@ -13,7 +13,7 @@ import { findOpenStages, isPending, skipCommand, unreadyUpgradedBoards } from ".
 import { planTurns, stepWhileWaiting, type Turns } from "./take-turns.ts";
 
 export interface UpgradeFacts {
-  /** For how long this leader has seen the board's state unchanged. */
+  /** Returns how long this leader has seen the board in its current state. */
   stateMs(board: string): number;
   /** How long this leader has seen the current attempt. */
   readonly attemptMs: number;
@@ -81,7 +81,7 @@ function planCheckPhase(
   return { phase: "Complete", message: ["the checks have passed", ...manualUpgradeText(fleet)].join("; ") };
 }
 
-/** Finds what prevents the start. Until `isLate` is true, the checks wait for problems that may be temporary. */
+/** Returns why the upgrade cannot start. Until `isLate` is true, waits for problems that may be temporary. */
 function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, isLate: boolean): Progress | undefined {
   const refused = (message: string): Progress => ({ phase: "Refused", message });
   const silent = formatNames(
@@ -139,7 +139,7 @@ function planRolloutPhase(
     return { phase, message: missingPolicyText(spec.policy) };
   // A rollback ignores the rollout hours.
   const hours = spec.back ? undefined : policy?.hours;
-  const closedFor = (purpose: "fetch" | "switch") => switchHoursCheck(hours, fleet.timeMs, fleet.zones, purpose);
+  const closedFor = (purpose: "fetch" | "switch") => createHoursCheck(hours, fleet.timeMs, fleet.zones, purpose);
   const closedForFetching = hours?.fetch?.length ? closedFor("fetch") : undefined;
   const opened = spec.back ? { stages, closed: new Set<string>() } : open;
   const turnFacts = {

@@ -32,7 +32,7 @@ export interface Turns {
   readonly message: string;
 }
 
-/** The fraction of plain boards that restart together. Only a system upgrade stops their pods. */
+/** The fraction of non-voters that restart together. Smaller for a system upgrade, which stops their pods. */
 const shareAtOnce = { program: 1 / 4, system: 1 / 10 };
 
 /** The step for a board that must not advance. The board keeps a file that it has fetched. */
@@ -54,7 +54,7 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
   const isDone = (name: string) => boards.some((board) => board.name === name && board.state === "Done");
   const taken = boards.filter(isSwitching);
   let handOverTo: string | undefined;
-  for (const board of due.filter((each) => isPrepared(each, spec))) {
+  for (const board of due.filter((each) => isReadyToStage(each, spec))) {
     const { name, node, answer, step } = board;
     if (!taken.includes(board) && !mayRestartTogether(board, taken, facts, fleet)) continue;
     const turn = decideRestartTurn(name, fleet, isDone);
@@ -73,7 +73,7 @@ export function planTurns(facts: TurnFacts, fleet: FleetState): Turns {
   return { steps, handOverTo, message: describeTurn(taken, due, waits[0] ?? facts.open.wait) };
 }
 
-/** Pending boards whose turn has come, in their order. Those that have begun come first. */
+/** Returns the boards that may upgrade now, in order. Boards that have already begun come first. */
 function dueBoards({ spec, boards, open }: TurnFacts, fleet: FleetState): readonly ObservedBoard[] {
   const pending = boards.filter((board) => isPending(board));
   const plain = pending.filter(({ name, stage }) => !findVoter(fleet, name) && (spec.back || !open.closed.has(stage)));
@@ -103,7 +103,7 @@ function isUpgradedAndReady({ state, node }: ObservedBoard): boolean {
   return state === "Done" && nodeReadiness(node) === "ready";
 }
 
-function isPrepared({ step, answer, state }: ObservedBoard, { back }: Upgrade["spec"]): boolean {
+function isReadyToStage({ step, answer, state }: ObservedBoard, { back }: Upgrade["spec"]): boolean {
   if (state === "Switching" || state === "Staging" || step === "stage") return true;
   return answer === (back ? "staged" : "fetched");
 }

@@ -50,7 +50,7 @@ export function findUpgradeProblem({ kind, metadata: { name }, spec, status }: U
   return { severity: "warning", title: `${subject} waits for ${refusing.name}`, advice, kind, name };
 }
 
-/** A refused one-time Reboot has ended, and its command has already printed the reason. */
+/** Reports a missing board, or a failed recurring reboot. `bramble reboot` itself prints a one-time failure. */
 export function findRebootProblem({ kind, metadata: { name }, spec, status }: Reboot): Trouble | undefined {
   const board = status.boards?.find(({ state }) => state === "Missing" || (state === "Failed" && spec.whenRequired));
   if (board === undefined) return undefined;

@@ -31,7 +31,7 @@ export interface ListOptions {
   readonly validMs?: number | undefined;
 }
 
-/** Throws `UsageError`, and changes nothing, if the directory is not a release. */
+/** Writes the release's lists. Throws `UsageError`, and changes nothing, if the directory is not a release. */
 export async function writeReleaseLists(directory: string, options: ListOptions): Promise<ReleaseList> {
   const path = (name: string) => join(directory, name);
   const names = await readReleaseFileNames(directory);

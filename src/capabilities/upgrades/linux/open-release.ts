@@ -31,7 +31,7 @@ export async function openRelease(
       `there is no ${source.displayLocation(releaseListName)}, so this is no signed release: make one with \`bramble release sign\``,
     );
   const signature = await readSmallFile(source, signatureName, signal);
-  // The list is signed byte for byte.
+  // Do not normalize the list's text: the signature covers its exact bytes.
   const signed = { list: list.toString(), signature: signature === undefined ? "" : textOfBytes(signature) };
   const scratch = await makeScratch("bramble-release-");
   const localPath = ({ name }: ReleaseFile) => join(source.directory ?? scratch, name);

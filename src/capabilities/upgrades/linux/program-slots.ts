@@ -152,7 +152,7 @@ export class ProgramSlots implements Slots {
     return names.filter((name) => name === "incoming" || (isVersion(name) && name !== running));
   }
 
-  /** The version that a link names, if it is on this board and is not the running one. */
+  /** Returns the version that a symlink points to, if that version is installed and is not running. */
   async #readLinkedVersion(link: string): Promise<string | undefined> {
     const version = await readlink(this.#path(link)).catch(() => "");
     return version !== this.#options.running && (await this.#hasVersion(version)) ? version : undefined;
@@ -197,7 +197,7 @@ export class ProgramSlots implements Slots {
   }
 }
 
-/** World-readable despite the service's umask, because all users run the current version. */
+/** Creates a world-readable directory despite the service's umask, because all users run the program. */
 async function makeDirectory(path: string): Promise<void> {
   await makeDirectories(path);
   await chmod(path, 0o755);

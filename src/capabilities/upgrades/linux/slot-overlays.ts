@@ -8,7 +8,7 @@ import { syncDirectory } from "../../../platform/host/write-durably.ts";
 import type { DataPath } from "../board/data-paths.ts";
 import { otherSlot, type SlotName } from "./system-state.ts";
 
-/** A pod that mounts one of these, or a path in the next list, only inspects the system and stores no data there. */
+/** System directories. A pod that mounts one of these, or a temporary directory below, stores no data there. */
 const systemDirectories = ["/", "/etc", "/usr", "/var", "/var/lib"];
 const passingDirectories = ["/tmp", "/var/tmp", "/var/log", "/var/cache"];
 /** Only apt writes to these, and they make up nearly all of an overlay's size. */
@@ -32,7 +32,7 @@ export class SlotOverlays {
     this.#root = root;
   }
 
-  /** Names data that the next system would not see, and the remedy. An unreadable overlay may hold such data. */
+  /** Returns a message if the next system would lose data at one of the paths, or if an overlay is unreadable. */
   async obstacle(paths: readonly DataPath[]): Promise<string | undefined> {
     for (const data of paths) {
       try {
@@ -121,7 +121,7 @@ function overlayDirectory(slot: SlotName): string {
   return `/data/slots/${slot}/changes`;
 }
 
-/** `/a/b` gives `/a` and `/a/b`. */
+/** Returns all prefixes of a path: `/a` and `/a/b` for `/a/b`. */
 function pathPrefixes(path: string): readonly string[] {
   const names = path.split("/");
   return names.slice(1).map((_, index) => names.slice(0, index + 2).join("/"));

@@ -76,7 +76,7 @@ class SystemSlots implements Slots {
     });
   }
 
-  /** Counts only the overlay, because the system itself has its own partition. */
+  /** Returns the needed and the free bytes for the overlay. The system itself has its own partition. */
   async space(): Promise<{ readonly needed: number; readonly free: number }> {
     const { bavail, bsize } = await statfs(directory);
     return { needed: overlayBytes, free: bavail * bsize };
@@ -105,7 +105,7 @@ class SystemSlots implements Slots {
     if (version !== staged && version !== previous)
       throw new OperationalError(`the system ${version} is not on this card`);
     await runLongCommand([`${scripts}/copy-settings`, this.#booted, this.#other]);
-    // In this order, a power cut cannot make an earlier failure look like this trial's.
+    // Keep this order, so that after a power cut an earlier failure is not mistaken for a failure of this trial.
     await this.#changeBootCounter(slotsScript, "set-primary", this.#booted);
     await rm(causePath, { force: true });
     await writeRecord({ started: { slot: this.#other, version, note, previous: running, bootId: await bootId() } });

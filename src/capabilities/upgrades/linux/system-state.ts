@@ -17,7 +17,7 @@ export const slotRecord = z.object({
 });
 export type SlotRecord = z.infer<typeof slotRecord>;
 
-/** The confirmed slot, and the trial of the other one. */
+/** The boot loader's state: the confirmed slot, and the trial state of the other slot. */
 export const bootCounter = z.tuple([slotName, z.enum(["none", "open", "failed"])]);
 
 export interface SlotFacts {

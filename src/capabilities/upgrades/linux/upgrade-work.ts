@@ -58,7 +58,7 @@ export async function startUpgradeWork(context: Context): Promise<RunningPart> {
     reboot,
   });
   const reconcile = (_damage: unknown, signal: AbortSignal) => orders.reconcile(signal);
-  // Writing a system to a slow card takes long.
+  // The timeout is an hour, because writing a system to a slow SD card takes a long time.
   const loop = startLoop({ name: "upgrade", failure, reconcile, reconcileMsMax: 3_600_000 }, context);
   desired.slice.subscribe(() => {
     if (orders.haveOrdersChanged()) loop.wake();
@@ -81,7 +81,7 @@ function readBoardCondition({ desired, lacksLeader, health, reporter }: BoardPar
   };
 }
 
-/** The service lacks CAP_SYS_BOOT. A process that systemd did not start may run in a container or on a workstation. */
+/** Reboots through systemd, as the service lacks CAP_SYS_BOOT. Refuses outside systemd: this may be a workstation. */
 async function reboot(): Promise<void> {
   if (!process.env["NOTIFY_SOCKET"])
     throw new Error("bramble does not run as a service of systemd there: reboot it by hand");

@@ -9,7 +9,7 @@ import type { Service } from "../../../../api/kinds/service.ts";
 import { ingressPortsAnnotation } from "../../../../api/services/ingress-ports.ts";
 import { dns1035Label } from "../../../../api/validation/names.ts";
 import { packSlices, type SliceContent } from "../../../../controllers/endpoint-slice/pack.ts";
-import { type SliceChanges, sliceChanges } from "../../../../controllers/endpoint-slice/slice-changes.ts";
+import { planSliceChanges, type SliceChanges } from "../../../../controllers/endpoint-slice/slice-changes.ts";
 
 export const managedByThis = "ingress-address-controller.bramble.io";
 const namespace = "kube-system";
@@ -73,7 +73,7 @@ export function planIngressAddress(world: IngressAddressInputs): IngressAddressP
     ...(service.metadata.annotations?.[requestAnnotation] !== asked && {
       update: withRequestedAddress(service, asked),
     }),
-    slices: sliceChanges(owner, packSlices(groupEndpointsByPorts(boards), slices, endpointsMax), slices),
+    slices: planSliceChanges(owner, packSlices(groupEndpointsByPorts(boards), slices, endpointsMax), slices),
   };
 }
 

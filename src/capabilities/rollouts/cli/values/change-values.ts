@@ -42,7 +42,7 @@ export async function changeValues(
   session.io.out(`${formatKindAndName(kind, name)} unchanged: ${board ?? group} ${why}\n`);
 }
 
-/** `words` are `KEY=VALUE`, `files` are `KEY=FILE`. Messages never repeat a word, which may be a secret. */
+/** Parses `KEY=VALUE` words and `KEY=FILE` files. Errors never quote an argument, which may be a secret. */
 export function parseAssignments(words: readonly string[], files: readonly string[]): ValueChanges {
   const changes = new Map<string, Uint8Array>();
   const add = (word: string, form: string, read: (text: string) => Uint8Array) => {

@@ -25,7 +25,7 @@ const kindsByWord: ReadonlyMap<string, ValuesKind> = new Map([
 /** Returns a text such as `configmap/sensor`. */
 export const formatKindAndName = (kind: string, name: string) => `${kind.toLowerCase()}/${name}`;
 
-/** Reads all families of the namespace, by name. A user who may not read Secrets gets ConfigMaps and a warning. */
+/** Reads the namespace's ConfigMaps and Secrets with their variants. Skips Secrets with a warning if forbidden. */
 export async function readFamilies(session: ObjectSession, only?: ValuesKind): Promise<readonly NamedFamily[]> {
   const client = new ApiClient(session.api);
   const options = { namespace: session.namespace ?? "default" };
@@ -42,7 +42,7 @@ export async function readFamilies(session: ObjectSession, only?: ValuesKind): P
   return families;
 }
 
-/** `word` is `configmap/NAME`, `secret/NAME` or `NAME`. Throws `UsageError`. */
+/** Reads `configmap/NAME`, `secret/NAME` or `NAME` with its variants. Throws `UsageError`. */
 export async function readFamily(session: ObjectSession, word: string): Promise<NamedFamily> {
   const slash = word.indexOf("/");
   const kind = kindsByWord.get(word.slice(0, Math.max(0, slash)).toLowerCase());

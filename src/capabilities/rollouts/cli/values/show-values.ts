@@ -5,7 +5,7 @@ import { type OutputFormat, textTable } from "../../../../cli/output.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import {
   describeSelectedBoards,
-  familyFaults,
+  listVariantProblems,
   sortLeastSpecificFirst,
   valuesOnBoard,
   valuesStoredIn,
@@ -55,5 +55,5 @@ export async function showValues(session: ObjectSession, word: string | undefine
   const boards = board === undefined ? await readBoards(session) : [board];
   if (boards === undefined) return;
   for (const family of families)
-    for (const fault of familyFaults(family, boards, board)) io.err(`Warning: ${oneLine(fault)}\n`);
+    for (const fault of listVariantProblems(family, boards, board)) io.err(`Warning: ${oneLine(fault)}\n`);
 }

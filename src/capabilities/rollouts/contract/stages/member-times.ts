@@ -10,7 +10,7 @@ import { countRestarts, findNotReadyCause, type Member } from "./member.ts";
 export interface Times {
   /** How long the pod's containers have been ready without a restart. */
   readonly steadyMs: number;
-  /** Total time that the member had a `findNotReadyCause` since it was last healthy. */
+  /** Total time that the member has been unready since it was last healthy, not counting downloads and waits. */
   readonly lateMs: number;
   /** Time since the member's board last disconnected or reconnected. */
   readonly presenceMs: number;
@@ -18,7 +18,7 @@ export interface Times {
 
 export interface Moment {
   readonly monotonicMs: number;
-  /** Undefined while the leader's clock may be wrong. */
+  /** The wall-clock time; undefined while the leader's clock may be wrong. */
   readonly nowMs: number | undefined;
 }
 
@@ -42,7 +42,8 @@ export class MemberTimes {
     const next = members.map((member): [string, Seen] => {
       const { pod, isAway } = member;
       const before = this.#seen.get(member.name);
-      const run = pod && readySince(pod) !== undefined ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
+      const run =
+        pod && containersReadySince(pod) !== undefined ? `${pod.metadata.uid} ${countRestarts(pod)}` : undefined;
       const isLate = findNotReadyCause(member, version) !== undefined;
       const lateMs = before === undefined || !isSame ? 0 : before.lateMs + (before.isLate ? passedMs : 0);
       const steadyMs = before !== undefined && before.run === run ? before.steadyMs + passedMs : steadyAtFirst(pod);
@@ -67,14 +68,14 @@ export class MemberTimes {
   }
 }
 
-/** Does not use the `Ready` condition, which is false while the board is disconnected. */
-function readySince({ status }: Pod): string | undefined {
+/** Returns when the containers became ready. Ignores `Ready`, which is false while the board is disconnected. */
+function containersReadySince({ status }: Pod): string | undefined {
   const condition = findCondition(status.conditions, "ContainersReady");
   return condition?.status === "True" ? (condition.lastTransitionTime ?? "") : undefined;
 }
 
 function readyForMs(pod: Pod | undefined, nowMs: number | undefined): number {
-  const sinceMs = pod && parseTime(readySince(pod) ?? "");
+  const sinceMs = pod && parseTime(containersReadySince(pod) ?? "");
   const createdMs = parseTime(pod?.metadata.creationTimestamp ?? "");
   if (nowMs === undefined || sinceMs === undefined || createdMs === undefined || sinceMs < createdMs) return 0;
   return Math.max(0, nowMs - sinceMs);

@@ -1,10 +1,10 @@
-/** A place that gets a version: a DaemonSet's board, a StatefulSet's pod, or one of a Deployment's replicas. Pure. */
+/** A member is one unit of a rollout: a DaemonSet's board, a StatefulSet's pod, or a Deployment's replica. Pure. */
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
-import { crashedContainer, crashesMax, wentBackReason } from "../trial.ts";
+import { crashesMax, findCrashedContainer, wentBackReason } from "../trial.ts";
 
 export interface Member {
   readonly name: string;
@@ -17,7 +17,7 @@ export interface Member {
   readonly old: Pod | undefined;
   /** Whether the member should have a pod of the version by now, but none can be created. */
   readonly isMissing: boolean;
-  /** Whether the version does not run on this board, although the good one does. */
+  /** Whether the new version excludes this board, although the last good version runs on it. */
   readonly isLeft: boolean;
 }
 
@@ -35,7 +35,7 @@ export function findMemberFailure({ pod }: Member): Cause | undefined {
     const [words = "", ...lines] = (pod.status.message ?? "").split("\n");
     return { words: words || "its board went back by itself", log: lines.join("\n") };
   }
-  const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : crashedContainer(pod);
+  const crashed = isConditionTrue(pod.status.conditions, "ContainersReady") ? undefined : findCrashedContainer(pod);
   if (crashed === undefined) return undefined;
   const words = `the container ${crashed.name} crashed ${crashesMax} times, last with exit code ${crashed.exitCode}`;
   return { words, container: crashed.name };

@@ -12,7 +12,7 @@ import type { Times } from "./member-times.ts";
 const settleMs = 5_000;
 
 export interface Choice {
-  /** The members that no earlier stage has, in the order in which they are taken. */
+  /** The members that are in no earlier stage, in the order in which they are chosen. */
   readonly free: readonly Member[];
   readonly total: number;
   /** The members that the stage had before. */
@@ -75,19 +75,19 @@ export interface Trial {
   /** The stage's members, without those where the version has failed. */
   readonly members: readonly Member[];
   readonly times: ReadonlyMap<string, Times>;
-  /** How long each pod must be steady. */
+  /** How long each pod must be Ready without a restart. */
   readonly steadyMs: number;
   readonly deadlineMs: number;
 }
 
 export interface StageProgress {
-  /** The number of members whose pod has been steady for long enough. */
+  /** The number of members whose pod has been Ready without a restart for long enough. */
   readonly proved: number;
   /** Connected members that have no Ready pod of the version. */
   readonly pending: readonly Member[];
   /** Members that disconnected with the version, perhaps because of it. The stage waits for them until the deadline. */
   readonly awaited: readonly Member[];
-  /** Time until the next member is proved or no longer awaited; undefined if time alone changes nothing. */
+  /** Time until the next member passes or reaches its deadline; undefined if no member is waiting for a timer. */
   readonly recheckMs: number | undefined;
 }
 
@@ -100,7 +100,7 @@ export function measureStageProgress({ members, times, steadyMs, deadlineMs }: T
     const { pod, old, isAway, isLeft } = member;
     const time = times.get(member.name) ?? { steadyMs: 0, presenceMs: 0 };
     if (isAway) {
-      // A pod counts as steady while its board is disconnected.
+      // `steadyMs` keeps growing while the board is disconnected, so subtract that time.
       const wasProved = pod !== undefined && time.steadyMs - time.presenceMs >= Math.max(steadyMs, settleMs);
       const isSuspect = pod !== undefined || (old !== undefined && isTerminating(old));
       if (!isSuspect || wasProved || time.presenceMs >= deadlineMs) continue;

@@ -7,8 +7,8 @@ import { reasonToWaitForHours, timeZoneAnnotation } from "../next-version.ts";
 /** Why pods on this board must not be replaced now; undefined if they may. */
 export type ClosedFor = (node: Node | undefined) => string | undefined;
 
-/** `nowMs` is undefined while the clock may be wrong. */
-export function switchHoursCheck(
+/** Returns a function that checks the rollout hours for a board. `nowMs` is undefined while the clock may be wrong. */
+export function createHoursCheck(
   hours: RolloutHours | undefined,
   nowMs: number | undefined,
   zones: TimeZones,
@@ -27,7 +27,7 @@ export function switchHoursCheck(
   };
 }
 
-/** Hours begin at whole minutes, and no timer notices when the clock is set. */
+/** Rollout hours are checked each minute: they begin at whole minutes, and timers miss changes of the clock. */
 export function msUntilNextMinute(nowMs: number | undefined): number {
   return 60_000 - ((nowMs ?? 0) % 60_000);
 }

@@ -12,7 +12,7 @@ import type { RolloutHours } from "../hours.ts";
 import { defaultDeadlineSeconds, type RolloutPolicy, type RolloutStage } from "../rollout-policy.ts";
 
 export interface RolloutSettings {
-  /** The name of a policy that does not exist. No new version begins until it does. */
+  /** The policy's name, if that RolloutPolicy does not exist. No new version is rolled out until it exists. */
   readonly missingPolicy: string | undefined;
   readonly stages: readonly RolloutStage[];
   readonly hours: RolloutHours | undefined;

@@ -2,7 +2,7 @@
 import { bytesOfBase64 } from "../../../../api/meta/base64.ts";
 import { dataEntries, type Entry, resolveValues, variantPriority } from "./resolve.ts";
 import { type Board, selectsBoard, type Values, variantSelection, variantSelectorText } from "./variant.ts";
-import { type VariantFault, variantFaults } from "./variant-faults.ts";
+import { findVariantFaults, type VariantFault } from "./variant-faults.ts";
 
 export interface Family {
   /** Undefined if the base object does not exist. */
@@ -23,11 +23,11 @@ export function findFaultsOfVariant(
   boards: readonly Board[],
 ): readonly VariantFault[] {
   const selected = boards.filter((board) => selectsBoard(variant, board));
-  return variantFaults(variant, base, selected, (found, board) => resolveValues(found, variants, board));
+  return findVariantFaults(variant, base, selected, (found, board) => resolveValues(found, variants, board));
 }
 
-/** Lists each fault once, although a tie involves two variants. With `board`, only for variants that select it. */
-export function familyFaults(family: Family, boards: readonly Board[], board?: Board): readonly string[] {
+/** Lists the problems of the variants, without duplicates. With `board`, checks only variants that select it. */
+export function listVariantProblems(family: Family, boards: readonly Board[], board?: Board): readonly string[] {
   const concerned = family.variants.filter((variant) => board === undefined || selectsBoard(variant, board));
   const faults = concerned.flatMap((variant) =>
     findFaultsOfVariant(variant, family, board === undefined ? boards : [board]),

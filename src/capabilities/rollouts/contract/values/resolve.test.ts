@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { familyFaults } from "./family.ts";
+import { listVariantProblems } from "./family.ts";
 import { resolvedDataFields, resolveValues } from "./resolve.ts";
 import type { Values } from "./variant.ts";
 
@@ -53,7 +53,7 @@ describe("resolveValues", () => {
     const large = "x".repeat(600_000);
     const variants = [variant(1, "room", { data: { c: large } }), variant(2, "floor", { data: { d: large } })];
     expect(Array.from(resolved(...variants).entries.keys())).toEqual(["a", "b", "c"]);
-    expect(familyFaults({ base, variants }, [board])).toEqual([
+    expect(listVariantProblems({ base, variants }, [board])).toEqual([
       expect.stringMatching(/variant v2 is left out on b1.*1 MiB/),
     ]);
   });

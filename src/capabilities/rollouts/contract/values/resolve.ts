@@ -25,9 +25,9 @@ export interface Resolved {
   /** The variants that apply, from the lowest to the highest priority. */
   readonly variants: readonly Values[];
   readonly entries: ReadonlyMap<string, Entry>;
-  /** The ties that no more specific variant overrides. */
+  /** The conflicts that no more specific variant overrides. */
   readonly ties: readonly Tie[];
-  /** Variants that are left out, because the result would be larger than an object may be. */
+  /** Variants that are left out, because the merged data would exceed the size limit of an object. */
   readonly oversized: readonly Values[];
 }
 
@@ -41,8 +41,8 @@ export const dataEntries = memoize((from: Values): ReadonlyMap<string, Entry> =>
 });
 
 /**
- * `candidates` are variants of `base`. If they tie or are too large together, the one changed last loses, so the faulty
- * edit has no effect, on any voter. A base that is itself a variant gets no variants.
+ * Merges `base` with those `candidates` that select the board. In a conflict, or if the result is too large, the
+ * variant changed last loses, so the faulty edit has no effect on any voter. A base that is a variant gets no variants.
  */
 export function resolveValues(base: Values, candidates: readonly Values[], board: Board): Resolved {
   const matching =
@@ -87,7 +87,7 @@ export function variantPriority(variant: Values): number {
   return reaches.indexOf(variantSelection(variant)?.reach ?? "group");
 }
 
-/** An object that is not stored yet is the newest. */
+/** An object that is not stored yet has no resourceVersion, and counts as the newest. */
 function resourceVersionNumber({ metadata }: Values): number {
   return Number(metadata.resourceVersion ?? Number.MAX_SAFE_INTEGER);
 }

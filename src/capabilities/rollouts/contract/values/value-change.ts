@@ -17,7 +17,7 @@ import {
   variantSelection,
 } from "./variant.ts";
 
-/** By key; undefined removes the key. */
+/** The new value for each key; undefined removes the key. */
 export type ValueChanges = ReadonlyMap<string, Uint8Array | undefined>;
 
 export interface VariantWrite {
@@ -114,7 +114,7 @@ function encodeChanges({ kind }: Values, changes: ValueChanges) {
   });
 }
 
-/** `sensor-b1`, `sensor-room-kitchen`; with a hash where that could be the name of another selector's variant. */
+/** Returns a name such as `sensor-b1` or `sensor-room-kitchen`. Adds a hash if the name is already taken. */
 function variantName(base: Values, variants: readonly Values[], selection: Selection): string {
   const words = selection.requirements.flatMap(({ key, operator, values }) => [
     ...(key === hostnameLabel ? [] : [key.slice(key.indexOf("/") + 1)]),

@@ -19,14 +19,14 @@ export const variantReasons = [
 
 export interface VariantFault {
   readonly reason: (typeof variantReasons)[number];
-  /** The cause and the remedy. It never contains a value. */
+  /** The cause and the remedy. Never contains a value from the ConfigMap or Secret. */
   readonly message: string;
 }
 
 const namesMax = 5;
 
-/** `boards` are the boards that the variant selects; `resolve` returns the values of `base` for one of them. */
-export function variantFaults<B extends { readonly name: string }>(
+/** Finds why a variant has no effect on the `boards` that it selects. `resolve` returns one board's values. */
+export function findVariantFaults<B extends { readonly name: string }>(
   variant: Values,
   base: Values | undefined,
   boards: readonly B[],
@@ -51,7 +51,7 @@ export function variantFaults<B extends { readonly name: string }>(
   );
   const overfull = results.filter(({ oversized }) => oversized.some(isThisVariant)).map(({ board }) => board);
   const faults: VariantFault[] = [];
-  if (ties.length > 0) faults.push({ reason: "VariantsTie", message: tieMessage(ties) });
+  if (ties.length > 0) faults.push({ reason: "VariantsTie", message: describeVariantConflict(ties) });
   if (overfull.length > 0) {
     const message = `the variant ${name} is left out on ${formatNameList(overfull)}, where ${base.metadata.name} and its variants would exceed 1 MiB together: move large keys to an object of their own`;
     faults.push({ reason: "ValuesTooLarge", message });
@@ -67,8 +67,8 @@ function missingBaseMessage(variant: Values, base: Values | undefined): string {
     : `the variant ${name} has no effect, because ${wanted} is a variant itself: set the label ${variantOfLabel} to ${variantBaseName(base)}`;
 }
 
-/** Describes the tie of the first pair of variants. */
-function tieMessage(ties: readonly (Tie & { readonly board: string })[]): string {
+/** Describes the conflict between the first pair of variants. */
+function describeVariantConflict(ties: readonly (Tie & { readonly board: string })[]): string {
   const variantPairNames = ({ kept, ignored }: Tie) => `${kept.metadata.name} and ${ignored.metadata.name}`;
   const [[pair, same] = ["", []]] = Array.from(Map.groupBy(ties, variantPairNames)).sort(([a], [b]) =>
     a < b ? -1 : 1,

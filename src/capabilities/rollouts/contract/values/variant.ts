@@ -37,13 +37,13 @@ export interface Board {
   readonly labels?: Labels | undefined;
 }
 
-/** What a variant can select, from the least to the most specific. The more specific variant wins. */
+/** The scopes of a variant's selector, from the least to the most specific. The more specific variant wins. */
 export const reaches = ["group", "boards", "board"] as const;
 
 export interface Selection {
   readonly requirements: readonly LabelRequirement[];
   readonly reach: (typeof reaches)[number];
-  /** The only boards that can match; undefined for a group. */
+  /** The board names in the selector; undefined if it selects a group by other labels. */
   readonly names: readonly string[] | undefined;
 }
 
@@ -73,7 +73,7 @@ export const variantSelection = memoize((variant: Pick<Values, "metadata">): Sel
   return "mistake" in selection ? undefined : selection;
 });
 
-/** The board's name counts, not its label `kubernetes.io/hostname`, which a board could set to another board's name. */
+/** Matches the board's real name, not its label `kubernetes.io/hostname`, which a board could forge. */
 export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }: Board): boolean {
   const selection = variantSelection(variant);
   return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });

@@ -3,8 +3,8 @@ import { nodeResource } from "../../../../api/kinds/node.ts";
 import { podResource } from "../../../../api/kinds/pod.ts";
 import {
   announcedVersion,
+  buildReadinessCondition,
   type Readiness,
-  readinessCondition,
   timeZoneAnnotation,
 } from "../../contract/next-version.ts";
 import { imageOf, RolloutFleet } from "../stages/testing/rollout-fleet.ts";
@@ -23,7 +23,7 @@ async function answer(board: string, reason: Readiness["reason"]): Promise<void>
   const next = pod && announcedVersion(pod);
   if (pod === undefined || next === undefined) throw new Error(`nothing is announced to ${board}`);
   const others = pod.status.conditions?.filter(({ type }) => !type.startsWith("bramble.io/")) ?? [];
-  const conditions = [...others, readinessCondition(next.version, { reason, message: "no such image" })];
+  const conditions = [...others, buildReadinessCondition(next.version, { reason, message: "no such image" })];
   await fleet.small.client.updateStatus(podResource, { ...pod, status: { ...pod.status, conditions } });
   await fleet.small.pass(500);
 }

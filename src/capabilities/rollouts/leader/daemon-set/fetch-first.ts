@@ -29,14 +29,14 @@ interface AnnotationChange {
 }
 
 /** Whether the old pods of this outdated board may be replaced now. */
-function maySwitch(board: BoardView, gate: TimedGate | undefined): boolean {
+function mayReplaceOldPods(board: BoardView, gate: TimedGate | undefined): boolean {
   const isHeld = gate !== undefined && (gate.isHalted || gate.closedFor(board.node) !== undefined);
   if (isHeld && !isGivenUp(board, gate)) return false;
   const pod = choosePodForAnnouncement(board, gate);
   return pod === undefined || readNextVersionReadiness(pod, board.target.hash)?.reason === "Ready";
 }
 
-/** `current` is the version of the DaemonSet's template. */
+/** Returns the rules for replacing a DaemonSet's pods. `current` is the version of its template. */
 export function daemonSetRules(current: string, gate: TimedGate | undefined): DaemonSetRules {
   return {
     versionFor(node, live) {
@@ -46,7 +46,7 @@ export function daemonSetRules(current: string, gate: TimedGate | undefined): Da
       const isClosed = live.length === 0 && gate.closedFor(node) !== undefined;
       return isClosed ? gate.fallbackOf(node.metadata.name) : gate.targetOf(node.metadata.name, hasCurrent);
     },
-    mayReplace: (board) => maySwitch(board, gate),
+    mayReplace: (board) => mayReplaceOldPods(board, gate),
     keepsFinished: ({ name }, pod) =>
       pod.status.reason === wentBackReason && gate?.awaitsVerdict(name, versionOfPod(pod)) === true,
   };
@@ -61,7 +61,7 @@ export function planAnnotations(
   return boards.flatMap((board) => planBoardAnnotations(board, gate)).filter(({ pod }) => !removed.has(pod));
 }
 
-/** A disconnected board gets no new announcement, because its turn may be over when it returns. */
+/** Plans the annotations of a board's pods. An offline board gets no new announcement, which could be outdated later. */
 function planBoardAnnotations(board: BoardView, gate: TimedGate | undefined): readonly AnnotationChange[] {
   const announced = isOutdated(board) ? choosePodForAnnouncement(board, gate) : undefined;
   return board.pods.flatMap((pod) => {
@@ -96,7 +96,7 @@ function trialAnnotationValue(gate: TimedGate | undefined, version: string): str
   return trial && trialOrder.text(trial);
 }
 
-/** Why the board cannot fetch its target's images; undefined while it can. */
+/** Returns why the board cannot fetch the images of its next version, if it has reported an error. */
 export function findFetchError(board: BoardView): string | undefined {
   const answers =
     isOutdated(board) && !board.away ? board.live.map((pod) => readNextVersionReadiness(pod, board.target.hash)) : [];

@@ -31,12 +31,12 @@ export function planNotice(boards: readonly BoardView[], existing: readonly Pod[
   return notices.find(({ pod }) => pod !== undefined) ?? notices[0];
 }
 
-export function noticePod({ board, target }: Notice, name: string): Pod {
+export function buildNoticePod({ board, target }: Notice, name: string): Pod {
   const pod = podForBoard(target.set, board, target.hash, name);
   return { ...pod, spec: { ...pod.spec, nodeName: undefined, schedulingGates: [{ name: noticeGate }] } };
 }
 
-export function noticeStatus({ spec, status }: Pod, message: string): Pod["status"] {
+export function buildNoticePodStatus({ spec, status }: Pod, message: string): Pod["status"] {
   const state = { waiting: { reason: "ImagePullBackOff", message } };
   const containerStatuses = spec.containers.map(({ name, image = "" }) => ({
     name,

@@ -5,20 +5,20 @@ import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { ClosedFor } from "../../contract/stages/switch-hours.ts";
 import type { RolloutSettings } from "../../contract/stages/terms.ts";
 import type { Trial } from "../../contract/trial.ts";
-import { fallbackOf } from "./plan.ts";
+import { fallbackVersionOf } from "./plan.ts";
 
 export interface Gate {
-  /** The versions that members may get, whose revisions must stay. */
+  /** The versions that members may still get. Their revisions must not be deleted. */
   readonly versions: ReadonlySet<string>;
   readonly good: string | undefined;
-  /** Versions that were given up before they proved themselves. */
+  /** Versions that were replaced before they passed their rollout. */
   readonly abandoned: readonly string[];
   readonly hours: RolloutHours | undefined;
   /** Whether the rollout has its own deadline, and is either waiting deliberately or about to be undone. */
   readonly isProgressing: boolean;
   /** How many members may have the current version. */
   readonly admitted: number;
-  /** The version that the member is to have. `hasCurrent`: whether it has a pod of the current version already. */
+  /** Returns the version that the member should run. `hasCurrent`: it already has a pod of the current version. */
   targetOf(member: string, hasCurrent: boolean): string;
   /** The version that the member runs until its turn comes. */
   fallbackOf(member: string): string;
@@ -46,7 +46,7 @@ export function buildGate(status: RolloutStatus, terms: RolloutSettings): Gate {
   const returnsTo = (member: string, from: string) => failed.get(`${member} ${from}`)?.returnsTo;
   const targetOf = (member: string, hasCurrent: boolean): string => {
     const gets = isOpen || hasCurrent || (admitted.has(member) && !isHalted);
-    return returnsTo(member, version) ?? (gets ? version : (fallbackOf(status, member) ?? version));
+    return returnsTo(member, version) ?? (gets ? version : (fallbackVersionOf(status, member) ?? version));
   };
   return {
     versions: new Set(
@@ -59,8 +59,8 @@ export function buildGate(status: RolloutStatus, terms: RolloutSettings): Gate {
     admitted: isOpen ? Number.POSITIVE_INFINITY : admitted.size,
     isHalted,
     targetOf,
-    fallbackOf: (member) => fallbackOf(status, member) ?? version,
-    // An unproved version that replaces another one waits for its hours like any other.
+    fallbackOf: (member) => fallbackVersionOf(status, member) ?? version,
+    // An abandoned version that is replaced by another untested version still waits for the switch hours.
     isGivenUp: (member, of) =>
       returnsTo(member, of) !== undefined ||
       (abandoned.includes(of) && (isOpen || targetOf(member, false) !== version)),

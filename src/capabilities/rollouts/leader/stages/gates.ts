@@ -10,7 +10,7 @@ import type { LeaderContext } from "../../../../controllers/controller-extension
 import { rolloutPolicyName } from "../../contract/annotations.ts";
 import { rolloutPolicyResource } from "../../contract/rollout-policy.ts";
 import { type RolloutState, rolloutStateResource } from "../../contract/rollout-state.ts";
-import { type ClosedFor, msUntilNextMinute, switchHoursCheck } from "../../contract/stages/switch-hours.ts";
+import { type ClosedFor, createHoursCheck, msUntilNextMinute } from "../../contract/stages/switch-hours.ts";
 import { type RolloutSettings, readRolloutSettings } from "../../contract/stages/terms.ts";
 import { findRolloutState } from "../find-rollout-state.ts";
 import { buildGate, type TimedGate } from "./gate.ts";
@@ -55,7 +55,7 @@ export class RolloutGates {
   }
 
   closedFor({ hours }: RolloutSettings): ClosedFor {
-    return switchHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
+    return createHoursCheck(hours, this.#context.timeMs(), this.#context.timeZones);
   }
 
   /** Time until the hours must be checked again; undefined if there are none. */
@@ -63,7 +63,7 @@ export class RolloutGates {
     return hours?.switch?.length ? msUntilNextMinute(this.#context.timeMs()) : undefined;
   }
 
-  /** Wake the controller of these workloads when their states or policies change. */
+  /** Returns the watches that wake a workload's controller when its RolloutState or RolloutPolicy changes. */
   watches<T extends ApiObject>(kind: string, workloads: Informer<T>): readonly Watch[] {
     return [
       watch(this.#states, ({ object }) => [controllerKey(object, kind) ?? []].flat()),

@@ -31,7 +31,7 @@ export class RolloutJudge {
     const begun =
       previous?.version === version ? previous : beginVersion({ previous, version, previousMembers, running });
     const status = { ...begun, abandoned: begun.abandoned?.filter((other) => running.has(other)) };
-    // Outside the stages, a pod that cannot be created belongs to the good version.
+    // For a member that no stage includes yet, a missing pod is not the new version's fault.
     const admitted = new Set(status.stages?.flatMap(({ members = [] }) => members));
     const members = view
       .membersFor(version, status.good)

@@ -7,7 +7,7 @@ import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 
 const linesMax = 10;
 const lineLengthMax = 200;
-/** Kept short, because the rollback waits for the log. */
+/** The timeout for reading the log. It is short, because the rollback waits for the log. */
 const timeoutMs = 3_000;
 
 /** Returns the last log lines; undefined if reading fails or times out. Never rejects. */

@@ -2,7 +2,7 @@
 import type { PodTemplateSpec } from "../../../../api/kinds/pod-template.ts";
 import type { LabelSelector } from "../../../../api/meta/label-selector.ts";
 
-/** Adds the selector to every term of the node affinity: terms are alternatives. */
+/** Adds the selector to every term of the node affinity, because a node needs to match only one term. */
 export function restrictToBoards(
   template: PodTemplateSpec,
   { matchLabels = {}, matchExpressions = [] }: LabelSelector,

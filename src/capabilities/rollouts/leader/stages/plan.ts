@@ -1,11 +1,11 @@
-import { earliest } from "../../../../controllers/earliest.ts";
+import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { oneLine } from "../../../../lib/one-line.ts";
 import { describeFailure } from "../../contract/failure-text.ts";
 import type { RolloutFailure, RolloutStatus } from "../../contract/rollout-state.ts";
 import { type Cause, findMemberFailure, findNotReadyCause, type Member } from "../../contract/stages/member.ts";
 import { oneStage } from "../../contract/stages/terms.ts";
 import { wentBackReason } from "../../contract/trial.ts";
-import { type RolloutSnapshot, walkStages } from "./walk-stages.ts";
+import { evaluateStages, type RolloutSnapshot } from "./walk-stages.ts";
 
 export interface RolloutPlan {
   readonly status: RolloutStatus;
@@ -35,7 +35,7 @@ export function planRollout(snapshot: RolloutSnapshot): RolloutPlan {
 function planLateFailures(snapshot: RolloutSnapshot): RolloutPlan {
   const { status } = snapshot;
   const late = snapshot.members.filter(({ pod }) => pod?.status.reason === wentBackReason);
-  const found = newFailures({ ...snapshot, members: late }, () => status.earlier);
+  const found = findNewFailures({ ...snapshot, members: late }, () => status.earlier);
   const failures = [...(status.failures ?? []), ...found.map(({ failure }) => failure)];
   return { status: { ...status, failures }, found, recheckMs: undefined };
 }
@@ -45,10 +45,10 @@ function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
   const { version, good, attempt, earlier, abandoned } = status;
   const failing = new Set(members.filter((member) => findFailureCause(member, snapshot)).map(({ name }) => name));
   const known = (status.failures ?? []).filter(({ member }) => good !== undefined || failing.has(member));
-  const found = newFailures(snapshot, (member) => fallbackOf(status, member));
+  const found = findNewFailures(snapshot, (member) => fallbackVersionOf(status, member));
   const failures = [...known, ...found.map(({ failure }) => failure)];
   const own = failures.filter((failure) => failure.version === version);
-  const walk = walkStages(snapshot, new Set(own.map(({ member }) => member)));
+  const walk = evaluateStages(snapshot, new Set(own.map(({ member }) => member)));
   const base = { version, attempt, good, earlier, abandoned, failures, stages: walk.stages };
   if (walk.type === "passed") {
     const complete = { ...base, phase: "Complete", good: version, earlier: good, stages: undefined } as const;
@@ -61,7 +61,7 @@ function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
     return {
       status: { ...base, phase: "Progressing", ...walk.wait },
       found,
-      recheckMs: earliest([walk.recheckMs, ...deadlinesMs]),
+      recheckMs: shortestWaitMs([walk.recheckMs, ...deadlinesMs]),
     };
   // Without automatic rollback, the failed pods stay for inspection.
   if (!terms.goesBack) for (const { failure } of found) failure.returnsTo = undefined;
@@ -71,7 +71,7 @@ function planUnprovedVersion(snapshot: RolloutSnapshot): RolloutPlan {
 }
 
 /** Returns the good version or, if that has failed on this member, the version that the member returned to. */
-export function fallbackOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
+export function fallbackVersionOf({ good, failures = [] }: RolloutStatus, member: string): string | undefined {
   return failures.find((failure) => failure.member === member && failure.version === good)?.returnsTo ?? good;
 }
 
@@ -82,7 +82,7 @@ function findFailureCause(member: Member, { status, terms, times }: RolloutSnaps
   return obstacle && { ...obstacle, words: `not Ready after ${terms.deadlineSeconds} s: ${obstacle.words}` };
 }
 
-function newFailures(
+function findNewFailures(
   snapshot: RolloutSnapshot,
   returnsTo: (member: string) => string | undefined,
 ): readonly NewFailure[] {

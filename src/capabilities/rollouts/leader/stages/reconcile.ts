@@ -15,7 +15,7 @@ import { type Controller, done, type Outcome } from "../../../../client/controll
 import { controllerKey, defineController, watch } from "../../../../client/define-controller.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import type { LeaderContext } from "../../../../controllers/controller-extension.ts";
-import { earliest } from "../../../../controllers/earliest.ts";
+import { shortestWaitMs } from "../../../../controllers/earliest.ts";
 import { byControllerUid } from "../../../../controllers/indexes.ts";
 import type { BoardStreams } from "../../../../protocol/board-stream.ts";
 import { needsRolloutState, undoneAnnotation } from "../../contract/annotations.ts";
@@ -30,9 +30,9 @@ import { revisionAnnotationChanges, rolledBackWorkload } from "./undo.ts";
 import { daemonSetView, deploymentView, statefulSetView } from "./views.ts";
 import { type CachedObjects, isUnderRollout, type Workload, type WorkloadView } from "./workload.ts";
 
-/** Delay after changes of pods: each reconcile looks at all of them. */
+/** Debounce time for pod changes, because each reconcile reads all pods of the workload. */
 const gatherMs = 100;
-/** Deadlines may be longer than a timer can wait. */
+/** The longest wait between checks, because a deadline may exceed the maximum delay of a timer. */
 const recheckMsMax = 3_600_000;
 /** Maximum number of logs to read for failures that are found together. */
 const logsMax = 3;
@@ -77,7 +77,7 @@ function rolloutController<T extends Workload>(
   const pods = informers.for(podResource);
   const nodes = informers.for(nodeResource);
   const podsByController = pods.cache.indexBy(byControllerUid);
-  /** By the workload's key. Only these workloads are woken by pods and boards. */
+  /** One judge per workload key. Changes of pods and boards wake only these workloads. */
   const judges = new Map<string, RolloutJudge>();
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {
@@ -98,19 +98,19 @@ function rolloutController<T extends Workload>(
     const moment = { monotonicMs: clock.monotonicMs(), nowMs: context.timeMs() };
     const plan = judge.plan({ previous: state?.status, view, terms, closedFor: gates.closedFor(terms) }, moment);
     const status = await addFailureLogs(plan.status, plan.found, signal);
-    // Write the state first: it closes the stages, and a new leader continues from it.
+    // Write the state first: it stops further stages, and a new leader continues from it.
     await writer.write(workload, state, status, signal);
     if (status.phase === "Stopped")
       await rollBackOrWarn(workload, view, status, terms, state?.status.phase !== "Stopped", signal);
     else await updateRollbackAnnotations(workload, view, status, signal);
-    const delayMs = earliest([
+    const delayMs = shortestWaitMs([
       plan.recheckMs,
       status.phase === "Progressing" ? gates.hoursRecheckMs(terms) : undefined,
     ]);
     return delayMs === undefined ? done : { kind: "after", delayMs: Math.min(delayMs, recheckMsMax) };
   }
 
-  /** The logs are read while the failed pods still exist. */
+  /** Adds container logs to the new failures. Must run while the failed pods still exist. */
   async function addFailureLogs(
     status: RolloutStatus,
     found: readonly NewFailure[],
@@ -176,26 +176,27 @@ function rolloutController<T extends Workload>(
     if (mark !== undefined) await change({ ...workload, metadata: { ...workload.metadata, annotations } }, signal);
   }
 
-  /** The write fails if the workload has changed meanwhile. */
+  /** Updates the workload and waits for the cache. Fails if the workload has changed meanwhile. */
   async function change(workload: T, signal: AbortSignal): Promise<void> {
     const written = await client.update(resource, workload, signal);
     await workloads.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  const keysIfTracked = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
+  const trackedWorkloadKeys = (key: string | undefined) => (key !== undefined && judges.has(key) ? [key] : []);
   const ownerKey = (pod: Pod) => {
     const owner = judges.size === 0 ? undefined : podOwner(pod);
     if (owner?.resource !== resource.plural) return undefined;
     return objectKey({ metadata: { name: owner.name, namespace: pod.metadata.namespace } });
   };
-  const byOwner = ({ object }: { readonly object: ApiObject }) => keysIfTracked(controllerKey(object, resource.kind));
+  const byOwner = ({ object }: { readonly object: ApiObject }) =>
+    trackedWorkloadKeys(controllerKey(object, resource.kind));
   return defineController(context, {
     name,
     concurrency: 4,
     for: resource,
     watches: [
       ...gates.watches(resource.kind, workloads),
-      watch(pods, ({ object }) => keysIfTracked(ownerKey(object)), gatherMs),
+      watch(pods, ({ object }) => trackedWorkloadKeys(ownerKey(object)), gatherMs),
       watch(informers.for(controllerRevisionResource), byOwner),
       watch(informers.for(replicaSetResource), byOwner, gatherMs),
       watch(nodes, (change) =>

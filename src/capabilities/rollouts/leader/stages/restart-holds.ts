@@ -7,7 +7,7 @@ import type { RestartHolds } from "../values/restart/reconcile.ts";
 import type { RolloutGates } from "./gates.ts";
 import { isUnderRollout } from "./workload.ts";
 
-export function restartHolds({ informers }: ControllerContext, gates: RolloutGates): RestartHolds {
+export function createRestartHolds({ informers }: ControllerContext, gates: RolloutGates): RestartHolds {
   const nodes = informers.for(nodeResource);
   const policies = informers.for(rolloutPolicyResource);
   return {

@@ -25,7 +25,7 @@ export class StateWriter {
     this.#recorder = new EventRecorder(context, "rollout-controller");
   }
 
-  /** Returns once the cache shows the status. */
+  /** Writes the status if it has changed, and waits until the cache shows it. */
   async write(
     workload: Workload,
     state: RolloutState | undefined,

@@ -77,7 +77,7 @@ export function statefulSetView(
     .reverse();
   const membersFor = (version: string) => {
     const byName = Map.groupBy(pods, ({ metadata }) => metadata.name);
-    // A missing pod may be waiting for another one.
+    // A missing pod counts only if all others are Ready: otherwise it may be waiting for its turn.
     const isIdle = pods.every(isPodReady);
     return names.map((name) => {
       const own = byName.get(name) ?? [];
@@ -99,10 +99,10 @@ export function deploymentView(
   const versionOf = (pod: Pod) =>
     revisions.find(({ object }) => object.metadata.uid === controllerOf(pod)?.uid)?.version;
   const membersFor = (version: string) => {
-    const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(byAge);
+    const staying = pods.filter((pod) => !isTerminating(pod) && !isPodFinished(pod)).sort(compareByAge);
     const [tried, old] = [true, false].map((is) => staying.filter((pod) => (versionOf(pod) === version) === is));
     const set = sets.find((_, index) => revisions[index]?.version === version);
-    // Failed pods are replaced, so no member shows them.
+    // The ReplicaSet replaces failed pods, so they belong to no member and are checked here.
     const hasFailedPods = pods.some((pod) => versionOf(pod) === version && isPodFinished(pod));
     const isRefused = isConditionTrue(set?.status.conditions, "ReplicaFailure") || hasFailedPods;
     return Array.from({ length: deployment.spec.replicas }, (_, index): Member => {
@@ -185,6 +185,6 @@ function replicaSetRevision(object: ReplicaSet): Revision {
   };
 }
 
-function byAge({ metadata: one }: Pod, { metadata: other }: Pod): number {
+function compareByAge({ metadata: one }: Pod, { metadata: other }: Pod): number {
   return `${one.creationTimestamp} ${one.name}` < `${other.creationTimestamp} ${other.name}` ? -1 : 1;
 }

@@ -1,7 +1,7 @@
 /** Messages about what a rollout waits for. They should rarely change, because each change causes a write. Pure. */
 
 import { shortDuration } from "../../../../api/printing.ts";
-import { namesOf } from "../../../../controllers/boards-reached.ts";
+import { formatBoardNames } from "../../../../controllers/boards-reached.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Member } from "../../contract/stages/member.ts";
 import type { StageProgress } from "../../contract/stages/stages.ts";
@@ -37,7 +37,7 @@ export function describeStageWait(
   if (awaited.length > 0) {
     const limit = shortDuration(terms.deadlineSeconds * 1000);
     return {
-      message: `${subject} waits up to ${limit} for boards that went offline with this version: ${namesOf(boardOrMemberNames(awaited))}`,
+      message: `${subject} waits up to ${limit} for boards that went offline with this version: ${formatBoardNames(boardOrMemberNames(awaited))}`,
     };
   }
   if (recheckMs === undefined) return undefined;
@@ -49,13 +49,13 @@ export function describeStageWait(
 export function describeUntestedVersion(subject: string, away: readonly string[]): Wait {
   const why =
     away.length > 0
-      ? `its boards are away (${namesOf(away)}); bring one back, or choose others`
+      ? `its boards are away (${formatBoardNames(away)}); bring one back, or choose others`
       : "none of its boards runs this version; check the boards' labels against the policy and the template";
   return { message: `${subject} has proved nothing, because ${why}`, needsAttention: true };
 }
 
 export function describeUnstagedMembers(members: readonly Member[]): Wait {
-  const message = `no stage of the policy has ${namesOf(boardOrMemberNames(members))}: label them, or add a last stage with only a name`;
+  const message = `no stage of the policy has ${formatBoardNames(boardOrMemberNames(members))}: label them, or add a last stage with only a name`;
   return { message, needsAttention: true };
 }
 

@@ -23,7 +23,7 @@ import {
 import type { Layout } from "./workload.ts";
 
 export interface RolloutSnapshot {
-  /** `status.version` is the workload's current version. */
+  /** The rollout's status, whose `version` is the workload's current version. */
   readonly status: RolloutStatus;
   readonly revision: number | undefined;
   readonly terms: RolloutSettings;
@@ -41,8 +41,8 @@ type Outcome =
 
 export type Walk = Outcome & { readonly stages: StageStatus[] };
 
-/** `failed` are the members where the version has failed. */
-export function walkStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
+/** Evaluates the stages in order. `failed` names the members on which the version has failed. */
+export function evaluateStages(snapshot: RolloutSnapshot, failed: ReadonlySet<string>): Walk {
   const { status, terms, members, layout } = snapshot;
   const begun = new Map(status.stages?.map((stage) => [stage.name, stage]));
   const standstill = haltReason(snapshot);
@@ -105,7 +105,7 @@ function reasonNotToPassStage(
   snapshot: RolloutSnapshot,
 ): Outcome | undefined {
   const { terms, times } = snapshot;
-  // The last stage is watched until the deadline: a version that has passed it is no longer undone.
+  // Observe the last stage until the deadline, because no automatic rollback happens after it has passed.
   const lastSeconds = terms.goesBack ? Math.max(terms.deadlineSeconds, stage.waitSeconds ?? 0) : 0;
   const seconds = isLast ? lastSeconds : stageWaitSeconds(stage);
   const progress = measureStageProgress({

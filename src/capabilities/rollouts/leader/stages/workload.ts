@@ -11,7 +11,7 @@ import type { RolloutWorkload } from "../../contract/stages/terms.ts";
 
 export type Workload = ApiObject & RolloutWorkload & { readonly spec: { readonly template: PodTemplateSpec } };
 
-/** Stopping a DaemonSet changes its template, but that change is not rolled out as a version. */
+/** Whether a rollout controls the workload. False for a stopped DaemonSet, whose changed template is no new version. */
 export function isUnderRollout(workload: Workload): boolean {
   return needsRolloutState(workload) && workload.spec.template.spec.nodeSelector?.[stoppedLabel] === undefined;
 }
@@ -37,7 +37,7 @@ export interface WorkloadView {
   readonly pods: readonly Pod[];
   readonly layout: Layout;
   versionOf(pod: Pod): string | undefined;
-  /** `good` is the version that members have outside of the stages. */
+  /** Returns the members for a rollout of `version`. Members outside the started stages run `good`. */
   membersFor(version: string, good: string | undefined): readonly Member[];
 }
 

@@ -15,16 +15,19 @@ export function isVariantForOthers(object: ApiObject, board: Board): boolean {
 }
 
 /** A board may not change those labels of its Node that select variants of Secrets. */
-export const guardSelectingLabels = ofKind(isNode, async ({ fleet }, { identity, resource, name, oldObject }, node) => {
-  const board = nodeOf(identity);
-  if (board === undefined) return;
-  const changed = changedLabels(node.metadata.labels ?? {}, oldObject?.metadata.labels ?? {});
-  const chosen = changed.filter((label) => !reportedLabels.has(label));
-  if (chosen.length === 0) return;
-  const secrets = await readCollection(fleet, secretResource, undefined);
-  const selected = new Set(secrets.flatMap(({ object }) => selectedLabels(object)));
-  const labels = chosen.filter((label) => selected.has(label));
-  if (labels.length === 0) return;
-  const why = `is not allowed to modify labels that select variants of Secrets: ${labels.join(", ")}`;
-  throw ApiError.forbidden(resource, name, `node "${board}" ${why}`);
-});
+export const protectSecretSelectorLabels = ofKind(
+  isNode,
+  async ({ fleet }, { identity, resource, name, oldObject }, node) => {
+    const board = nodeOf(identity);
+    if (board === undefined) return;
+    const changed = changedLabels(node.metadata.labels ?? {}, oldObject?.metadata.labels ?? {});
+    const chosen = changed.filter((label) => !reportedLabels.has(label));
+    if (chosen.length === 0) return;
+    const secrets = await readCollection(fleet, secretResource, undefined);
+    const selected = new Set(secrets.flatMap(({ object }) => selectedLabels(object)));
+    const labels = chosen.filter((label) => selected.has(label));
+    if (labels.length === 0) return;
+    const why = `is not allowed to modify labels that select variants of Secrets: ${labels.join(", ")}`;
+    throw ApiError.forbidden(resource, name, `node "${board}" ${why}`);
+  },
+);

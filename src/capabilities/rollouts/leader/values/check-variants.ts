@@ -34,7 +34,7 @@ function asVariant(object: ApiObject | undefined): Values | undefined {
   return values !== undefined && variantBaseName(values) !== undefined ? values : undefined;
 }
 
-/** Runs before the kind's validation, whose message about `other/name` as a label's value would not name the cause. */
+/** Validates a variant's label and selector. Runs before the kind's validation, whose error for `other/name` is unclear. */
 export const validateVariantMetadata: MutatingStep = (_, { resource, name, subresource, object, oldObject, warn }) => {
   const { annotations } = object.metadata;
   const template = (object as { spec?: { template?: Partial<ApiObject> } }).spec?.template;
@@ -66,8 +66,8 @@ function variantMetadataErrors(name: string, base: string, selector: string): Ca
   return causes;
 }
 
-/** Also checks deletions, and changes after which the object is no longer a variant. */
-export const guardVariants: ValidatingStep = (context, request) => {
+/** Authorizes each change of a variant, including its deletion and the removal of its variant label. */
+export const authorizeVariantWrite: ValidatingStep = (context, request) => {
   const before = asVariant(request.oldObject);
   const after = asVariant(request.object);
   if (before === undefined && after === undefined) return undefined;

@@ -18,8 +18,8 @@ import {
 
 const anyBoard = "*";
 
-/** `<namespace>/<base> <board>` for each board that a variant names, or with `*` for a group. */
-function byBaseAndBoard(variant: Values): readonly string[] {
+/** Returns a variant's index keys: `<namespace>/<base> <board>` for each named board, with `*` for a group. */
+function baseAndBoardIndexKeys(variant: Values): readonly string[] {
   const selection = variantSelection(variant);
   const boards = selection === undefined ? [] : (selection.names ?? [anyBoard]);
   return boards.map((board) => `${variant.metadata.namespace}/${variantBaseName(variant)} ${board}`);
@@ -34,13 +34,13 @@ export class FleetValues {
   readonly #kinds;
   readonly #nodes;
 
-  /** `informers` must not run yet. */
+  /** Must be called before `informers` start. */
   constructor(informers: SharedInformers) {
     const configMaps = informers.for(configMapResource);
     const secrets = informers.for(secretResource);
     const indexed = <I extends typeof configMaps | typeof secrets>(informer: I) => ({
       informer,
-      byBoard: informer.cache.indexBy(byBaseAndBoard),
+      byBoard: informer.cache.indexBy(baseAndBoardIndexKeys),
       byBase: informer.cache.indexBy(byBase),
     });
     this.#kinds = { ConfigMap: indexed(configMaps), Secret: indexed(secrets) };

@@ -5,7 +5,7 @@
 import type { Pod } from "../../../../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../../../api/meta/condition.ts";
-import { earliest } from "../../../../../controllers/earliest.ts";
+import { shortestWaitMs } from "../../../../../controllers/earliest.ts";
 import { availableInMs } from "../../../../../controllers/pod-availability.ts";
 import { formatNameList } from "../../../contract/values/variant-faults.ts";
 import type { RestartRules } from "./restart-rules.ts";
@@ -75,7 +75,7 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
     remove: planRemovals(snapshot),
     waitsFor: undefined,
     fault: undefined,
-    recheckMs: earliest(waitsMs),
+    recheckMs: shortestWaitMs(waitsMs),
   };
   if (!rules.isAsked) {
     const marked = live.filter((pod) => recordedValuesDigest(pod) !== undefined || isRestarting(pod));
@@ -90,7 +90,7 @@ export function planValuesRestart(snapshot: ValuesSnapshot): ValuesPlan {
   return { ...rest, mark, fault, ...planRestarts(snapshot, live, sound) };
 }
 
-/** A new pod counts as restarted while others have old values, because the new values are still untested. */
+/** Plans the pods' annotations. While others have old values, a new pod counts as restarted: its values are untested. */
 function planPodAnnotations(snapshot: ValuesSnapshot, live: readonly Pod[], isUnderWay: boolean): readonly PodMarks[] {
   return live.flatMap((pod) => {
     const before = recordedValuesDigest(pod);
@@ -119,7 +119,7 @@ function planRestarts(
   const due = outdated.filter((pod) => reasonToKeep(pod) === undefined);
   const [first] = outdated;
   if (due.length === 0) return { restart: [], waitsFor: first && reasonToKeep(first) };
-  // Does not use `Ready`, which is restored only a moment after a board reconnects.
+  // Check `ContainersReady`, because `Ready` stays false for a moment after a board reconnects.
   const broken = due.filter((pod) => !isConditionTrue(pod.status.conditions, "ContainersReady"));
   const unproved = reasonToDelayRestarts(snapshot, live);
   // A restarted pod that fails may get newer values at once, because they may fix it.
@@ -136,7 +136,7 @@ function restartOrWait(restart: readonly Pod[], why: string): Pick<ValuesPlan, "
   return { restart, waitsFor: restart.length > 0 ? undefined : why };
 }
 
-/** Why the pods that were restarted last have not shown that their values work; undefined if they have. */
+/** Returns why further restarts must wait; undefined once the last restarted pods work with the new values. */
 function reasonToDelayRestarts(snapshot: ValuesSnapshot, live: readonly Pod[]): string | undefined {
   const { rules, pods, released } = snapshot;
   // A Deployment replaces the pods of a lost board elsewhere.

@@ -14,7 +14,7 @@ interface Use {
   /** The keys that the pod reads; undefined for all keys. */
   readonly keys: readonly string[] | undefined;
   readonly isOptional: boolean;
-  /** Variables never come from `binaryData`. */
+  /** Whether the pod reads the values as environment variables, which never come from `binaryData`. */
   readonly isVariable: boolean;
 }
 
@@ -25,7 +25,7 @@ interface Source {
   readonly optional?: boolean | undefined;
 }
 
-/** Omits pull secrets, the fleet's CA and debug containers, which never require a restart. */
+/** Lists the pod's ConfigMaps and Secrets, except pull secrets, the fleet's CA and those of debug containers. */
 export const listValueReferences = memoize(({ spec }: Pod): readonly Use[] => {
   const uses: Use[] = [];
   const add = (isVariable: boolean, configMap: Source | undefined, secret: Source | undefined) => {

@@ -15,7 +15,7 @@ import { EventRecorder } from "../../../../../client/event-recorder.ts";
 import type { Change, Informer } from "../../../../../client/informer.ts";
 import { objectKey } from "../../../../../client/object-cache.ts";
 import { waitForDeletion } from "../../../../../client/wait-for-deletion.ts";
-import { earliest } from "../../../../../controllers/earliest.ts";
+import { shortestWaitMs } from "../../../../../controllers/earliest.ts";
 import { byControllerUid } from "../../../../../controllers/indexes.ts";
 import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { controllerReference } from "../../../../../controllers/pod-from-template.ts";
@@ -32,11 +32,11 @@ import {
   type ValuesPlan,
 } from "./plan.ts";
 import { createPodValuesReader, listValueReferences } from "./pod-values.ts";
-import { asksForRestarts, type RestartRules, restartRules, type Workload } from "./restart-rules.ts";
+import { type RestartRules, readRestartAnnotation, restartRules, type Workload } from "./restart-rules.ts";
 
 /** Lets other code delay the restarts of single pods. */
 export interface RestartHolds {
-  /** Returns the reasons by pod uid, and the time after which they may change. */
+  /** Returns why each delayed pod must wait, by pod uid, and the time until the next check. */
   of(
     workload: Workload,
     pods: readonly Pod[],
@@ -50,11 +50,11 @@ export interface RestartHolds {
 /** Debounce time: one `apply` often changes several objects of a pod, or its template too. */
 const settleMs = 1_000;
 const gatherMs = 20;
-/** Shorter waits are normal during a restart, and cause no event. */
+/** How long a restart may wait before an event reports it. Shorter waits are normal. */
 const reportAfterMs = 30_000;
 const writesMax = 32;
 
-const byRestartAnnotation = (workload: Workload) => (asksForRestarts(workload) === true ? [""] : []);
+const byRestartAnnotation = (workload: Workload) => (readRestartAnnotation(workload) === true ? [""] : []);
 const workloadKey = (workload: Workload) => `${workload.kind.toLowerCase()}s/${objectKey(workload)}`;
 
 export function valuesRestartController(context: ControllerContext, holds: RestartHolds): Controller {
@@ -72,7 +72,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
   const valuesOf = createPodValuesReader(values);
   const recorder = new EventRecorder(context, "values-controller");
   const events = new LastingEvents(recorder);
-  /** By uid, until the pod has its annotation: the values may change before that is written. */
+  /** Each pod's digest at binding, by uid. Kept until the pod is annotated, because the values may change meanwhile. */
   const digestsAtBinding = new Map<string | undefined, string>();
   const waits = new Map<string, { readonly why: string; readonly sinceMs: number }>();
 
@@ -97,7 +97,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     const own = listWorkloadPods(workload);
     const rules = restartRules(workload, own.pods, Array.from(nodes.cache.values()), holds.goneBack(workload));
     const { held, recheckMs: holdMs } = holds.of(workload, own.pods);
-    // StatefulSets begin with their highest number.
+    // StatefulSets restart the pod with the highest ordinal first.
     const direction = workload.kind === "StatefulSet" ? -1 : 1;
     const restartSortKey = ({ metadata, spec }: Pod) =>
       (workload.kind === "DaemonSet" && spec.nodeName) || metadata.name;
@@ -118,11 +118,11 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     });
     await inParallel(plan.mark, writesMax, ({ pod, digest = null, isRestarting }) => {
       const annotations = { [digestAnnotation]: digest, [restartingAnnotation]: isRestarting ? "true" : null };
-      return patch(pod, { annotations }, undefined, signal);
+      return patchPod(pod, { annotations }, undefined, signal);
     });
-    await inParallel(plan.remove, writesMax, (pod) => remove(pod, signal));
-    await inParallel(plan.restart, writesMax, (pod) => restart(workload, rules.method, pod, signal));
-    const delayMs = earliest([
+    await inParallel(plan.remove, writesMax, (pod) => deletePod(pod, signal));
+    await inParallel(plan.restart, writesMax, (pod) => restartPod(workload, rules.method, pod, signal));
+    const delayMs = shortestWaitMs([
       plan.recheckMs,
       reportRestartProblems(key, workload, plan),
       plan.waitsFor === undefined ? undefined : holdMs,
@@ -130,23 +130,23 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     return delayMs === undefined ? done : { kind: "after", delayMs };
   }
 
-  async function restart(workload: Workload, method: RestartRules["method"], pod: Pod, signal: AbortSignal) {
+  async function restartPod(workload: Workload, method: RestartRules["method"], pod: Pod, signal: AbortSignal) {
     const release = { labels: { [templateHashLabel]: null }, ownerReferences: [controllerReference(workload)] };
     const metadata = { annotations: { [restartingAnnotation]: "true" }, ...(method === "release" && release) };
-    await patch(pod, metadata, method === "stop" ? { activeDeadlineSeconds: 1 } : undefined, signal);
-    if (method === "delete") await remove(pod, signal);
+    await patchPod(pod, metadata, method === "stop" ? { activeDeadlineSeconds: 1 } : undefined, signal);
+    if (method === "delete") await deletePod(pod, signal);
     const message = `Restarting pod ${pod.metadata.name} on ${pod.spec.nodeName}, because its values have changed`;
     recorder.record(workload, { type: "Normal", reason: "ValuesChanged", message });
   }
 
   /** The uid prevents the patch from changing a later pod of the same name. */
-  async function patch(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
+  async function patchPod(pod: Pod, metadata: object, spec: object | undefined, signal: AbortSignal): Promise<void> {
     const body = { metadata: { ...metadata, uid: pod.metadata.uid }, ...(spec && { spec }) };
     const written = await client.mergePatch(podResource, pod.metadata, body, signal);
     await pods.caughtUp(written.metadata.resourceVersion, signal);
   }
 
-  async function remove(pod: Pod, signal: AbortSignal): Promise<void> {
+  async function deletePod(pod: Pod, signal: AbortSignal): Promise<void> {
     await client.remove(podResource, pod, {}, signal);
     await waitForDeletion(pods, objectKey(pod), pod.metadata.uid, signal);
   }
@@ -161,7 +161,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     events.report(
       workload,
       { type: "Warning", reason: "InvalidAnnotation" },
-      asksForRestarts(workload) === undefined ? invalid : undefined,
+      readRestartAnnotation(workload) === undefined ? invalid : undefined,
     );
     if (mark.length > 0) return undefined;
     events.report(
@@ -183,7 +183,7 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     const owner = podOwner(pod);
     const key = `${owner?.resource}/${objectKey({ metadata: { ...pod.metadata, name: owner?.name ?? "" } })}`;
     const workload = owner && findWorkload(key);
-    const isAsked = workload !== undefined && asksForRestarts(workload) === true;
+    const isAsked = workload !== undefined && readRestartAnnotation(workload) === true;
     const isBinding =
       pod.spec.nodeName !== undefined && change.type === "updated" && change.old.spec.nodeName === undefined;
     if (isAsked && isBinding) digestsAtBinding.set(pod.metadata.uid, valuesOf(pod).digest);

@@ -36,11 +36,11 @@ export interface RestartRules {
 
 type KindRules = Omit<RestartRules, "kind" | "isAsked" | "minReadySeconds">;
 
-/** Deleting such a pod would roll the template out, past partitions, stages and `OnDelete`. */
+/** A pod of an older template is not restarted: that would bypass partitions, stages and `OnDelete`. */
 const olderTemplate = "pods of an older template get the values with the new template";
 
 /** Reads `restartAnnotation`: false if it is absent, undefined if it is neither "true" nor "false". */
-export function asksForRestarts({ metadata }: Pick<Workload, "metadata">): boolean | undefined {
+export function readRestartAnnotation({ metadata }: Pick<Workload, "metadata">): boolean | undefined {
   const text = metadata.annotations?.[restartAnnotation]?.trim().toLowerCase() ?? "false";
   return text === "true" || text === "false" ? text === "true" : undefined;
 }
@@ -66,7 +66,7 @@ export function restartRules(
   return {
     ...own,
     kind: workload.kind,
-    isAsked: asksForRestarts(workload) === true,
+    isAsked: readRestartAnnotation(workload) === true,
     minReadySeconds: workload.spec.minReadySeconds ?? 0,
     reasonToKeep: isSeen ? own.reasonToKeep : () => "the workload has changed",
   };

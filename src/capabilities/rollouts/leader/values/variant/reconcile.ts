@@ -15,7 +15,7 @@ import {
   type ValuesKind,
   variantBaseName,
 } from "../../../contract/values/variant.ts";
-import { variantFaults, variantReasons } from "../../../contract/values/variant-faults.ts";
+import { findVariantFaults, variantReasons } from "../../../contract/values/variant-faults.ts";
 import { FleetValues } from "../fleet-values.ts";
 
 /** Delay before checking, because the objects of one `apply` arrive in any order. */
@@ -37,7 +37,7 @@ export function variantController(context: ControllerContext): Controller {
     const baseName = variant && variantBaseName(variant);
     if (variant === undefined || baseName === undefined) return done;
     const base = values.stored(kind, namespace, baseName);
-    const faults = variantFaults(variant, base, values.boardsOf(variant), (found, board) =>
+    const faults = findVariantFaults(variant, base, values.boardsOf(variant), (found, board) =>
       values.resolve(board.name, kind, found),
     );
     for (const reason of variantReasons)
