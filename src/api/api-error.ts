@@ -48,7 +48,7 @@ interface RefusalOptions {
 export class ApiError extends Error {
   override readonly name = "ApiError";
   readonly reason: StatusReason | "Unknown";
-  /** The reason in the `Status`, where it is one that only a webhook and its clients know. */
+  /** A reason that a webhook defined itself. It replaces the standard reason in the `Status`. */
   readonly #ownReason: string | undefined;
   /** HTTP status code. */
   readonly code: number;
@@ -70,7 +70,7 @@ export class ApiError extends Error {
     this.details = details;
   }
 
-  /** The body of the refusal. */
+  /** Returns the `Status` object for the response body. */
   toStatus(): ApiStatus {
     const { message, reason, code, details, continueToken } = this;
     return {
@@ -85,7 +85,7 @@ export class ApiError extends Error {
     };
   }
 
-  /** The error that a reply's body describes; `Unknown` where it is no `Status`. */
+  /** Builds the error from a response. The reason is `Unknown` if the body is not a `Status`. */
   static fromReply(code: number, body: unknown): ApiError {
     const parsed = apiStatusSchema.safeParse(body);
     if (!parsed.success)
@@ -105,10 +105,10 @@ export class ApiError extends Error {
     return new ApiError("Unauthorized", message);
   }
 
-  /** An empty plural for a path that is no resource. */
+  /** Builds a 403 error. For a non-resource URL, pass an empty `plural`. */
   static forbidden(resource: PluralName, name: string, why: string): ApiError {
     if (resource.plural === "") return new ApiError("Forbidden", `forbidden: ${why}`, {});
-    const object = name === "" ? qualified(resource) : `${qualified(resource)} "${name}"`;
+    const object = name === "" ? qualifiedResourceName(resource) : `${qualifiedResourceName(resource)} "${name}"`;
     return new ApiError("Forbidden", `${object} is forbidden: ${why}`, pluralDetails(resource, name));
   }
 
@@ -125,7 +125,11 @@ export class ApiError extends Error {
   }
 
   static notFound(resource: PluralName, name: string): ApiError {
-    return new ApiError("NotFound", `${qualified(resource)} "${name}" not found`, pluralDetails(resource, name));
+    return new ApiError(
+      "NotFound",
+      `${qualifiedResourceName(resource)} "${name}" not found`,
+      pluralDetails(resource, name),
+    );
   }
 
   /** Refused by an admission webhook, which may give reasons of its own; `why` names the webhook. */
@@ -135,7 +139,7 @@ export class ApiError extends Error {
   ) {
     const { code = 0, message = "", reason = "", details } = given;
     const refusal = Math.max(code, statusCodes.BadRequest);
-    const known = isReason(reason) ? reason : Object.keys(statusCodes).find((name) => codeOf(name) === refusal);
+    const known = isReason(reason) ? reason : Object.keys(statusCodes).find((name) => findStatusCode(name) === refusal);
     const explanation = message || reason;
     const text = explanation === "" ? `${why} without explanation` : `${why}: ${explanation}`;
     return new ApiError(isReason(known) ? known : "Unknown", text, details ?? undefined, {
@@ -150,12 +154,16 @@ export class ApiError extends Error {
   }
 
   static methodNotAllowed(resource: PluralName, verb: string): ApiError {
-    return new ApiError("MethodNotAllowed", `${verb} is not supported on resources of kind "${qualified(resource)}"`, {
-      ...pluralDetails(resource, ""),
-    });
+    return new ApiError(
+      "MethodNotAllowed",
+      `${verb} is not supported on resources of kind "${qualifiedResourceName(resource)}"`,
+      {
+        ...pluralDetails(resource, ""),
+      },
+    );
   }
 
-  /** The definition of a custom kind is being deleted, and its objects with it. */
+  /** Refuses to create an object while its CustomResourceDefinition is being deleted. */
   static kindTerminating(resource: PluralName): ApiError {
     const why = "create not allowed while custom resource definition is terminating";
     return new ApiError("MethodNotAllowed", why, pluralDetails(resource, ""));
@@ -168,7 +176,7 @@ export class ApiError extends Error {
   static alreadyExists(resource: PluralName, name: string): ApiError {
     return new ApiError(
       "AlreadyExists",
-      `${qualified(resource)} "${name}" already exists`,
+      `${qualifiedResourceName(resource)} "${name}" already exists`,
       pluralDetails(resource, name),
     );
   }
@@ -179,7 +187,7 @@ export class ApiError extends Error {
     why = "the object has been modified; please apply your changes to the latest version and try again",
     causes: readonly Cause[] = [],
   ): ApiError {
-    const message = `Operation cannot be fulfilled on ${qualified(resource)} "${name}": ${why}`;
+    const message = `Operation cannot be fulfilled on ${qualifiedResourceName(resource)} "${name}": ${why}`;
     return new ApiError("Conflict", message, withCauses(pluralDetails(resource, name), causes));
   }
 
@@ -193,7 +201,7 @@ export class ApiError extends Error {
     return new ApiError("Expired", message);
   }
 
-  /** A list whose state is compacted before all of it was read; `token` asks for the rest as it is by then. */
+  /** The list's revision was compacted between two pages. `token` continues the list from the current state. */
   static continueExpired(token: string): ApiError {
     const message =
       "The provided continue parameter is too old to display a consistent list result. List again without it, or use the continue token of this response for the rest, in which what changed in between may be missing or new.";
@@ -226,7 +234,7 @@ export class ApiError extends Error {
 
   /** A request that is well-formed and cannot be carried out on the object as it is. */
   static unprocessable(message: string, cause: Cause): ApiError {
-    // kubectl shows the causes alone.
+    // kubectl prints only the causes, not the message.
     return new ApiError("Invalid", `${message}: ${causesText([cause])}`, withCauses({}, [cause]));
   }
 
@@ -234,7 +242,7 @@ export class ApiError extends Error {
     return new ApiError("TooManyRequests", message, { retryAfterSeconds });
   }
 
-  /** A pod that may not leave its node at the moment; `why` names the budget that it is in. */
+  /** Refuses an eviction because of a PodDisruptionBudget, which `why` names. */
   static disruptionRefused(why: string, retryAfterSeconds: number): ApiError {
     const cause: Cause = { reason: "DisruptionBudget", message: why, field: "" };
     const message = "Cannot evict pod as it would violate the pod's disruption budget.";
@@ -263,11 +271,11 @@ function isReason(reason: string | undefined): reason is StatusReason {
   return reason !== undefined && Object.hasOwn(statusCodes, reason);
 }
 
-function codeOf(reason: string): number | undefined {
+function findStatusCode(reason: string): number | undefined {
   return isReason(reason) ? statusCodes[reason] : undefined;
 }
 
-function qualified({ group, plural }: PluralName): string {
+function qualifiedResourceName({ group, plural }: PluralName): string {
   return group === "" ? plural : `${plural}.${group}`;
 }
 

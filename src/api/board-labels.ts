@@ -1,4 +1,4 @@
-/** Which labels a board may give itself, and which not, since they draw pods to it. */
+/** Defines the labels that a board may set on its own Node. They are restricted because labels attract pods. */
 import { labelKey, labelValue } from "./validation/names.ts";
 
 /** Boards with the same value share one uplink. Boards without the label share one if they are on the same LAN. */
@@ -36,16 +36,16 @@ const protectedDomains = ["kubernetes.io", "k8s.io"];
 export function isProtectedLabel(label: string): boolean {
   if (ownLabels.has(label)) return false;
   const [domain = "", name] = label.split("/");
-  if (name === undefined || ownDomains.some((own) => isWithin(domain, own))) return false;
-  return protectedDomains.some((protectedDomain) => isWithin(domain, protectedDomain));
+  if (name === undefined || ownDomains.some((own) => isInDomain(domain, own))) return false;
+  return protectedDomains.some((protectedDomain) => isInDomain(domain, protectedDomain));
 }
 
-function isWithin(domain: string, parent: string): boolean {
+function isInDomain(domain: string, parent: string): boolean {
   return domain === parent || domain.endsWith(`.${parent}`);
 }
 
-/** The error in a label for a new board; undefined for a valid one. */
-export function boardLabelMistake(key: string, value: string): string | undefined {
+/** Validates a label for a new board. Returns the error message, or undefined if the label is valid. */
+export function findBoardLabelProblem(key: string, value: string): string | undefined {
   const wrong = labelKey(key) ?? labelValue(value);
   if (wrong !== undefined) return wrong;
   return isProtectedLabel(key) ? "a board may not give itself this one; `bramble label` can" : undefined;

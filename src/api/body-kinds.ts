@@ -1,4 +1,4 @@
-/** The schema of everything that clients send under a kind's name: resources, and what is sent to their subresources. */
+/** Finds the schema of a request body by its kind, for both resources and subresources. */
 import type { z } from "zod";
 import { tokenRequestSchema } from "./kinds/authentication/token-request.ts";
 import { scaleSchema } from "./kinds/autoscaling/scale.ts";
@@ -14,7 +14,7 @@ export interface BodyKind {
   readonly schema: z.ZodType;
 }
 
-/** Kinds without a collection of their own. */
+/** Kinds that are only sent to subresources and cannot be listed. */
 export const bodyKinds: readonly BodyKind[] = [
   { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest", schema: tokenRequestSchema },
   { group: "autoscaling", version: "v1", kind: "Scale", schema: scaleSchema },
@@ -27,7 +27,7 @@ const schemas = new Map(
 );
 
 export function findBodySchema(apiVersion: string, kind: string): z.ZodType | undefined {
-  // DeleteOptions are of the version of the deleted object.
+  // DeleteOptions may have any apiVersion, because clients use the one of the deleted object.
   if (kind === "DeleteOptions") return deleteOptionsSchema;
   return kubernetesKinds.findKind(apiVersion, kind)?.schema ?? schemas.get(`${apiVersion}/${kind}`);
 }

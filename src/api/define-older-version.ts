@@ -1,6 +1,6 @@
 /**
- * Older versions whose objects differ from today's in `apiVersion` and `kind` alone, and in a selector that may be left
- * out. Everything else, defaults among it, is as in today's version.
+ * Defines older API versions that differ from the current one only in `apiVersion`, `kind` and an optional selector.
+ * Everything else, including defaults, is the same as in the current version.
  */
 import { z } from "zod";
 import { defineVersion, type VersionDefinition } from "./define-version.ts";
@@ -13,10 +13,10 @@ import type { Resource } from "./resource.ts";
 
 export interface OlderVersion extends Pick<VersionDefinition<ApiObject, ApiObject>, "version" | "kind" | "plural"> {
   readonly group: string;
-  /** Of its OpenAPI definition: `io.k8s.api.extensions.v1beta1`. */
+  /** The prefix of the OpenAPI definition name, such as `io.k8s.api.extensions.v1beta1`. */
   readonly prefix: string;
   readonly deprecated: { readonly since: number; readonly removed: number };
-  /** Whether the selector is the template's labels where it is left out. */
+  /** Whether a missing selector defaults to the labels of the pod template. */
   readonly selectsTemplate?: true;
 }
 
@@ -29,7 +29,7 @@ export function defineOlderVersion<Stored extends ApiObject>(
   const apiVersion = apiVersionOf(group, version);
   const schema = define(`${prefix}.${kind}`, today.meta.description ?? "", {
     ...fields,
-    ...(selectsTemplate && { spec: selectingSpec(`${prefix}.${kind}Spec`, fields["spec"]) }),
+    ...(selectsTemplate && { spec: specWithDefaultSelector(`${prefix}.${kind}Spec`, fields["spec"]) }),
     ...typeMeta(apiVersion, kind),
     metadata: objectMetaSchema,
   });
@@ -42,7 +42,7 @@ export function defineOlderVersion<Stored extends ApiObject>(
     schema,
     deprecated,
     isHidden: true,
-    // The two schemas have the same fields but for these literals.
+    // The cast is safe: the two schemas differ only in `apiVersion` and `kind`.
     toStored: (object) => ({ ...object, ...name }) as Stored,
     fromStored: (object) => ({ ...object, apiVersion, kind }),
   });
@@ -50,7 +50,7 @@ export function defineOlderVersion<Stored extends ApiObject>(
 
 const labelledSchema = z.object({ metadata: z.object({ labels: z.record(z.string(), z.string()) }) });
 
-function selectingSpec(definition: string, spec: z.core.$ZodType | undefined) {
+function specWithDefaultSelector(definition: string, spec: z.core.$ZodType | undefined) {
   const today = unwrap(spec ?? z.never());
   return define(definition, today.meta.description ?? "", {
     ...fieldsOf(today),

@@ -1,4 +1,4 @@
-/** Makes a kind's `Resource` from what is particular to it. */
+/** Builds the `Resource` of a kind from a definition that lists only the kind's specific behavior. */
 
 import { sameJson } from "../lib/same-json.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
@@ -32,9 +32,9 @@ interface Common<T extends ApiObject> {
   readonly categories?: readonly string[];
   readonly namespaced: boolean;
   readonly schema: Resource<T>["schema"];
-  /** `store` where absent. */
+  /** Where the objects are kept. Defaults to `store`. */
   readonly backing?: Backing;
-  /** Besides `status` and `scale`. */
+  /** Subresources other than `status` and `scale`. */
   readonly subresources?: readonly Subresource[];
   readonly columns: readonly Column<T>[];
   readonly nameRule?: TextRule;
@@ -49,13 +49,13 @@ interface Common<T extends ApiObject> {
   readWarnings?(object: T): readonly string[];
   /** Refuses changes of immutable fields. */
   validateUpdate?(next: T, current: T): readonly Cause[];
-  /** Gives values that the server chose back to an update that leaves them out. */
+  /** Keeps server-assigned values when an update omits them. */
   restore?(next: T, current: T): T;
   /** Sets further fields at creation. */
   complete?(object: T): T;
-  /** Values that are derived from others whenever the object is written. */
+  /** Computes derived fields whenever the object is written. */
   derive?(object: T): T;
-  /** The part of the object that its generation counts the changes of. */
+  /** Returns the part of the object whose changes increment `metadata.generation`. */
   desired?(object: T): unknown;
   readonly scale?: ScaleAccess<T>;
   /** The fields for field selectors, besides `metadata.name` and `metadata.namespace`. */
@@ -145,7 +145,7 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
     },
     prepareForUpdate(next, current) {
       const derived = withStatusOf(derive(definition.restore?.(next, current) ?? next), current);
-      const restored = { ...derived, metadata: restoredMeta(next, current) };
+      const restored = { ...derived, metadata: mergeServerMetadata(next, current) };
       if (definition.desired === undefined || sameJson(definition.desired(restored), definition.desired(current)))
         return restored;
       return { ...restored, metadata: { ...restored.metadata, generation: (current.metadata.generation ?? 0) + 1 } };
@@ -164,8 +164,8 @@ export function defineResource<T extends ApiObject>(definition: ResourceDefiniti
   };
 }
 
-/** The server's own metadata stays; what names the object stays where the client left it out. */
-function restoredMeta(next: ApiObject, current: ApiObject): ApiObject["metadata"] {
+/** Keeps the server-managed metadata on update, and also name, namespace and uid if the client omitted them. */
+function mergeServerMetadata(next: ApiObject, current: ApiObject): ApiObject["metadata"] {
   const { creationTimestamp, deletionTimestamp, deletionGracePeriodSeconds, generation, uid, namespace } =
     current.metadata;
   return {

@@ -1,32 +1,30 @@
 /**
- * Makes a kind's `Resource` for another version than the one it is stored in, from two conversions.
- *
- * Rules, columns and defaults of creation are those of the stored version, which see the object converted: a version
- * brings its shape and nothing else.
+ * Builds the `Resource` for a non-storage version of a kind from two conversion functions. Validation, columns and
+ * creation defaults come from the storage version and run on the converted object.
  */
 import type { ApiObject } from "./meta/object-meta.ts";
 import { apiVersionOfResource, type Resource, type ScaleAccess } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";
 
 export interface VersionDefinition<T extends ApiObject, Stored extends ApiObject> {
-  /** The stored version's unless given: Events have moved to a group of their own. */
+  /** Defaults to the group of the storage version. Events, for example, exist in two groups. */
   readonly group?: string;
   readonly version: string;
-  /** The stored version's unless given: StatefulSets were called PetSets. */
+  /** Defaults to the kind of the storage version. StatefulSets, for example, were called PetSets. */
   readonly kind?: string;
   readonly plural?: string;
   readonly schema: Resource<T>["schema"];
-  /** The minor versions of Kubernetes 1 that deprecated this version, and that no longer serve it. */
+  /** The Kubernetes 1.x minor versions in which this API version was deprecated and removed. */
   readonly deprecated?: { readonly since: number; readonly removed: number };
   /** See `Resource`. */
   readonly isHidden?: true;
-  /** `fromStored(toStored(object))` is the object, and likewise the other way: nothing is lost in any version. */
+  /** Converts to the storage version. A round trip in either direction must lose nothing. */
   toStored(object: T): Stored;
   fromStored(object: Stored): T;
   /** Further validation in this version. */
   validate?(object: T): readonly Cause[];
   validateSubmitted?(object: T): readonly Cause[];
-  /** Field selectors whose names differ: the stored version's to this one's. */
+  /** Maps field selector names of the storage version to their names in this version. */
   readonly fields?: Readonly<Record<string, string>>;
 }
 
@@ -37,7 +35,7 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
   const { group = stored.group, version, schema, toStored, fromStored, fields = {}, deprecated } = definition;
   const { kind = stored.kind, plural = stored.plural, isHidden } = definition;
   const labelOf = (field: string) => (Object.hasOwn(fields, field) ? (fields[field] ?? field) : field);
-  // Warned of what that version knows.
+  // The warning functions are not inherited, because they expect objects of the storage version.
   const { scale, warnings: _, readWarnings: __, ...shared } = stored;
   return {
     ...shared,
@@ -48,7 +46,7 @@ export function defineVersion<T extends ApiObject, Stored extends ApiObject>(
     singular: kind.toLowerCase(),
     schema,
     ...(isHidden && { isHidden, shortNames: [], categories: [] }),
-    ...(deprecated && deprecationOf({ group, version, kind }, stored, deprecated)),
+    ...(deprecated && describeDeprecation({ group, version, kind }, stored, deprecated)),
     ...(scale && { scale: convertedScale(scale, toStored, fromStored) }),
     conversion: { stored, toStored, fromStored },
     row: (object, nowMs) => stored.row(toStored(object), nowMs),
@@ -82,8 +80,8 @@ function convertedScale<T extends ApiObject, Stored extends ApiObject>(
   };
 }
 
-/** In Kubernetes' words. */
-function deprecationOf(
+/** Builds the deprecation warning, with the same text as Kubernetes. */
+function describeDeprecation(
   old: Pick<Resource, "group" | "version" | "kind">,
   today: Pick<Resource, "group" | "version" | "kind">,
   { since, removed }: { readonly since: number; readonly removed: number },

@@ -1,4 +1,4 @@
-/** Which pods of a board go when it is drained, which stay, and which a person must decide about. Pure. */
+/** Plans the drain of a board: which pods are evicted, which stay, and which need a decision by the user. */
 import { mirrorAnnotation } from "./kinds/mirror-pod.ts";
 
 /** The data of a pod that a plan needs. */
@@ -23,7 +23,7 @@ export interface DrainChoices {
 
 export interface DrainObstacle<Pod> {
   readonly pod: Pod;
-  /** The choice that lets the drain go on. */
+  /** The option that would allow the drain to continue. */
   readonly choice: keyof DrainChoices;
 }
 
@@ -38,7 +38,7 @@ export function planDrain<Pod extends DrainedPod>(pods: readonly Pod[], choices:
   const leave: Pod[] = [];
   const refuse: DrainObstacle<Pod>[] = [];
   for (const pod of pods) {
-    // The API's copy of a static pod, which only the board itself can end.
+    // Skip mirror pods: only the board itself can stop a static pod.
     if (pod.metadata.annotations?.[mirrorAnnotation] !== undefined) continue;
     const owner = pod.metadata.ownerReferences?.find(({ controller }) => controller === true);
     if (isFinished(pod)) evict.push(pod);

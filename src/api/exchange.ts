@@ -1,28 +1,28 @@
-/** A Kubernetes request and its answer without the wire: the same shape over HTTPS, MQTT and in one process. */
+/** Kubernetes requests and responses, independent of the transport: HTTPS, MQTT or in-process calls. */
 
 export interface ApiRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
-  /** `/api/v1/namespaces/default/pods/web-0/status` */
+  /** The URL path, such as `/api/v1/namespaces/default/pods/web-0/status`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string>>;
   /** The patch type for PATCH; JSON otherwise. */
   readonly contentType?: string | undefined;
   readonly body?: unknown;
-  /** The form that is asked for, such as a Table; the object itself unless given. Over HTTP only. */
+  /** The Accept header, for example to request a Table. By default the object is returned. HTTP only. */
   readonly accept?: string;
-  /** Of a body that came as text, whose unknown fields are then looked for as well. */
+  /** Duplicate fields of a body that arrived as text. If set, the body is also checked for unknown fields. */
   readonly duplicateFields?: readonly DuplicateField[] | undefined;
-  /** The program that asks, as HTTP names it: `kubectl/v1.33.0 (linux/arm64)`. Who writes is known by its first word, and how old it is. */
+  /** The User-Agent header, such as `kubectl/v1.33.0 (linux/arm64)`. Gives the client's name and version. */
   readonly userAgent?: string | undefined;
-  /** Whether the answer to a GET may be text already, as the one who asks would only write it out. Within a server only. */
+  /** Whether a GET may return already serialized text, for callers that only forward it. In-process only. */
   readonly asText?: boolean;
 }
 
-/** A field that a body names more than once, of which the last counts. */
+/** A field that occurs more than once in a body. The last occurrence wins. */
 export interface DuplicateField {
-  /** In JSON: `spec.containers[0].image`. */
+  /** The field's path in a JSON body, such as `spec.containers[0].image`. */
   readonly path?: string;
-  /** In Kubernetes' words. */
+  /** The message, with the same text as Kubernetes. */
   readonly message: string;
 }
 
@@ -32,7 +32,7 @@ export interface ApiReply {
   readonly body: unknown;
   /** Warnings for the client; each is a `Warning` header over HTTP. */
   readonly warnings?: readonly string[];
-  /** Notes of admission for the audit log. */
+  /** Audit annotations added during admission. */
   readonly notes?: Readonly<Record<string, string>>;
 }
 
@@ -45,7 +45,7 @@ export interface ApiWatchEvent {
 export interface Identity {
   readonly user: string;
   readonly groups: readonly string[];
-  /** Tells a user from one who had the name before. */
+  /** Distinguishes this user from an earlier user with the same name. */
   readonly uid?: string;
   /** Further facts about the user, by keys such as `authentication.kubernetes.io/pod-name`. */
   readonly extra?: Readonly<Record<string, readonly string[]>>;
@@ -55,6 +55,6 @@ export interface Identity {
 export interface ApiTransport {
   /** Throws only when no answer came; a refusal is a reply with a `Status` body. */
   request(request: ApiRequest, signal?: AbortSignal): Promise<ApiReply>;
-  /** One `ERROR` event ends a watch that the server ends with a reason; the iteration ends when the stream does. */
+  /** Streams events until the connection ends. If the server gives a reason, the last event is `ERROR`. */
   watch(request: ApiRequest, signal: AbortSignal): AsyncIterable<ApiWatchEvent>;
 }

@@ -8,7 +8,7 @@ import { validateSubmittedPod } from "./kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
 import { isPlainObject } from "./meta/schema.ts";
 import { withoutNulls } from "./meta/without-nulls.ts";
-import { causeOf, parseFilled } from "./parse-object.ts";
+import { issueToCause, parseIgnoringEmptyStrings } from "./parse-object.ts";
 import type { AnyResource } from "./resource.ts";
 import { apiVersionOfResource } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";
@@ -26,8 +26,8 @@ interface Fault {
   readonly cause: Cause;
 }
 
-/** For a body with correct types that `parseObject` has refused. Returns undefined if it finds no further causes. */
-export function allCauses(
+/** Lists all errors of a well-typed body that `parseObject` refused. Returns undefined if it finds no more. */
+export function findAllValidationErrors(
   resource: AnyResource,
   body: Readonly<Record<string, unknown>>,
 ): readonly Cause[] | undefined {
@@ -35,13 +35,13 @@ export function allCauses(
   const mended = structuredClone(withoutNulls(named, resource.schema)?.value);
   const faults: Fault[] = [];
   for (let round = 0; round < roundsMax && faults.length <= faultsMax; round += 1) {
-    const parsed = parseFilled(resource.schema, mended);
+    const parsed = parseIgnoringEmptyStrings(resource.schema, mended);
     if (parsed.success) return withValidationCauses(resource, structuredClone(parsed.data), faults);
     for (const issue of parsed.error.issues) {
-      const fault = faultOf(issue);
+      const fault = issueToFault(issue);
       if (fault === undefined) return undefined;
       faults.push(fault);
-      setAt(mended, fault.path, structuredClone(fault.standIn));
+      setValueAtPath(mended, fault.path, structuredClone(fault.standIn));
     }
   }
   return undefined;
@@ -49,8 +49,8 @@ export function allCauses(
 
 const emptyValues: Readonly<Record<string, unknown>> = { object: {}, array: [], number: 0, int: 0, boolean: false };
 
-function faultOf(issue: z.core.$ZodIssue): Fault | undefined {
-  const known = { path: issue.path, cause: causeOf(issue) };
+function issueToFault(issue: z.core.$ZodIssue): Fault | undefined {
+  const known = { path: issue.path, cause: issueToCause(issue) };
   if (issue.code === "invalid_value") return { ...known, standIn: issue.values[0], value: issue.input ?? "" };
   if (issue.input !== undefined && issue.input !== "") return undefined;
   const expected =
@@ -64,8 +64,8 @@ function withValidationCauses(
   parsed: ApiObject,
   faults: readonly Fault[],
 ): readonly Cause[] | undefined {
-  for (const { path, value } of faults) if (value !== undefined) setAt(parsed, path, value);
-  const found = validationOf(resource, parsed);
+  for (const { path, value } of faults) if (value !== undefined) setValueAtPath(parsed, path, value);
+  const found = tryValidate(resource, parsed);
   if (found === undefined) return undefined;
   const all = [...faults.map(({ cause }) => cause), ...found];
   // A missing object is reported through its missing fields.
@@ -82,7 +82,7 @@ function withValidationCauses(
   return [...own, ...found.filter((cause) => !fields.has(cause.field) && !follows(cause))];
 }
 
-function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[] | undefined {
+function tryValidate(resource: AnyResource, parsed: ApiObject): readonly Cause[] | undefined {
   try {
     const object = resource.prepareForCreate(parsed);
     const causes = [
@@ -100,7 +100,7 @@ function validationOf(resource: AnyResource, parsed: ApiObject): readonly Cause[
   }
 }
 
-function setAt(root: unknown, path: readonly PropertyKey[], value: unknown): void {
+function setValueAtPath(root: unknown, path: readonly PropertyKey[], value: unknown): void {
   const isHolder = (at: unknown): at is Record<PropertyKey, unknown> => typeof at === "object" && at !== null;
   const parent = path
     .slice(0, -1)

@@ -5,11 +5,11 @@ import type { ApiObject } from "./meta/object-meta.ts";
 import type { AnyResource } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";
 
-/** The functions mean the same as those of `Resource`. */
+/** Extra rules for a kind. The functions have the same meaning as in `Resource`. */
 export interface KindRules extends Pick<AnyResource, "validateSubmitted" | "warnings" | "readWarnings"> {
   /** The kind in its stored version. Other versions get only `validateSubmitted`. */
   readonly resource: AnyResource;
-  /** The added causes are listed before those of fields that begin with this text; by default, last. */
+  /** A field prefix: the added errors are listed before the errors of such fields. By default they come last. */
   readonly causesBefore?: string;
 }
 
@@ -31,7 +31,7 @@ function addRules(resources: readonly AnyResource[], rules: KindRules): readonly
       // Webhooks find the versions of a kind by the identity of the stored one.
       conversion: { ...conversion, stored },
       validateSubmitted: (object) =>
-        withCauses(resource.validateSubmitted?.(object), rules, conversion.toStored(object)),
+        insertRuleErrors(resource.validateSubmitted?.(object), rules, conversion.toStored(object)),
     };
   });
 }
@@ -41,13 +41,13 @@ function storedWithRules(own: AnyResource | undefined, rules: KindRules): AnyRes
   const { warnings, readWarnings } = rules;
   return {
     ...own,
-    validateSubmitted: (object) => withCauses(own.validateSubmitted?.(object), rules, object),
+    validateSubmitted: (object) => insertRuleErrors(own.validateSubmitted?.(object), rules, object),
     ...(warnings && { warnings: (object) => [...(own.warnings?.(object) ?? []), ...warnings(object)] }),
     ...(readWarnings && { readWarnings: (object) => [...readWarnings(object), ...(own.readWarnings?.(object) ?? [])] }),
   };
 }
 
-function withCauses(own: readonly Cause[] = [], rules: KindRules, object: ApiObject): readonly Cause[] {
+function insertRuleErrors(own: readonly Cause[] = [], rules: KindRules, object: ApiObject): readonly Cause[] {
   const { validateSubmitted, causesBefore } = rules;
   const index = own.findIndex(({ field }) => causesBefore !== undefined && field.startsWith(causesBefore));
   return own.toSpliced(index < 0 ? own.length : index, 0, ...(validateSubmitted?.(object) ?? []));

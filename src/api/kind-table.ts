@@ -8,9 +8,9 @@ export interface GroupVersion {
 }
 
 export class KindTable {
-  /** In the order of discovery. */
+  /** All resources, in the order in which API discovery lists them. */
   readonly resources: readonly AnyResource[];
-  /** Each kind whose objects are stored, once, in its stored version. */
+  /** The storage version of each kind whose objects are stored. */
   readonly stored: readonly AnyResource[];
   readonly groupVersions: readonly GroupVersion[];
   readonly #byPath: ReadonlyMap<string, AnyResource>;

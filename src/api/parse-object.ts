@@ -1,9 +1,9 @@
-/** Turns what a client sent into an object of a kind, or into causes that name the fields at fault. */
+/** Parses a request body into an object of a kind, or into a list of field errors. */
 import type { z } from "zod";
 import { ownValue } from "../lib/own-value.ts";
 import { ApiError } from "./api-error.ts";
 import type { ApiObject } from "./meta/object-meta.ts";
-import { isPlainObject, wantedType } from "./meta/schema.ts";
+import { isPlainObject, wrongTypeMessage } from "./meta/schema.ts";
 import { apiVersionOf } from "./meta/type-meta.ts";
 import { withoutNulls } from "./meta/without-nulls.ts";
 import type { Resource } from "./resource.ts";
@@ -11,7 +11,7 @@ import { type Cause, causesText, fieldPath, invalid, notSupported, required, typ
 
 export type Parsed<T> =
   | { readonly ok: true; readonly value: T }
-  /** `malformed` bodies have the wrong types and are 400s in Kubernetes; others have the wrong values and are 422s. */
+  /** A parse failure. `malformed` means wrong types (HTTP 400); otherwise the values are wrong (HTTP 422). */
   | { readonly ok: false; readonly malformed: boolean; readonly causes: readonly Cause[] };
 
 /**
@@ -19,7 +19,7 @@ export type Parsed<T> =
  * taken to be of the resource's.
  */
 export function parseObject<T extends ApiObject>(resource: Resource<T>, body: unknown): Parsed<T> {
-  if (!isPlainObject(body)) return malformed(typeInvalid("", body, "must be an object"));
+  if (!isPlainObject(body)) return malformedResult(typeInvalid("", body, "must be an object"));
   const apiVersion = apiVersionOf(resource.group, resource.version);
   const named = {
     metadata: {},
@@ -28,9 +28,9 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
     kind: body["kind"] || resource.kind,
   };
   if (named.apiVersion !== apiVersion)
-    return malformed(invalid("apiVersion", named.apiVersion, `must be "${apiVersion}" at this path`));
+    return malformedResult(invalid("apiVersion", named.apiVersion, `must be "${apiVersion}" at this path`));
   if (named.kind !== resource.kind)
-    return malformed(invalid("kind", named.kind, `must be "${resource.kind}" at this path`));
+    return malformedResult(invalid("kind", named.kind, `must be "${resource.kind}" at this path`));
   const parsed = parseBody(resource.schema, named);
   if (parsed.ok || resource.isCustom !== true) return parsed;
   // Kubernetes decodes only the metadata of a custom object. A wrong type elsewhere is found by validation.
@@ -41,15 +41,15 @@ export function parseObject<T extends ApiObject>(resource: Resource<T>, body: un
 /** Parses any body by its schema: options, bindings, statuses. */
 export function parseBody<T>(schema: z.ZodType<T>, body: unknown): Parsed<T> {
   const clean = withoutNulls(body, schema);
-  if (clean === undefined) return malformed(invalid("", "…", "is nested too deeply"));
-  const parsed = parseFilled(schema, clean.value);
+  if (clean === undefined) return malformedResult(invalid("", "…", "is nested too deeply"));
+  const parsed = parseIgnoringEmptyStrings(schema, clean.value);
   if (parsed.success) return { ok: true, value: parsed.data };
   const { issues } = parsed.error;
-  return { ok: false, malformed: issues.some(isMalformed), causes: issues.map(causeOf) };
+  return { ok: false, malformed: issues.some(isMalformed), causes: issues.map(issueToCause) };
 }
 
-/** Empty text where a word is needed counts as absent, so that it gets its default, as in Kubernetes. */
-export function parseFilled<T>(schema: z.ZodType<T>, value: unknown): z.ZodSafeParseResult<T> {
+/** Parses a value. As in Kubernetes, "" in an enum or a required string counts as absent, so that it gets its default. */
+export function parseIgnoringEmptyStrings<T>(schema: z.ZodType<T>, value: unknown): z.ZodSafeParseResult<T> {
   const parsed = schema.safeParse(value, { reportInput: true });
   const empty = (parsed.error?.issues ?? []).filter(
     ({ code, input, path }) =>
@@ -93,11 +93,11 @@ function nameOf(body: unknown): string {
   return typeof name === "string" ? name : "";
 }
 
-function malformed(cause: Cause): Parsed<never> {
+function malformedResult(cause: Cause): Parsed<never> {
   return { ok: false, malformed: true, causes: [cause] };
 }
 
-/** Wrong types, against which Kubernetes' own decoder fails before any validation. */
+/** Whether the issue is a type error, which Kubernetes reports while decoding, before validation. */
 function isMalformed(issue: z.core.$ZodIssue): boolean {
   if (issue.code === "custom") return issue.params?.["malformed"] === true;
   if (issue.code === "too_big" || (issue.code === "too_small" && issue.origin !== "string")) return true;
@@ -105,12 +105,12 @@ function isMalformed(issue: z.core.$ZodIssue): boolean {
   return issue.code === "invalid_union" && issue.input !== undefined;
 }
 
-export function causeOf(issue: z.core.$ZodIssue): Cause {
+export function issueToCause(issue: z.core.$ZodIssue): Cause {
   const field = fieldPath(issue.path);
   if (issue.input === undefined) return required(field);
   switch (issue.code) {
     case "invalid_type":
-      return typeInvalid(field, issue.input, wantedType(issue.expected, issue.input));
+      return typeInvalid(field, issue.input, wrongTypeMessage(issue.expected, issue.input));
     case "invalid_value":
       return issue.input === "" ? required(field) : notSupported(field, issue.input, issue.values);
     case "invalid_union":

@@ -7,11 +7,11 @@ import { controllerOf } from "./meta/owner.ts";
 export interface PodClaim {
   readonly name: string;
   readonly readOnly: boolean;
-  /** Made for the pod alone, and deleted with it. */
+  /** Whether the claim is created for this pod and deleted with it. */
   readonly isEphemeral: boolean;
 }
 
-/** Undefined for volumes of other types. */
+/** Returns the claim that a pod's volume uses, or undefined for other volume types. */
 export function claimOfVolume(pod: Pod, { name, persistentVolumeClaim, ephemeral }: Volume): PodClaim | undefined {
   if (persistentVolumeClaim !== undefined) {
     const { claimName, readOnly = false } = persistentVolumeClaim;
@@ -25,8 +25,12 @@ export function claimsOfPod(pod: Pod): readonly PodClaim[] {
   return (pod.spec.volumes ?? []).flatMap((volume) => claimOfVolume(pod, volume) ?? []);
 }
 
-/** Why the pod may not use a claim that has the name of one of its own. */
-export function foreignClaim(pod: Pod, { isEphemeral }: PodClaim, claim: PersistentVolumeClaim): string | undefined {
+/** Returns an error message if the claim of an ephemeral volume is not owned by the pod. */
+export function findClaimOwnerProblem(
+  pod: Pod,
+  { isEphemeral }: PodClaim,
+  claim: PersistentVolumeClaim,
+): string | undefined {
   if (!isEphemeral || controllerOf(claim)?.uid === pod.metadata.uid) return undefined;
   const { namespace, name } = claim.metadata;
   return `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;

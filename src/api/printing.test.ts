@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { age, shortDuration } from "./printing.ts";
+import { formatAge, shortDuration } from "./printing.ts";
 
 const s = 1000;
 const m = 60 * s;
@@ -29,7 +29,7 @@ describe("shortDuration", () => {
   });
 
   it("says so when a time is unknown", () => {
-    expect(age(undefined, 0)).toBe("<unknown>");
-    expect(age("1970-01-01T00:00:00Z", 90 * s)).toBe("90s");
+    expect(formatAge(undefined, 0)).toBe("<unknown>");
+    expect(formatAge("1970-01-01T00:00:00Z", 90 * s)).toBe("90s");
   });
 });

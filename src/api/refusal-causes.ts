@@ -10,7 +10,7 @@ export function refusalCauses(resource: AnyResource, object: unknown, causes: re
     .filter(({ isTolerated }) => isTolerated === true)
     .map((cause) => ({ ...cause, message: `${cause.message} (only a warning here)` }));
   const following =
-    resource.isCustom === true ? uncheckedRulesCauses(resource, refused) : selectorCauses(resource, refused);
+    resource.isCustom === true ? uncheckedRulesErrors(resource, refused) : selectorFollowUpErrors(resource, refused);
   return withReportedFields(resource, object, [...refused, ...following, ...tolerated]);
 }
 
@@ -23,13 +23,13 @@ const selectors: Readonly<Record<string, RegExp>> = {
 };
 const workloads = new Set(["DaemonSet", "Deployment", "Job", "ReplicaSet", "StatefulSet"]);
 
-function selectorCauses({ kind }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
+function selectorFollowUpErrors({ kind }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
   const broken = new Set(causes.flatMap(({ field }) => selectors[kind]?.exec(field)?.[0] ?? []));
-  const following = Array.from(broken, (field) => consequence(field, "invalid label selector"));
+  const following = Array.from(broken, (field) => followUpError(field, "invalid label selector"));
   const labels = "spec.template.metadata.labels";
   const isMissing = causes.some(({ field, reason }) => field === "spec.selector" && reason === "FieldValueRequired");
   if (!workloads.has(kind) || !isMissing) return following;
-  return [...following, consequence(labels, "`selector` does not match template `labels`")];
+  return [...following, followUpError(labels, "`selector` does not match template `labels`")];
 }
 
 /** Rules in CEL rely on the types, sizes and required fields of their schema. */
@@ -42,13 +42,13 @@ const blockingReasons: ReadonlySet<CauseReason> = new Set([
 ]);
 
 /** Adds a cause for CEL rules that were not checked yet. `<nil>` is Kubernetes' path for no field. */
-function uncheckedRulesCauses({ rules }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
+function uncheckedRulesErrors({ rules }: AnyResource, causes: readonly Cause[]): readonly Cause[] {
   if (rules === undefined || !causes.some(({ reason }) => blockingReasons.has(reason))) return [];
   const detail =
     "some validation rules were not checked because the object was invalid; correct the existing errors to complete validation";
-  return [consequence("<nil>", detail)];
+  return [followUpError("<nil>", detail)];
 }
 
-function consequence(field: string, detail: string): Cause {
+function followUpError(field: string, detail: string): Cause {
   return { reason: "FieldValueInvalid", message: `Invalid value: ${detail}`, field };
 }

@@ -12,8 +12,8 @@ export function isVersion(text: string): boolean {
 
 /** Negative if `one` is older than `other`, positive if it is newer. An invalid version counts as the oldest. */
 export function compareVersions(one: string, other: string): number {
-  const ones = numbersOf(one);
-  const others = numbersOf(other);
+  const ones = parseVersionNumbers(one);
+  const others = parseVersionNumbers(other);
   const place = [0, 1, 2, 3].find((index) => ones[index] !== others[index]);
   return place === undefined ? 0 : Math.sign((ones[place] ?? -1) - (others[place] ?? -1));
 }
@@ -30,6 +30,6 @@ export function runsReleaseBefore({ status }: Node, release: string): boolean {
   return version !== undefined && compareVersions(version, release) < 0;
 }
 
-function numbersOf(text: string): readonly number[] {
+function parseVersionNumbers(text: string): readonly number[] {
   return isVersion(text) ? text.split(".").map(Number) : [];
 }

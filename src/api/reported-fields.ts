@@ -7,7 +7,7 @@ import { isPlainObject } from "./meta/schema.ts";
 import type { AnyResource } from "./resource.ts";
 import type { Cause } from "./validation/cause.ts";
 
-/** A cause whose message matches `except` keeps its path. */
+/** Rewrites a field path that matches `place` to `reported`, unless the error message matches `except`. */
 type Rule = readonly [place: RegExp, reported: string, except?: RegExp];
 
 /** Rules for fields that several kinds share. */
@@ -38,7 +38,7 @@ const rulesByKind: Readonly<Record<string, readonly Rule[]>> = {
   Service: [[/^spec\.loadBalancerSourceRanges\b/, "spec.LoadBalancerSourceRanges"]],
 };
 
-/** `object` is the submitted object, parsed or not. Kubernetes does not change the field paths of custom kinds. */
+/** Adds to each error the field path that Kubernetes would report. Errors of custom kinds stay unchanged. */
 export function withReportedFields(resource: AnyResource, object: unknown, causes: readonly Cause[]): readonly Cause[] {
   if (resource.isCustom === true) return causes;
   const rules = [

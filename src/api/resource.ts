@@ -30,7 +30,7 @@ export interface Conversion<T extends ApiObject = ApiObject> {
 export interface ScaleAccess<T extends ApiObject = ApiObject> {
   desired(object: T): number;
   observed(object: T): number;
-  /** As text for queries: `app=web,tier in (a,b)`. */
+  /** Returns the pod selector in query syntax: `app=web,tier in (a,b)`. */
   selector(object: T): string;
   withDesired(object: T, replicas: number): T;
 }
@@ -41,7 +41,7 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** As in paths: `daemonsets`. */
+  /** The plural name used in URL paths, such as `daemonsets`. */
   readonly plural: string;
   readonly singular: string;
   readonly shortNames: readonly string[];
@@ -49,15 +49,15 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly categories: readonly string[];
   readonly namespaced: boolean;
   readonly schema: z.ZodType<T>;
-  /** Only where the kind is served in several versions, and is stored in another one than this. */
+  /** Converts to and from the storage version. Set only for kinds that need a conversion. */
   readonly conversion?: Conversion<T>;
-  /** Of a custom kind whose versions differ in more than their name. `conversion` then begins with this version. */
+  /** The conversion webhook of a custom kind. If set, `conversion` receives objects already in this version. */
   readonly converter?: ConversionWebhook;
   /** Present for kinds with a `scale` subresource. */
   readonly scale?: ScaleAccess<T>;
-  /** Made by a CustomResourceDefinition: nothing is known of how its lists merge strategically. */
+  /** Set for kinds from a CustomResourceDefinition, whose lists have no strategic merge metadata. */
   readonly isCustom?: true;
-  /** Its definition is being deleted: nothing new may be created. */
+  /** Set while the kind's definition is being deleted. No new objects may be created. */
   readonly isTerminating?: true;
   /** The JSON Schema of a custom kind that has rules in CEL, which `validate` does not check. */
   readonly rules?: StructuralSchema;
@@ -67,11 +67,11 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readWarnings?(object: T): readonly string[];
   /** Warning sent to clients of a deprecated version. */
   readonly deprecationWarning?: string;
-  /** The minor version of Kubernetes 1 that deprecated it: a kubectl from before then has nothing newer to send. */
+  /** The Kubernetes minor version that deprecated this API version. An older kubectl cannot send a newer one. */
   readonly deprecatedSinceMinor?: number;
   /**
-   * For manifests of older books alone. Discovery lists the version without verbs, so that tools which walk through all
-   * kinds see each object once, and OpenAPI leaves it out.
+   * Marks a version that is served only for old manifests. OpenAPI omits it, and discovery lists it without verbs, so
+   * that tools that iterate over all kinds see each object once.
    */
   readonly isHidden?: true;
   /** Only for Bramble's own kinds: which part of Bramble acts on their objects, for `docs/kinds.md`. */
@@ -83,42 +83,42 @@ export interface Resource<T extends ApiObject = ApiObject> {
   readonly verbs: readonly Verb[];
   readonly subresources: readonly Subresource[];
   readonly columns: readonly ColumnDefinition[];
-  /** One cell a column; `nowMs` is for ages. */
+  /** Returns the object's table cells, one for each column. `nowMs` is used to compute ages. */
   row(object: T, nowMs: number): readonly Cell[];
   /** Validates a parsed and prepared object; returns no causes for a valid one. */
   validate(object: T): readonly Cause[];
-  /** Rules that earlier releases did not have, for objects from clients. Only these rules may be `tolerated`. */
+  /** Validates objects from clients against rules that earlier releases lacked. Only these errors may become warnings. */
   validateSubmitted?(object: T): readonly Cause[];
   /** Validates an update, after `prepareForUpdate`: finds changes of immutable fields. `validate` checks the rest. */
   validateUpdate(next: T, current: T): readonly Cause[];
   /** Returns the object with derived values, such as a Secret's `data` from its `stringData`. */
   derive?(object: T): T;
-  /** Drops what a client may not set: the status, where it is a subresource, and starts the generation at 1. */
+  /** Prepares a new object: drops fields that clients may not set, such as the status, and sets the generation to 1. */
   prepareForCreate(object: T): T;
-  /** Restores what a PUT or PATCH of the object may not touch, and counts the generation up where the desired state changed. */
+  /** Restores the fields that PUT and PATCH may not change, and increments the generation if the desired state changed. */
   prepareForUpdate(next: T, current: T): T;
-  /** Keeps `current` but for its status, and what else the status subresource may change. */
+  /** Returns `current` with only the changes that the status subresource allows, mainly the new status. */
   prepareForStatusUpdate(next: T, current: T): T;
   /** The fields that field selectors may name. */
   readonly selectableFieldNames: readonly string[];
-  /** The values of those fields; empty where the object has none. */
+  /** Returns the values of the selectable fields. A missing field has the value "". */
   selectableFields(object: T): ReadonlyMap<string, string>;
 }
 
 /** A kind whose type does not matter: for code that treats all kinds alike. */
 export type AnyResource = Resource<ApiObject>;
 
-/** `apps/v1`, or `v1` for the core group. */
+/** Returns the resource's API version: `apps/v1`, or just `v1` for the core group. */
 export function apiVersionOfResource(resource: Pick<Resource, "group" | "version">): string {
   return apiVersionOf(resource.group, resource.version);
 }
 
-/** `daemonsets.apps`, or `pods` for the core group; as messages name a kind. */
+/** Returns the resource name used in messages: `daemonsets.apps`, or just `pods` for the core group. */
 export function qualifiedPlural(resource: Pick<Resource, "group" | "plural">): string {
   return resource.group === "" ? resource.plural : `${resource.plural}.${resource.group}`;
 }
 
-/** For stored and admitted objects: their kind's schema has parsed them, so the kind alone tells the type. */
+/** Type guard for stored and admitted objects. These are already parsed, so checking the kind is enough. */
 export function isOfKind<T extends ApiObject>(resource: Resource<T>, object: ApiObject): object is T {
   return object.kind === resource.kind && object.apiVersion === apiVersionOfResource(resource);
 }

@@ -3,9 +3,9 @@ export type Verb = "create" | "delete" | "deletecollection" | "get" | "list" | "
 
 interface SubresourceEntry {
   readonly verbs: readonly Verb[];
-  /** The kind of body and answer; the resource's own kind where absent. */
+  /** The kind of the request and response bodies. Defaults to the resource's own kind. */
   readonly kind?: string;
-  /** Of that kind, where it is none of the resource's own group and version. */
+  /** The group of `kind`, if its group and version differ from the resource's. */
   readonly group?: string;
   readonly version?: string;
 }

@@ -3,13 +3,13 @@ import type { z } from "zod";
 import { isPlainObject } from "./meta/schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "./meta/schema-walk.ts";
 
-/** As many as Kubernetes names. */
+/** The maximum number of unknown fields to report, the same as in Kubernetes. */
 const faultsMax = 100;
 
-/** Their paths, `spec.containers[0].imag`. */
+/** Returns the paths of unknown fields, such as `spec.containers[0].imag`. */
 export function unknownFields(schema: z.core.$ZodType, body: unknown): string[] {
   const found: string[] = [];
-  collect(unwrap(schema), body, undefined, found);
+  collectUnknownFields(unwrap(schema), body, undefined, found);
   return found;
 }
 
@@ -19,7 +19,7 @@ interface Place {
   readonly step: string | number;
 }
 
-function collect(schema: Unwrapped, value: unknown, at: Place | undefined, found: string[]): void {
+function collectUnknownFields(schema: Unwrapped, value: unknown, at: Place | undefined, found: string[]): void {
   if (typeof value !== "object" || value === null || found.length >= faultsMax) return;
   const { def, meta } = schema;
   if (Array.isArray(value)) {
@@ -27,7 +27,7 @@ function collect(schema: Unwrapped, value: unknown, at: Place | undefined, found
     const element = unwrap(def.element);
     for (const [step, item] of value.entries()) {
       if (found.length >= faultsMax) return;
-      if (typeof item === "object") collect(element, item, { within: at, step }, found);
+      if (typeof item === "object") collectUnknownFields(element, item, { within: at, step }, found);
     }
     return;
   }
@@ -38,14 +38,14 @@ function collect(schema: Unwrapped, value: unknown, at: Place | undefined, found
     const member = value[step];
     const known = fields === undefined ? meta.values : Object.hasOwn(fields, step) ? fields[step] : undefined;
     if (known !== undefined) {
-      if (typeof member === "object") collect(unwrap(known), member, { within: at, step }, found);
+      if (typeof member === "object") collectUnknownFields(unwrap(known), member, { within: at, step }, found);
     } else if (keepsUnknown) continue;
-    else if (found.length < faultsMax) found.push(pathOf({ within: at, step }));
+    else if (found.length < faultsMax) found.push(formatPath({ within: at, step }));
   }
 }
 
-function pathOf({ within, step }: Place): string {
-  const path = within === undefined ? "" : pathOf(within);
+function formatPath({ within, step }: Place): string {
+  const path = within === undefined ? "" : formatPath(within);
   if (typeof step === "number") return `${path}[${step}]`;
   return path === "" ? step : `${path}.${step}`;
 }

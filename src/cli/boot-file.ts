@@ -1,7 +1,7 @@
 /** The schema of `bramble.yaml` on a card's boot partition: the settings for a board's first start. Pure. */
 import { parseDocument } from "yaml";
 import { z } from "zod";
-import { boardLabelMistake } from "../api/board-labels.ts";
+import { findBoardLabelProblem } from "../api/board-labels.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
@@ -10,7 +10,7 @@ import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";
 
 const labelsSchema = z.record(z.string(), z.string()).superRefine((labels, context) => {
   for (const [key, value] of Object.entries(labels)) {
-    const wrong = boardLabelMistake(key, value);
+    const wrong = findBoardLabelProblem(key, value);
     if (wrong !== undefined) context.addIssue({ code: "custom", path: [key], message: wrong });
   }
 });

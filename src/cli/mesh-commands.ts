@@ -3,7 +3,7 @@ import type { Command } from "commander";
 import { z } from "zod";
 import type { ApiTransport } from "../api/exchange.ts";
 import { publicKeyAnnotation } from "../api/mesh-annotations.ts";
-import { age } from "../api/printing.ts";
+import { formatAge } from "../api/printing.ts";
 import { successBody } from "../client/reply.ts";
 import { UsageError } from "../lib/errors.ts";
 import { describeRow } from "../lib/parts/fault.ts";
@@ -39,7 +39,7 @@ function peerTable(peers: readonly MeshPeerStatus[], nowMs: number): string {
     node,
     via === undefined ? "direct" : `through ${via}`,
     endpoint,
-    lastHandshake === undefined ? "never" : `${age(lastHandshake, nowMs)} ago`,
+    lastHandshake === undefined ? "never" : `${formatAge(lastHandshake, nowMs)} ago`,
     String(receivedBytes),
     String(sentBytes),
   ]);

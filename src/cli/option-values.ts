@@ -1,6 +1,6 @@
 /** Reads the values of options; each throws `UsageError` that names the option and says what it takes. */
 
-import { boardLabelMistake } from "../api/board-labels.ts";
+import { findBoardLabelProblem } from "../api/board-labels.ts";
 import { durationMsOf } from "../lib/duration-text.ts";
 import { UsageError } from "../lib/errors.ts";
 import { overlaps, parseAddress, parsePrefix } from "../lib/ipv4.ts";
@@ -116,7 +116,7 @@ export function labelValue(text: string, given: Readonly<Record<string, string>>
   const separator = text.indexOf("=");
   const key = text.slice(0, Math.max(separator, 0));
   const value = text.slice(separator + 1);
-  const wrong = boardLabelMistake(key, value);
+  const wrong = findBoardLabelProblem(key, value);
   if (wrong === undefined) return { ...given, [key]: value };
   throw new UsageError(
     `--label ${quoted(text)} is not a valid label (${wrong}): use a key and a value, as in zone=attic`,

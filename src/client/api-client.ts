@@ -8,7 +8,7 @@ import type { Resource } from "../api/resource.ts";
 import type { Subresource } from "../api/subresources.ts";
 import type { SourceEvent } from "./informer.ts";
 import { isConflict, isExpired, isNotFound } from "./refusal.ts";
-import { listOf, type ObjectList, objectOf, successBody } from "./reply.ts";
+import { type ObjectList, readListBody, readObjectBody, successBody } from "./reply.ts";
 import { collectionPath, type ObjectName, objectPath } from "./resource-path.ts";
 
 export interface ListOptions {
@@ -32,7 +32,7 @@ export class ApiClient {
 
   async get<T extends ApiObject>(resource: Resource<T>, ref: ObjectName, signal?: AbortSignal): Promise<T> {
     const reply = await this.transport.request({ method: "GET", path: objectPath(resource, ref) }, signal);
-    return objectOf(resource, successBody(reply));
+    return readObjectBody(resource, successBody(reply));
   }
 
   /** Returns undefined if the object does not exist. */
@@ -60,7 +60,7 @@ export class ApiClient {
       { method: "GET", path: collectionPath(resource, namespace), query },
       signal,
     );
-    return listOf(resource, successBody(reply));
+    return readListBody(resource, successBody(reply));
   }
 
   /** Yields every change after `resourceVersion`, until the server ends the stream. */
@@ -77,15 +77,15 @@ export class ApiClient {
       switch (type) {
         case "ADDED":
         case "MODIFIED":
-          yield { type: "put", object: objectOf(resource, object) };
+          yield { type: "put", object: readObjectBody(resource, object) };
           break;
         case "DELETED":
-          yield { type: "delete", object: objectOf(resource, object) };
+          yield { type: "delete", object: readObjectBody(resource, object) };
           break;
         case "BOOKMARK":
           yield {
             type: "bookmark",
-            resourceVersion: objectOf(resource, object).metadata.resourceVersion ?? resourceVersion,
+            resourceVersion: readObjectBody(resource, object).metadata.resourceVersion ?? resourceVersion,
           };
           break;
         case "ERROR": {
@@ -100,7 +100,7 @@ export class ApiClient {
   async create<T extends ApiObject>(resource: Resource<T>, object: T, signal?: AbortSignal): Promise<T> {
     const path = collectionPath(resource, object.metadata.namespace);
     const reply = await this.transport.request({ method: "POST", path, body: object }, signal);
-    return objectOf(resource, successBody(reply));
+    return readObjectBody(resource, successBody(reply));
   }
 
   /** Replaces the object. If it has a `resourceVersion`, that must be the current one. */
@@ -189,7 +189,7 @@ export class ApiClient {
   ): Promise<T> {
     const path = objectPath(resource, object.metadata, subresource);
     const reply = await this.transport.request({ method: "PUT", path, body: object }, signal);
-    return objectOf(resource, successBody(reply));
+    return readObjectBody(resource, successBody(reply));
   }
 
   async #patch<T extends ApiObject>(
@@ -201,6 +201,6 @@ export class ApiClient {
   ): Promise<T> {
     const path = objectPath(resource, ref, subresource);
     const reply = await this.transport.request({ method: "PATCH", path, contentType: mergePatchType, body }, signal);
-    return objectOf(resource, successBody(reply));
+    return readObjectBody(resource, successBody(reply));
   }
 }

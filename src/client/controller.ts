@@ -19,7 +19,7 @@ export type Outcome =
   /** Try again with back-off, for example after a conflict. This is not logged as a failure. */
   | { readonly kind: "retry"; readonly why: string };
 
-/** A reconcile that asks for no delay, again and again, leaves time for everything else. */
+/** The minimum requeue delay, so that a reconcile that keeps requeueing itself cannot starve other work. */
 const afterMsMin = 10;
 
 export const done: Outcome = { kind: "done" };
@@ -36,8 +36,8 @@ export interface Environment {
 export interface ControllerOptions extends Environment {
   readonly name: string;
   /**
-   * Brings the object `key` closer to its desired state. It reads the current state, never the event that caused it.
-   * Refusals which show that its caches were behind need no handling: see `outcomeOfRefusal`.
+   * Moves the object `key` toward its desired state, based on the current state rather than on an event. API errors
+   * caused by stale caches need no handling: see `outcomeOfRefusal`.
    */
   readonly reconcile: (key: string, signal: AbortSignal) => Promise<Outcome>;
   /** Number of keys reconciled at the same time; 1 by default. */
@@ -57,7 +57,7 @@ export class Controller {
   constructor(options: ControllerOptions) {
     this.#options = options;
     this.#log = options.log.with({ controller: options.name });
-    this.#counters = options.metrics && countersOf(options.metrics, options.name);
+    this.#counters = options.metrics && createCounters(options.metrics, options.name);
     this.#queue = new WorkQueue({
       clock: options.clock,
       random: options.random,
@@ -87,7 +87,7 @@ export class Controller {
           const key = this.#queue.take();
           if (key === undefined) return;
           active += 1;
-          this.#work(key, signal)
+          this.#reconcileKey(key, signal)
             .catch(reject)
             .finally(() => {
               active -= 1;
@@ -111,15 +111,15 @@ export class Controller {
     });
   }
 
-  async #work(key: string, signal: AbortSignal): Promise<void> {
+  async #reconcileKey(key: string, signal: AbortSignal): Promise<void> {
     try {
-      this.#schedule(key, await this.#options.reconcile(key, signal));
+      this.#applyOutcome(key, await this.#options.reconcile(key, signal));
     } catch (error) {
       if (signal.aborted) return;
       if (error instanceof AssertionError) throw error;
       const outcome = outcomeOfRefusal(error, key, this.#options.for);
       if (outcome !== undefined) {
-        this.#schedule(key, outcome);
+        this.#applyOutcome(key, outcome);
         return;
       }
       this.#counters?.failed.add();
@@ -133,7 +133,7 @@ export class Controller {
     }
   }
 
-  #schedule(key: string, outcome: Outcome): void {
+  #applyOutcome(key: string, outcome: Outcome): void {
     this.#counters?.[outcome.kind === "retry" ? "retried" : "done"].add();
     switch (outcome.kind) {
       case "done":
@@ -165,7 +165,7 @@ function outcomeOfRefusal(error: unknown, key: string, resource: ControllerOptio
   return isBehind ? { kind: "retry", why: messageOf(error) } : undefined;
 }
 
-function countersOf(metrics: MetricRegistry, controller: string) {
+function createCounters(metrics: MetricRegistry, controller: string) {
   const counter = (outcome: string) =>
     metrics.counter("bramble_reconciles_total", "Reconciles by controllers, by outcome.", {
       controller,

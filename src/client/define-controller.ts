@@ -10,7 +10,7 @@ import { objectKey } from "./object-cache.ts";
 /** Asks for a reconcile of `key`, after `delayMs` if given. */
 export type Wake = (key: string, delayMs?: number) => void;
 
-/** A source of changes: from now on it calls `wake` with the keys that they concern. */
+/** Subscribes to a source of changes, and calls `wake` with the affected keys. */
 export type Watch = (wake: Wake) => void;
 
 /** A number of milliseconds, or a function that computes it at each change. */
@@ -42,7 +42,7 @@ export function defineController<T extends ApiObject>(
     const ownersOf = ownerKeys(resource, informers.for(resource), declaration.adopts);
     all.push(watch(informers.for(resource)));
     for (const owned of owns)
-      all.push(watch(informers.for(owned), (change) => versionsOf(change).flatMap(ownersOf), gatherMs));
+      all.push(watch(informers.for(owned), (change) => oldAndNewObjects(change).flatMap(ownersOf), gatherMs));
   }
   for (const start of all) start((key, delayMs = 0) => controller.enqueueAfter(key, delayMs));
   return controller;
@@ -61,8 +61,8 @@ export function watch<T extends ApiObject>(
   };
 }
 
-/** The object before and after the change: a new label or owner concerns the earlier ones, too. */
-export function versionsOf<T>(change: Change<T>): readonly T[] {
+/** Returns the object before and after a change, because an update also affects the previous labels and owner. */
+export function oldAndNewObjects<T>(change: Change<T>): readonly T[] {
   return change.type === "updated" ? [change.old, change.object] : [change.object];
 }
 
@@ -73,7 +73,7 @@ export function controllerKey(object: ApiObject, kind: string): string | undefin
   return controller?.kind === kind ? objectKey({ metadata: { name: controller.name, namespace } }) : undefined;
 }
 
-/** Returns whom a change of an owned object concerns: its controller, or those that would adopt it. */
+/** Returns a function that maps an owned object to the key of its controller, or of the owners that would adopt it. */
 function ownerKeys<T extends ApiObject>(
   { kind }: Resource<T>,
   owners: Informer<T>,

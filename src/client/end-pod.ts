@@ -1,4 +1,4 @@
-/** Ends a pod for a reason of the fleet's own. */
+/** Deletes a pod on behalf of the system, and records the reason in a pod condition. */
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { withPodCondition } from "../api/kinds/pod-conditions.ts";
 import type { PodCondition } from "../api/kinds/pod-status.ts";
@@ -7,7 +7,7 @@ import { formatTime } from "../api/meta/time.ts";
 import type { ControllerContext } from "./controller-context.ts";
 import { isConflict, isNotFound } from "./refusal.ts";
 
-/** Boards write the status, too. After so many conflicts the pod is deleted without the condition. */
+/** How often to try the status update, which can conflict with the board's. After that the pod is deleted anyway. */
 const attemptsMax = 3;
 
 /**

@@ -47,7 +47,7 @@ export class EventRecorder {
   }
 
   record(subject: Subject, details: EventDetails): void {
-    if (this.#waiting.length >= waitingMax || !this.#isAllowed(subjectId(subject))) return;
+    if (this.#waiting.length >= waitingMax || !this.#takeRateLimitToken(subjectId(subject))) return;
     this.#waiting.push({ subject, details, atMs: this.#context.clock.nowMs() });
     if (!this.#writing) void this.#writeAll();
   }
@@ -80,14 +80,14 @@ export class EventRecorder {
         if (!isNotFound(error)) throw error;
       }
     }
-    const name = `${subject.metadata.name}.${this.#suffix(atMs)}`;
+    const name = `${subject.metadata.name}.${this.#nextNameSuffix(atMs)}`;
     forgetOldest(this.#known, knownMax - 1);
     this.#known.delete(key);
     this.#known.set(key, { name, firstTimestamp: now, count: 1 });
-    await this.#context.client.create(eventResource, this.#event(subject, details, namespace, name, now));
+    await this.#context.client.create(eventResource, this.#buildEvent(subject, details, namespace, name, now));
   }
 
-  #event(
+  #buildEvent(
     subject: Subject,
     { type, reason, message }: EventDetails,
     namespace: string,
@@ -121,13 +121,13 @@ export class EventRecorder {
   }
 
   /** Clients sort events of the same second by name, so the names contain the order of the events. */
-  #suffix(atMs: number): string {
+  #nextNameSuffix(atMs: number): string {
     this.#lastNameMs = Math.max(this.#lastNameMs + 1, atMs);
     const chance = this.#context.random.below(0x100000);
     return `${this.#lastNameMs.toString(16).padStart(12, "0")}${chance.toString(16).padStart(5, "0")}`;
   }
 
-  #isAllowed(id: string): boolean {
+  #takeRateLimitToken(id: string): boolean {
     const nowMs = this.#context.clock.monotonicMs();
     forgetOldest(this.#allowances, knownMax - 1);
     const allowance = this.#allowances.get(id) ?? { left: burst, sinceMs: nowMs };

@@ -33,7 +33,7 @@ export async function findScale(
   if (!served.isScalable)
     return { type: "unscalable", why: `${qualifiedPlural(served)} does not implement the scale subresource` };
   const path = objectPath(served, { namespace, name }, "scale");
-  const found = await read(client, path, signal);
+  const found = await tryGet(client, path, signal);
   return found.type === "missing" ? found : { type: "found", path, scale: scaleSchema.parse(found.body) };
 }
 
@@ -55,7 +55,7 @@ export async function findKind(
   kind: string,
   signal: AbortSignal,
 ): Promise<FoundKind> {
-  const served = await read(client, versionPath(apiVersion), signal);
+  const served = await tryGet(client, versionPath(apiVersion), signal);
   const { resources } = served.type === "read" ? apiResourceListSchema.parse(served.body) : { resources: [] };
   const found = resources.find((known) => known.kind === kind && !known.name.includes("/"));
   if (found === undefined) return { type: "missing", why: `no matches for kind "${kind}" in version "${apiVersion}"` };
@@ -65,7 +65,7 @@ export async function findKind(
   return { type: "found", group, version, plural, namespaced, isScalable };
 }
 
-/** Asks for `replicas`. Throws `ApiError`: a conflict where the object changed since `found` was read. */
+/** Sets the desired replica count. Throws a conflict `ApiError` if the object has changed since its scale was read. */
 export async function replaceScale(
   client: ApiClient,
   { path, scale }: Extract<FoundScale, { type: "found" }>,
@@ -78,7 +78,7 @@ export async function replaceScale(
 
 type Read = { readonly type: "read"; readonly body: unknown } | { readonly type: "missing"; readonly why: string };
 
-async function read(client: ApiClient, path: string, signal: AbortSignal): Promise<Read> {
+async function tryGet(client: ApiClient, path: string, signal: AbortSignal): Promise<Read> {
   try {
     return { type: "read", body: successBody(await client.transport.request({ method: "GET", path }, signal)) };
   } catch (error) {

@@ -33,7 +33,7 @@ export interface Informer<T> {
   readonly synced: boolean;
   /** Resolves once synced; rejects with the signal's reason. */
   whenSynced(signal: AbortSignal): Promise<void>;
-  /** Resolves once the cache has reached `resourceVersion`. A controller so reads its own writes. */
+  /** Resolves once the cache has reached `resourceVersion`, so that a controller can read its own writes. */
   caughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void>;
   /** Calls `handler` for every existing object, then for every change, after the cache contains it. */
   onChange(handler: (change: Change<T>) => void): () => void;
@@ -72,13 +72,13 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
   }
 
   whenSynced(signal: AbortSignal): Promise<void> {
-    return this.#synced ? Promise.resolve() : this.#wait(0, signal);
+    return this.#synced ? Promise.resolve() : this.#waitForVersion(0, signal);
   }
 
   caughtUp(resourceVersion: string | undefined, signal: AbortSignal): Promise<void> {
     const version = versionNumber(resourceVersion);
     if (this.#synced && versionNumber(this.#resourceVersion) >= version) return Promise.resolve();
-    return this.#wait(version, signal);
+    return this.#waitForVersion(version, signal);
   }
 
   onChange(handler: (change: Change<T>) => void): () => void {
@@ -118,7 +118,7 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
     for (const key of Array.from(this.#cache.keys())) if (!listed.has(key)) this.#remove(key);
     for (const [key, object] of listed) this.#put(key, object);
     this.#synced = true;
-    this.#advance(resourceVersion);
+    this.#advanceVersion(resourceVersion);
   }
 
   async #watch(from: string, signal: AbortSignal): Promise<void> {
@@ -127,14 +127,14 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
       switch (event.type) {
         case "put":
           this.#put(objectKey(event.object), event.object);
-          this.#advance(event.object.metadata.resourceVersion);
+          this.#advanceVersion(event.object.metadata.resourceVersion);
           break;
         case "delete":
           this.#remove(objectKey(event.object), event.object);
-          this.#advance(event.object.metadata.resourceVersion);
+          this.#advanceVersion(event.object.metadata.resourceVersion);
           break;
         case "bookmark":
-          this.#advance(event.resourceVersion);
+          this.#advanceVersion(event.resourceVersion);
           break;
         case "expired":
           this.#resourceVersion = undefined;
@@ -151,25 +151,25 @@ export class WatchingInformer<T extends ApiObject> implements Informer<T> {
     // Deleted and created again between two lists: report the deletion of the first object, too.
     if (known !== undefined && known.metadata.uid !== object.metadata.uid) this.#remove(key);
     const old = this.#cache.set(key, object);
-    this.#tell(old === undefined ? { type: "added", key, object } : { type: "updated", key, old, object });
+    this.#notifyHandlers(old === undefined ? { type: "added", key, object } : { type: "updated", key, old, object });
   }
 
   #remove(key: string, last?: T): void {
     const known = this.#cache.delete(key);
-    if (known !== undefined) this.#tell({ type: "deleted", key, object: last ?? known });
+    if (known !== undefined) this.#notifyHandlers({ type: "deleted", key, object: last ?? known });
   }
 
-  #tell(change: Change<T>): void {
+  #notifyHandlers(change: Change<T>): void {
     for (const handler of this.#handlers) handler(change);
   }
 
-  #advance(resourceVersion: string | undefined): void {
+  #advanceVersion(resourceVersion: string | undefined): void {
     if (resourceVersion !== undefined) this.#resourceVersion = resourceVersion;
     const version = versionNumber(this.#resourceVersion);
     for (const waiter of this.#waiters) if (this.#synced && waiter.version <= version) waiter.resolve();
   }
 
-  #wait(version: number, signal: AbortSignal): Promise<void> {
+  #waitForVersion(version: number, signal: AbortSignal): Promise<void> {
     return new Promise((resolve, reject) => {
       if (signal.aborted) return reject(signal.reason);
       const end = (settle: () => void) => {

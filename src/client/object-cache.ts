@@ -13,9 +13,9 @@ export function parseObjectKey(key: string): { readonly namespace?: string; read
   return slash < 0 ? { name: key } : { namespace: key.slice(0, slash), name: key.slice(slash + 1) };
 }
 
-/** Objects by values that are derived from them. An object may have no value or several. */
+/** Looks up objects by a value derived from them. An object may have any number of such values. */
 export interface Index<T> {
-  /** Returns the same list until one of its objects changes, so that what is derived from it can be kept. */
+  /** Returns the same array until one of its objects changes, so that callers can cache derived results. */
   get(value: string): readonly T[];
 }
 

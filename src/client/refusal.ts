@@ -11,7 +11,7 @@ export function isNotFound(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "NotFound";
 }
 
-/** An object is not found, if given this one. Unlike `isNotFound` it is false for a kind that is not served. */
+/** Whether an object (optionally the given one) was not found. Unlike `isNotFound`, false if the kind is not served. */
 export function isMissing(error: unknown, resource?: Pick<AnyResource, "group" | "plural">, name?: string): boolean {
   if (!(error instanceof ApiError) || !isNotFound(error) || error.details?.name === undefined) return false;
   const { details } = error;
@@ -23,7 +23,7 @@ export function isAlreadyExists(error: unknown): boolean {
   return error instanceof ApiError && error.reason === "AlreadyExists";
 }
 
-/** The version to watch from is compacted. */
+/** Whether the requested resource version has been compacted. */
 export function isExpired(error: unknown): boolean {
   return error instanceof ApiError && (error.reason === "Expired" || error.reason === "Gone");
 }

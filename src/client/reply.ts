@@ -24,8 +24,8 @@ export function successBody(reply: ApiReply): unknown {
 }
 
 /** An object of `resource`. Throws if the server has returned another kind. */
-export function objectOf<T extends ApiObject>(resource: Resource<T>, body: unknown): T {
-  const { kind } = headOf(body);
+export function readObjectBody<T extends ApiObject>(resource: Resource<T>, body: unknown): T {
+  const { kind } = checkObjectShape(body);
   if (kind !== undefined && kind !== resource.kind)
     throw new Error(`expected a ${resource.kind}, but the server returned a ${kind}`);
   // Items of a list may omit `apiVersion` and `kind`.
@@ -34,12 +34,12 @@ export function objectOf<T extends ApiObject>(resource: Resource<T>, body: unkno
   return typed as T;
 }
 
-export function listOf<T extends ApiObject>(resource: Resource<T>, body: unknown): ObjectList<T> {
+export function readListBody<T extends ApiObject>(resource: Resource<T>, body: unknown): ObjectList<T> {
   const { metadata, items } = listSchema.parse(body);
   return {
     resourceVersion: metadata.resourceVersion ?? "0",
     ...(metadata.continue && { continue: metadata.continue }),
-    items: items.map((item) => objectOf(resource, item)),
+    items: items.map((item) => readObjectBody(resource, item)),
   };
 }
 
@@ -47,7 +47,7 @@ export function listOf<T extends ApiObject>(resource: Resource<T>, body: unknown
  * Checks only the fields that every object has; the server has already applied the kind's schema. A schema here would
  * copy the object for each informer at each change.
  */
-function headOf(body: unknown): { readonly kind?: unknown } {
+function checkObjectShape(body: unknown): { readonly kind?: unknown } {
   const hasMetadata = typeof body === "object" && body !== null && "metadata" in body;
   if (!hasMetadata || typeof body.metadata !== "object" || body.metadata === null)
     throw new Error("expected an object with metadata, but the server returned something else");

@@ -17,7 +17,7 @@ export function versionPath(apiVersion: string): string {
   return `${segments.length === 1 ? "/api" : "/apis"}/${segments.join("/")}`;
 }
 
-/** `/apis/apps/v1/namespaces/default/daemonsets` */
+/** Returns the URL path of a collection, such as `/apis/apps/v1/namespaces/default/daemonsets`. */
 export function collectionPath(resource: Located, namespace?: string): string {
   const { group, version, plural } = resource;
   const root = versionPath(apiVersionOf(group, version));
@@ -26,7 +26,7 @@ export function collectionPath(resource: Located, namespace?: string): string {
     : `${root}/namespaces/${encodeURIComponent(namespace)}/${plural}`;
 }
 
-/** `/api/v1/namespaces/default/pods/web-0/status` */
+/** Returns the URL path of an object or subresource, such as `/api/v1/namespaces/default/pods/web-0/status`. */
 export function objectPath(resource: Located, { namespace, name }: ObjectName, subresource?: Subresource): string {
   const path = `${collectionPath(resource, namespace)}/${encodeURIComponent(name)}`;
   return subresource === undefined ? path : `${path}/${subresource}`;

@@ -24,7 +24,7 @@ export class SharedInformers {
   readonly #followers: Follower[] = [];
   #signal: AbortSignal | undefined;
   readonly #metadata = new Map<AnyResource, Informer<ApiObject>>();
-  /** By resource, which determines the informer's type. */
+  /** The informers, keyed by resource. The key determines the informer's type. */
   readonly #informers = new WeakMap<AnyResource, unknown>();
 
   constructor(client: ApiClient, environment: Environment) {
@@ -35,7 +35,7 @@ export class SharedInformers {
   /** The shared informer of `resource`. */
   for<T extends ApiObject>(resource: Resource<T>): Informer<T> {
     const known = this.#informers.get(resource);
-    // It was stored below for this resource, and so has its type.
+    // The cast is safe: the informer was stored for this same resource.
     if (known !== undefined) return known as Informer<T>;
     assert(this.#signal === undefined, "kinds are asked for before they are followed");
     const client = this.#client;
@@ -81,11 +81,11 @@ export class SharedInformers {
       {
         list: async (signal) => {
           const list = await client.list(resource, {}, signal);
-          return { ...list, items: list.items.map(metadataOf) };
+          return { ...list, items: list.items.map(stripToMetadata) };
         },
         async *watch(resourceVersion, signal) {
           for await (const event of client.watch(resource, resourceVersion, {}, signal)) {
-            yield "object" in event ? { ...event, object: metadataOf(event.object) } : event;
+            yield "object" in event ? { ...event, object: stripToMetadata(event.object) } : event;
           }
         },
       },
@@ -105,7 +105,7 @@ export class SharedInformers {
   }
 }
 
-function metadataOf({ apiVersion, kind, metadata }: ApiObject): ApiObject {
+function stripToMetadata({ apiVersion, kind, metadata }: ApiObject): ApiObject {
   const { managedFields: _, annotations: __, labels: ___, ...rest } = metadata;
   return { apiVersion, kind, metadata: rest };
 }

@@ -14,7 +14,7 @@ export function waitForDeletion<T extends ApiObject>(
   return waitForObject(informer, key, uid, ({ metadata }) => metadata.deletionTimestamp !== undefined, signal);
 }
 
-/** Resolves once `holds` is true of the object in the cache, or the cache shows it no longer. */
+/** Resolves once the cached object satisfies `holds`, or has been deleted or replaced. */
 export function waitForObject<T extends ApiObject>(
   informer: Informer<T>,
   key: string,

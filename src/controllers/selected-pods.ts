@@ -2,8 +2,8 @@
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { type Service, serviceResource } from "../api/kinds/service.ts";
 import type { ApiObject } from "../api/meta/object-meta.ts";
-import { isSelected } from "../api/services/service-endpoint.ts";
-import { versionsOf, type Watch, watch } from "../client/define-controller.ts";
+import { selectsPod } from "../api/services/service-endpoint.ts";
+import { oldAndNewObjects, type Watch, watch } from "../client/define-controller.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 
@@ -23,15 +23,15 @@ export function followSelectedPods(informers: SharedInformers, gatherMs = 0): Se
   const keysOfServices = (pod: Pod) =>
     labelIndexKeys(pod)
       .flatMap((label) => servicesByLabel.get(label))
-      .filter(({ spec }) => isSelected(spec, pod))
+      .filter(({ spec }) => selectsPod(spec, pod))
       .map(objectKey);
   const podsOf = (service: Service) =>
     byFirstSelectedLabel(service)
       .flatMap((label) => podsByLabel.get(label))
-      .filter((pod) => isSelected(service.spec, pod));
+      .filter((pod) => selectsPod(service.spec, pod));
   const watches = [
     watch(services, ({ key }) => [key], gatherMs),
-    watch(pods, (change) => versionsOf(change).flatMap(keysOfServices), gatherMs),
+    watch(pods, (change) => oldAndNewObjects(change).flatMap(keysOfServices), gatherMs),
   ];
   return { podsOf, watches };
 }

@@ -5,7 +5,7 @@ import type { PersistentVolumeClaim } from "../api/kinds/persistent-volume-claim
 import type { Pod } from "../api/kinds/pod.ts";
 import { isPodFinished } from "../api/kinds/pod-state.ts";
 import type { StorageClass } from "../api/kinds/storage/storage-class.ts";
-import { claimsOfPod, foreignClaim } from "../api/pod-claims.ts";
+import { claimsOfPod, findClaimOwnerProblem } from "../api/pod-claims.ts";
 import { dataSourceOf } from "../api/rules/volumes/data-source.ts";
 import { notServedText, volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../api/volume-names.ts";
@@ -47,7 +47,7 @@ export function resolvePodClaims(pod: Pod, lookup: ClaimLookup): ClaimsDecision 
         : `persistentvolumeclaim "${name}" not found.`;
       return { kind: "wait", message };
     }
-    const why = whyClaimUnusable(pod, claim, lookup) ?? foreignClaim(pod, podClaim, claim);
+    const why = whyClaimUnusable(pod, claim, lookup) ?? findClaimOwnerProblem(pod, podClaim, claim);
     if (why !== undefined) return { kind: "wait", message: `${why}.` };
     const { volumeName } = claim.spec;
     const storageClass = lookup.storageClass(claim.spec.storageClassName);

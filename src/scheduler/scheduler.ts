@@ -6,7 +6,7 @@ import { type PersistentVolume, persistentVolumeResource } from "../api/kinds/pe
 import { persistentVolumeClaimResource } from "../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { withPodCondition } from "../api/kinds/pod-conditions.ts";
-import { disruption } from "../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../api/kinds/pod-disruption.ts";
 import { isPodFinished, isTerminating } from "../api/kinds/pod-state.ts";
 import { podDisruptionBudgetResource } from "../api/kinds/policy/pod-disruption-budget.ts";
 import { isGated } from "../api/kinds/scheduling-gates.ts";
@@ -163,7 +163,7 @@ export function schedulerController(
     const { nodeName, victims } = preemption;
     nominations.set(pod, nodeName);
     for (const victim of victims.filter((other) => !isTerminating(other))) {
-      const why = disruption(
+      const why = disruptionCondition(
         "PreemptionByScheduler",
         `${schedulerName}: preempting to accommodate a higher priority pod`,
       );

@@ -3,7 +3,7 @@ import type { TopologySpreadConstraint } from "../api/kinds/affinity.ts";
 import type { Node } from "../api/kinds/node.ts";
 import type { Pod } from "../api/kinds/pod.ts";
 import { matchesNodeSelectorAndAffinity } from "../api/rules/scheduling/node-affinity.ts";
-import { isSpreadAmong } from "../api/rules/scheduling/other-pods.ts";
+import { countsForSpread } from "../api/rules/scheduling/other-pods.ts";
 import { toleratesTaints } from "../api/rules/scheduling/taints.ts";
 import { ownValue } from "../lib/own-value.ts";
 import type { Candidate } from "./candidate.ts";
@@ -22,7 +22,7 @@ export function countPodsByDomain(
   const counts = new DomainCounts();
   for (const { node, pods } of fleet) {
     if (!hasTopologyLabels(node, constraints) || !passesNodePolicies(node, constraint, pod)) continue;
-    counts.add(node, constraint.topologyKey, pods.filter((other) => isSpreadAmong(constraint, pod, other)).length);
+    counts.add(node, constraint.topologyKey, pods.filter((other) => countsForSpread(constraint, pod, other)).length);
   }
   return counts;
 }

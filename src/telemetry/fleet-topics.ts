@@ -8,7 +8,7 @@ import { type Pod, podResource } from "../api/kinds/pod.ts";
 import { storageClassResource } from "../api/kinds/storage/storage-class.ts";
 import type { TimeZones } from "../api/rules/cron-job/time-zone.ts";
 import { volumeOfClaim } from "../api/rules/volumes/volume-of-claim.ts";
-import { voterOnlyOf, voterOnlyPlace } from "../api/rules/voter-only.ts";
+import { parseVoterOnlyRecord, voterOnlyRecordName } from "../api/rules/voter-only.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
@@ -165,8 +165,8 @@ export class FleetTopics {
   }
 
   #voterOnly({ id, node }: FleetVoter): VoterOnlyView | undefined {
-    const stored = this.informers.configMaps.cache.get(objectKey({ metadata: voterOnlyPlace(node) }));
-    const record = stored && voterOnlyOf(stored);
+    const stored = this.informers.configMaps.cache.get(objectKey({ metadata: voterOnlyRecordName(node) }));
+    const record = stored && parseVoterOnlyRecord(stored);
     if (record === undefined || record.voterId !== id) return undefined;
     return { ...record, silentSinceMs: this.#options.silentSince?.(id) };
   }

@@ -1,6 +1,6 @@
 /** Publishes the fleet's state from every voter: retained topics while there are readers, and events as they happen. */
 import { findCondition } from "../api/meta/condition.ts";
-import { voterOnlyOf } from "../api/rules/voter-only.ts";
+import { parseVoterOnlyRecord } from "../api/rules/voter-only.ts";
 import type { ApiClient } from "../client/api-client.ts";
 import type { Environment } from "../client/controller.ts";
 import type { BoardTelemetryCarrier, VoterTelemetryCarrier } from "../protocol/telemetry/carriers.ts";
@@ -109,7 +109,7 @@ export class Telemetry {
   #followNodes(): void {
     const { nodes, daemonsets, configMaps } = this.#topics.informers;
     configMaps.onChange(({ object }) => {
-      if (voterOnlyOf(object) !== undefined) this.#touch([{ about: "fleet" }]);
+      if (parseVoterOnlyRecord(object) !== undefined) this.#touch([{ about: "fleet" }]);
     });
     nodes.onChange(({ type, object: { metadata, status } }) => {
       if (type === "deleted") {

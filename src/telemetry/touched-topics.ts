@@ -2,7 +2,7 @@
 
 import type { ApiObject } from "../api/meta/object-meta.ts";
 import { podOwner } from "../api/rules/pod-owner.ts";
-import { versionsOf } from "../client/define-controller.ts";
+import { oldAndNewObjects } from "../client/define-controller.ts";
 import type { Informer } from "../client/informer.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
@@ -16,7 +16,7 @@ type TopicsOf<T> = (object: T) => Iterable<TelemetryTopic>;
 
 /** The topics are computed lazily. */
 function touchOnChange<T>(informer: Informer<T>, topicsOf: TopicsOf<T>, touch: Touch): void {
-  informer.onChange((change) => touch(versionsOf(change).values().flatMap(topicsOf)));
+  informer.onChange((change) => touch(oldAndNewObjects(change).values().flatMap(topicsOf)));
 }
 
 /** Creates the function with which extensions watch their own kinds. */

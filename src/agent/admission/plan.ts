@@ -9,11 +9,11 @@ import { isBoardResource } from "../../api/board-resources.ts";
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
-import { foreignSysctls } from "../../api/kinds/pod-sysctls.ts";
+import { hostWideSysctls } from "../../api/kinds/pod-sysctls.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { hasHostPortConflict } from "../../api/rules/scheduling/host-port-conflict.ts";
 import { matchesNodeSelectorAndAffinity } from "../../api/rules/scheduling/node-affinity.ts";
-import { type Shortage, shortages } from "../../api/rules/scheduling/shortages.ts";
+import { findShortages, type Shortage } from "../../api/rules/scheduling/shortages.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { appArmorOf } from "../pod/container-security.ts";
 import type { BoardFacts } from "../ports/machine.ts";
@@ -52,7 +52,7 @@ const isNamed = (profile: string | undefined): boolean => profile !== undefined 
 /** The first reason in a kubelet's order. */
 function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }: BoardAbilities): Refusal | undefined {
   const { securityContext } = pod.spec;
-  const [sysctl] = foreignSysctls(securityContext.sysctls, pod.spec);
+  const [sysctl] = hostWideSysctls(securityContext.sysctls, pod.spec);
   if (sysctl !== undefined)
     return { reason: "SysctlForbidden", message: `forbidden sysctl: "${sysctl}" belongs to the whole board` };
   // The engine would ignore the profile. A pod that asks for the engine's own one gets what there is: none.
@@ -67,7 +67,7 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
       message: `Cannot enforce AppArmor: AppArmor is not enabled on the host, and a container needs the profile ${profile}`,
     };
   // The pod waits instead of failing when the board lacks resources: a replacement pod would be refused too.
-  const shortage = shortages(pod, node, others).find(
+  const shortage = findShortages(pod, node, others).find(
     ({ name }) => !isUnknownDevice(name, node) && !isBoardResource(name),
   );
   if (shortage !== undefined) return { reason: `OutOf${shortage.name}`, message: shortageText(shortage) };
@@ -83,9 +83,9 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
  * (`Deferred`).
  */
 export function planResize(node: Node, others: readonly Pod[], pod: Pod): Refusal | undefined {
-  const shortage = shortages(pod, node, others).find(({ name }) => !isBoardResource(name));
+  const shortage = findShortages(pod, node, others).find(({ name }) => !isBoardResource(name));
   if (shortage === undefined) return undefined;
-  const isHopeless = shortages(pod, node, []).length > 0;
+  const isHopeless = findShortages(pod, node, []).length > 0;
   return { reason: isHopeless ? "Infeasible" : "Deferred", message: shortageText(shortage) };
 }
 

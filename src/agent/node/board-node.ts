@@ -2,7 +2,7 @@
 import type { NodeCondition, NodeStatus } from "../../api/kinds/node-status.ts";
 import { formatTime } from "../../api/meta/time.ts";
 import { healthConditions } from "../../api/rules/board-health.ts";
-import { thresholdOf, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
+import { resolveThreshold, type UpkeepSettings } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import type { HealthRow } from "../../lib/parts/fault.ts";
 import { addressCount } from "../pod/address-book.ts";
 import type { BoardFacts } from "../ports/machine.ts";
@@ -94,7 +94,7 @@ function allocatableBytes(
   { systemReserved, evictionHard }: UpkeepSettings,
 ): { readonly memory: number; readonly storage: number } {
   const left = (total: number, reserved: number, threshold: string) =>
-    Math.max(0, total - reserved - thresholdOf(threshold, total));
+    Math.max(0, total - reserved - resolveThreshold(threshold, total));
   return {
     memory: left(memoryBytes, systemReserved.memoryBytes, evictionHard["memory.available"]),
     storage: left(storageBytes, systemReserved.storageBytes, evictionHard["nodefs.available"]),

@@ -1,6 +1,6 @@
 /** Tells containers that a restart of their board ended from those that ended by themselves. */
 import type { Pod } from "../../api/kinds/pod.ts";
-import { boardRestartsCondition, disruption } from "../../api/kinds/pod-disruption.ts";
+import { boardRestartsCondition, disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import type { PodCondition, PodPhase } from "../../api/kinds/pod-status.ts";
 import { latest, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 
@@ -44,7 +44,7 @@ export function boardRestartConditions(
     const failed = containers.filter(({ exitCode }) => exitCode !== 0);
     const isDisrupted = failed.length > 0 && failed.every((container) => endedWithBoard(container, bootId));
     const message = "The board or its container engine was restarted while the pod ran";
-    return isDisrupted ? [disruption("BoardRestarted", message)] : [];
+    return isDisrupted ? [disruptionCondition("BoardRestarted", message)] : [];
   }
   if (spec.restartPolicy !== "OnFailure") return [];
   const count = containers.reduce((sum, { boardRestarts }) => sum + boardRestarts, 0);

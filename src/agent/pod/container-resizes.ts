@@ -1,7 +1,7 @@
 /** Changes of requests and limits that running containers have not got yet. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { ofGeneration } from "../../api/kinds/pod-conditions.ts";
+import { withObservedGeneration } from "../../api/kinds/pod-conditions.ts";
 import { type PodCondition, type PodStatus, resizeConditions } from "../../api/kinds/pod-status.ts";
 import { withCondition } from "../../api/meta/condition.ts";
 import { limitsText } from "./container-limits.ts";
@@ -59,7 +59,7 @@ export function withResizeConditions(
   if (type === undefined) return kept;
   const failure = Array.from(waiting, (name) => problems.get(name)).find((problem) => problem !== undefined);
   const why = refusal ?? (failure && { reason: "Error", message: failure.message });
-  return withCondition(kept, ofGeneration(generation, { type, status: "True", ...why }), now);
+  return withCondition(kept, withObservedGeneration(generation, { type, status: "True", ...why }), now);
 }
 
 type Statuses = NonNullable<PodStatus["containerStatuses"]>;

@@ -5,8 +5,8 @@
 
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
-import { ofGeneration } from "../../api/kinds/pod-conditions.ts";
-import { disruption, endedByBoard } from "../../api/kinds/pod-disruption.ts";
+import { withObservedGeneration } from "../../api/kinds/pod-conditions.ts";
+import { disruptionCondition, endedByBoard } from "../../api/kinds/pod-disruption.ts";
 import { sidecarsOf } from "../../api/kinds/pod-state.ts";
 import type { PodCondition, PodPhase, PodStatus } from "../../api/kinds/pod-status.ts";
 import { findCondition, withCondition } from "../../api/meta/condition.ts";
@@ -124,7 +124,7 @@ interface Findings {
 function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: PodStatus): PodCondition[] {
   const now = formatTime(facts.nowMs);
   const { generation } = facts;
-  const scheduled = ofGeneration(generation, { type: "PodScheduled", status: "True" });
+  const scheduled = withObservedGeneration(generation, { type: "PodScheduled", status: "True" });
   let conditions = previous.conditions ?? [];
   if (findCondition(conditions, "PodScheduled") === undefined) conditions = withCondition(conditions, scheduled, now);
 
@@ -157,14 +157,14 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   conditions = conditions.filter(({ type }) => !passingTypes.includes(type) || isAdded(type));
   for (const next of [
     ...addedConditions,
-    ...(eviction === undefined ? [] : [disruption(endedByBoard, eviction.message)]),
+    ...(eviction === undefined ? [] : [disruptionCondition(endedByBoard, eviction.message)]),
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),
     { type: "PodReadyToStartContainers", status: hasSandbox ? "True" : "False" } as const,
     initialized,
     condition("ContainersReady", allReady, why, message),
     condition("Ready", allReady && gatesOpen, allReady ? "ReadinessGatesNotReady" : why, message),
   ]) {
-    conditions = withCondition(conditions, ofGeneration(generation, next), now);
+    conditions = withCondition(conditions, withObservedGeneration(generation, next), now);
   }
   return withResizeConditions(conditions, facts, now);
 }

@@ -4,7 +4,7 @@ import {
   type EvictionSignal,
   type EvictionThresholds,
   evictionSignals,
-  thresholdOf,
+  resolveThreshold,
 } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 
@@ -41,7 +41,7 @@ export function shortagesOf(rooms: Capacities, thresholds: EvictionThresholds): 
     const room = capacityOf(signal, rooms);
     // The kernel shows nothing while the process has too many open files.
     if (room === undefined || room.total <= 0) return [];
-    const threshold = thresholdOf(thresholds[signal], room.total);
+    const threshold = resolveThreshold(thresholds[signal], room.total);
     return room.free < threshold
       ? [
           {

@@ -13,7 +13,7 @@ import {
   endpointHostname,
   endpointPorts,
   endpointState,
-  isSelected,
+  selectsPod,
 } from "../../api/services/service-endpoint.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
@@ -85,7 +85,7 @@ export class ServiceView {
     this.#ownPods = pods;
     const touched = new Set<string>();
     for (const [key, { metadata, spec }] of this.#services) {
-      if (changed.some((pod) => pod.metadata.namespace === metadata.namespace && isSelected(spec, pod)))
+      if (changed.some((pod) => pod.metadata.namespace === metadata.namespace && selectsPod(spec, pod)))
         touched.add(key);
     }
     return this.#show(touched);
@@ -117,7 +117,7 @@ export class ServiceView {
     if (pod === undefined || address === undefined) return undefined;
     let standing: "leaving" | undefined;
     for (const [key, { metadata, spec }] of this.#services) {
-      if (pod.metadata.namespace !== metadata.namespace || !isSelected(spec, pod)) continue;
+      if (pod.metadata.namespace !== metadata.namespace || !selectsPod(spec, pod)) continue;
       for (const endpoint of this.#fleetEndpointsOf(key)) {
         if (endpoint.address !== address || !endpoint.serving) continue;
         if (!endpoint.terminating) return "offered";
@@ -176,7 +176,7 @@ export class ServiceView {
   #ownEndpoints({ metadata, spec }: Service): readonly BoardServiceEndpoint[] {
     return this.#ownPods.flatMap((pod) => {
       const address = endpointAddress(pod);
-      if (address === undefined || pod.metadata.namespace !== metadata.namespace || !isSelected(spec, pod)) return [];
+      if (address === undefined || pod.metadata.namespace !== metadata.namespace || !selectsPod(spec, pod)) return [];
       return {
         address,
         node: this.#node,

@@ -3,8 +3,8 @@ import type { WebhookClientConfig } from "../kinds/admissionregistration/webhook
 /** The program that converts the objects of a custom kind from one version to another. */
 export interface ConversionWebhook {
   readonly clientConfig: WebhookClientConfig;
-  /** Versions of ConversionReview that it reads, the preferred one first. */
+  /** The ConversionReview versions that the webhook accepts, in order of preference. */
   readonly reviewVersions: readonly string[];
-  /** Objects that it does not convert only get the name of the other version. */
+  /** If true, an object that the webhook fails to convert only gets its `apiVersion` changed. */
   readonly isOptional: boolean;
 }

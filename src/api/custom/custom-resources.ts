@@ -4,16 +4,16 @@ import type { CustomResourceDefinition } from "../kinds/apiextensions/custom-res
 import type { CustomVersion } from "../kinds/apiextensions/custom-resource-definition-spec.ts";
 import { isConditionTrue } from "../meta/condition.ts";
 import type { ApiObject } from "../meta/object-meta.ts";
-import { age, ageColumn, nameColumn } from "../printing.ts";
+import { ageColumn, formatAge, nameColumn } from "../printing.ts";
 import type { AnyResource, ScaleAccess } from "../resource.ts";
 import type { ConversionWebhook } from "./conversion-webhook.ts";
 import { isFieldPath, type JsonPath, parseJsonPath, valuesAt, withValueAt } from "./json-path.ts";
 import { objectSchema } from "./object-schema.ts";
-import { storedDefaults } from "./stored-defaults.ts";
+import { createDefaulter } from "./stored-defaults.ts";
 import { hasRules, parseStructuralSchema, type StructuralSchema } from "./structural-schema.ts";
 import { validateValue } from "./validate-value.ts";
 
-/** None before the names of the definition are accepted. */
+/** Returns the resources of a definition, or none until the definition is Established. */
 export function servedResources(definition: CustomResourceDefinition): AnyResource[] {
   return isConditionTrue(definition.status.conditions, "Established") ? customResources(definition) : [];
 }
@@ -27,10 +27,10 @@ export function mainResource(definition: CustomResourceDefinition): AnyResource 
   return served.find(({ version, conversion }) => version === conversion?.stored.version) ?? served[0];
 }
 
-/** Served versions, in the definition's order; none where a schema cannot be read. */
+/** Builds a resource for each served version, in the definition's order. Skips unreadable schemas. */
 function customResources(definition: CustomResourceDefinition): AnyResource[] {
   const { versions } = definition.spec;
-  const converter = converterOf(definition);
+  const converter = findConversionWebhook(definition);
   const made = versions.flatMap((version) => {
     const resource = customResource(definition, version);
     return resource === undefined ? [] : [{ version, resource: { ...resource, ...(converter && { converter }) } }];
@@ -40,13 +40,13 @@ function customResources(definition: CustomResourceDefinition): AnyResource[] {
   const { resource: stored, version: storedVersion } = storage;
   return made.flatMap(({ version, resource }) => {
     if (!version.served) return [];
-    const fill = storedDefaults(schemaOf(converter === undefined ? storedVersion : version) ?? {});
+    const fill = createDefaulter(parseVersionSchema(converter === undefined ? storedVersion : version) ?? {});
     const isAsStored = versions.length === 1 && fill === undefined && converter === undefined;
     return [isAsStored ? resource : { ...resource, conversion: conversionBetween(resource, stored, fill) }];
   });
 }
 
-function converterOf({ spec, metadata }: CustomResourceDefinition): ConversionWebhook | undefined {
+function findConversionWebhook({ spec, metadata }: CustomResourceDefinition): ConversionWebhook | undefined {
   const { strategy, webhook } = spec.conversion;
   if (strategy !== "Webhook" || webhook?.clientConfig === undefined) return undefined;
   return {
@@ -57,8 +57,8 @@ function converterOf({ spec, metadata }: CustomResourceDefinition): ConversionWe
 }
 
 /**
- * Versions differ by their name alone (strategy None), and objects are stored in the version they came in. They are read
- * with the stored version's defaults.
+ * Conversion for the strategy None: only `apiVersion` differs, and objects are stored in the version that they were
+ * sent in. Reads apply the defaults of the storage version.
  */
 function conversionBetween(
   { group, version }: AnyResource,
@@ -70,12 +70,12 @@ function conversionBetween(
   return { stored, toStored: (object: ApiObject) => object, fromStored: (object: ApiObject) => named(fill(object)) };
 }
 
-function schemaOf({ schema }: CustomVersion): StructuralSchema | undefined {
+function parseVersionSchema({ schema }: CustomVersion): StructuralSchema | undefined {
   return parseStructuralSchema(schema?.openAPIV3Schema ?? {});
 }
 
 function customResource({ spec, metadata }: CustomResourceDefinition, version: CustomVersion): AnyResource | undefined {
-  const schema = schemaOf(version);
+  const schema = parseVersionSchema(version);
   if (schema === undefined) return undefined;
   const { group, names, scope } = spec;
   const kind = { group, version: version.name, kind: names.kind };
@@ -88,15 +88,18 @@ function customResource({ spec, metadata }: CustomResourceDefinition, version: C
     categories: names.categories ?? [],
     namespaced: scope === "Namespaced",
     schema: objectSchema(kind, schema),
-    columns: columnsOf(version),
+    columns: buildColumns(version),
     validate: (object) => [
       ...validateValue(nameSchema(schema), object.metadata, "metadata"),
-      ...validateValue(bodySchema(schema), bodyOf(object), ""),
+      ...validateValue(bodySchema(schema), withoutTypeAndMetadata(object), ""),
     ],
-    desired: hasStatus ? (object) => bodyOf(withoutStatus(object)) : bodyOf,
+    desired: hasStatus ? (object) => withoutTypeAndMetadata(withoutStatus(object)) : withoutTypeAndMetadata,
     // A selectable field is named by its path without the leading dot.
     fields: Object.fromEntries(
-      (version.selectableFields ?? []).map(({ jsonPath }) => [jsonPath.replace(/^\./u, ""), textAt(jsonPath)]),
+      (version.selectableFields ?? []).map(({ jsonPath }) => [
+        jsonPath.replace(/^\./u, ""),
+        createTextReader(jsonPath),
+      ]),
     ),
     ...(scale !== undefined && { scale }),
   });
@@ -113,24 +116,24 @@ function customResource({ spec, metadata }: CustomResourceDefinition, version: C
   return hasStatus ? withStatusSubresource(named) : named;
 }
 
-/** Metadata and type follow the server's rules, whatever the kind's JSON Schema has for them. */
+/** Removes `apiVersion`, `kind` and `metadata` from the schema, because the server validates them itself. */
 function bodySchema({ properties = {}, required = [], ...schema }: StructuralSchema): StructuralSchema {
   const { apiVersion: _, kind: __, metadata: ___, ...own } = properties;
   const given = new Set(["apiVersion", "kind", "metadata"]);
   return { ...schema, properties: own, required: required.filter((name) => !given.has(name)) };
 }
 
-/** Of the metadata, a kind may restrict the name alone. */
+/** Returns the schema for `name` and `generateName`, the only metadata that a custom kind may restrict. */
 function nameSchema({ properties = {} }: StructuralSchema): StructuralSchema {
   const { name, generateName } = properties["metadata"]?.properties ?? {};
   return { properties: { ...(name && { name }), ...(generateName && { generateName }) } };
 }
 
-function bodyOf({ apiVersion: _, kind: __, metadata: ___, ...body }: ApiObject): unknown {
+function withoutTypeAndMetadata({ apiVersion: _, kind: __, metadata: ___, ...body }: ApiObject): unknown {
   return body;
 }
 
-function columnsOf({ additionalPrinterColumns = [] }: CustomVersion): Column<ApiObject>[] {
+function buildColumns({ additionalPrinterColumns = [] }: CustomVersion): Column<ApiObject>[] {
   if (additionalPrinterColumns.length === 0) return [nameColumn, ageColumn];
   const own = additionalPrinterColumns.map(({ name, type, description, priority = 0, jsonPath }) => {
     const path = parseJsonPath(jsonPath);
@@ -139,15 +142,15 @@ function columnsOf({ additionalPrinterColumns = [] }: CustomVersion): Column<Api
       type: type === "integer" || type === "boolean" ? type : "string",
       description: description || `Custom resource definition column (in JSONPath format): ${jsonPath}`,
       wide: priority > 0,
-      cell: (object, nowMs) => cellOf(type, path === undefined ? undefined : valuesAt(path, object)[0], nowMs),
+      cell: (object, nowMs) => formatCell(type, path === undefined ? undefined : valuesAt(path, object)[0], nowMs),
     };
     return column;
   });
   return [nameColumn, ...own];
 }
 
-/** An empty cell for a value that is absent or of another type. */
-function cellOf(type: string, value: unknown, nowMs: number) {
+/** Formats a value as a table cell. The cell is empty if the value is missing or has the wrong type. */
+function formatCell(type: string, value: unknown, nowMs: number) {
   switch (type) {
     case "integer":
       return typeof value === "number" ? Math.trunc(value) : null;
@@ -156,13 +159,13 @@ function cellOf(type: string, value: unknown, nowMs: number) {
     case "boolean":
       return typeof value === "boolean" ? value : null;
     case "date":
-      return typeof value === "string" ? age(value, nowMs) : null;
+      return typeof value === "string" ? formatAge(value, nowMs) : null;
     default:
       return value === undefined ? null : typeof value === "string" ? value : JSON.stringify(value);
   }
 }
 
-function textAt(jsonPath: string): (object: ApiObject) => string | undefined {
+function createTextReader(jsonPath: string): (object: ApiObject) => string | undefined {
   const path = parseJsonPath(jsonPath);
   return (object) => {
     const value = path && valuesAt(path, object)[0];
@@ -176,16 +179,16 @@ function scaleAccess({ subresources }: CustomVersion): ScaleAccess<ApiObject> | 
   const desired = parseJsonPath(specReplicasPath);
   const observed = parseJsonPath(statusReplicasPath);
   if (desired === undefined || observed === undefined || !isFieldPath(desired)) return undefined;
-  const selector = textAt(labelSelectorPath);
+  const selector = createTextReader(labelSelectorPath);
   return {
-    desired: (object) => numberAt(desired, object),
-    observed: (object) => numberAt(observed, object),
+    desired: (object) => readNumberAtPath(desired, object),
+    observed: (object) => readNumberAtPath(observed, object),
     selector: (object) => selector(object) ?? "",
     withDesired: (object, replicas) => ({ ...object, ...Object(withValueAt(desired, object, replicas)) }),
   };
 }
 
-function numberAt(path: JsonPath, object: ApiObject): number {
+function readNumberAtPath(path: JsonPath, object: ApiObject): number {
   const [value] = valuesAt(path, object);
   return typeof value === "number" ? value : 0;
 }

@@ -1,4 +1,4 @@
-/** The kinds of an aggregated API, as controllers need them: nobody but the extension knows their fields. */
+/** Describes the kinds of an aggregated API for controllers. Only the extension server has their schemas. */
 import { z } from "zod";
 import { defineResource } from "../define-resource.ts";
 import type { ListedResource } from "../meta/api-resource-list.ts";
@@ -6,7 +6,7 @@ import { type ApiObject, objectMetaSchema } from "../meta/object-meta.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import type { AnyResource } from "../resource.ts";
 
-/** `listed` is what the extension says of the kind. */
+/** Builds a schemaless `Resource` from an entry of the extension server's discovery document. */
 export function foreignResource(group: string, version: string, listed: ListedResource): AnyResource {
   const { name: plural, kind, namespaced, verbs } = listed;
   const resource = defineResource<ApiObject>({

@@ -19,7 +19,7 @@ export type JsonPath = readonly Step[];
 const token =
   /\.((?:[^.[\]\\]|\\.)+)|\[(\*)\]|\[(-?\d+)\]|\[(-?\d*):(-?\d*)\]|\[\?\(@((?:\.(?:[^.=!<>\\)]|\\.)+)+?)\s*([=!<>]=|[<>])\s*("[^"\\]*"|'[^']*'|\d+(?:\.\d+)?|true|false)\)\]|\['([^']*)'\]|\["([^"]*)"\]/uy;
 
-/** Undefined for an unsupported path. Braces around it are allowed. */
+/** Parses a JSONPath, with or without surrounding braces. Returns undefined for unsupported syntax. */
 export function parseJsonPath(text: string): JsonPath | undefined {
   const path = text.replace(/^\{(.*)\}$/u, "$1");
   const steps: Step[] = [];
@@ -27,12 +27,12 @@ export function parseJsonPath(text: string): JsonPath | undefined {
   while (token.lastIndex < path.length) {
     const match = token.exec(path);
     if (match === null) return undefined;
-    steps.push(stepOf(match));
+    steps.push(parseStep(match));
   }
   return steps.length === 0 ? undefined : steps;
 }
 
-function stepOf([
+function parseStep([
   ,
   field,
   all,
@@ -46,33 +46,33 @@ function stepOf([
   double,
 ]: RegExpExecArray): Step {
   const name = field ?? single ?? double;
-  if (name !== undefined) return { type: "field", name: unescaped(name) };
+  if (name !== undefined) return { type: "field", name: unescapeName(name) };
   if (all !== undefined) return { type: "all" };
   if (index !== undefined) return { type: "index", index: Number(index) };
   if (from !== undefined)
     return { type: "slice", from: Number(from), to: to === undefined || to === "" ? undefined : Number(to) };
   const literal: unknown = value.startsWith("'") ? value.slice(1, -1) : JSON.parse(value);
   const names = (filter ?? "").split(/(?<!\\)\./u).slice(1);
-  return { type: "filter", field: names.map((name) => unescaped(name.trim())), operator, value: literal };
+  return { type: "filter", field: names.map((name) => unescapeName(name.trim())), operator, value: literal };
 }
 
-function unescaped(name: string): string {
+function unescapeName(name: string): string {
   return name.replace(/\\(.)/gu, "$1");
 }
 
 /** All values that the path selects. */
 export function valuesAt(path: JsonPath, root: unknown): unknown[] {
   let values: unknown[] = [root];
-  for (const step of path) values = values.flatMap((value) => follow(step, value));
+  for (const step of path) values = values.flatMap((value) => applyStep(step, value));
   return values;
 }
 
-/** Whether the path names fields alone, as a place that can be written must. */
+/** Whether the path consists only of field names. Only such a path can be written to. */
 export function isFieldPath(path: JsonPath): boolean {
   return path.every(({ type }) => type === "field");
 }
 
-/** `root` with `value` at a path of fields; objects on the way are made where there are none. */
+/** Returns a copy of `root` with `value` set at the field path. Creates missing parent objects. */
 export function withValueAt(path: JsonPath, root: unknown, value: unknown): unknown {
   const [step, ...rest] = path;
   if (step?.type !== "field") return value;
@@ -80,7 +80,7 @@ export function withValueAt(path: JsonPath, root: unknown, value: unknown): unkn
   return { ...object, [step.name]: withValueAt(rest, ownValue(object, step.name), value) };
 }
 
-function follow(step: Step, value: unknown): unknown[] {
+function applyStep(step: Step, value: unknown): unknown[] {
   switch (step.type) {
     case "field": {
       const member = isPlainObject(value) ? ownValue(value, step.name) : undefined;
@@ -93,12 +93,12 @@ function follow(step: Step, value: unknown): unknown[] {
     case "slice":
       return Array.isArray(value) ? value.slice(step.from, step.to) : [];
     case "filter":
-      return Array.isArray(value) ? value.filter((element) => compares(step, element)) : [];
+      return Array.isArray(value) ? value.filter((element) => matchesFilter(step, element)) : [];
   }
 }
 
-/** Values of two types are different, and neither is the greater one. */
-function compares({ field, operator, value }: Extract<Step, { type: "filter" }>, element: unknown): boolean {
+/** Whether an element passes the filter. Values of different types are unequal and have no order. */
+function matchesFilter({ field, operator, value }: Extract<Step, { type: "filter" }>, element: unknown): boolean {
   const path = field.map((name): Step => ({ type: "field", name }));
   return valuesAt(path, element).some((found) => {
     if (operator === "==") return found === value;

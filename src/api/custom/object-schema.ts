@@ -15,21 +15,21 @@ interface Kind {
   readonly kind: string;
 }
 
-/** The fields of every object, whatever the JSON Schema has for them. */
+/** The fields that every object has, regardless of its JSON Schema. */
 const ownFields = new Set(["apiVersion", "kind", "metadata"]);
 
 export function objectSchema({ group, version, kind }: Kind, schema: StructuralSchema): z.ZodType<ApiObject> {
   const own = { ...typeMeta(`${group}/${version}`, kind), metadata: objectMetaSchema };
   const { properties = {} } = schema;
-  const shape = { ...shapeOf(properties, ownFields), ...own };
-  const object = keepsUnknown(schema) ? z.looseObject(shape) : z.object(shape);
+  const shape = { ...buildZodShape(properties, ownFields), ...own };
+  const object = preservesUnknownFields(schema) ? z.looseObject(shape) : z.object(shape);
   return annotate(object, {
     definition: `${[...group.split(".")].reverse().join(".")}.${version}.${kind}`,
     openapi: publishedSchema(kind, schema),
   });
 }
 
-function shapeOf(properties: Readonly<Record<string, StructuralSchema>>, but: ReadonlySet<string> = new Set()) {
+function buildZodShape(properties: Readonly<Record<string, StructuralSchema>>, but: ReadonlySet<string> = new Set()) {
   return Object.fromEntries(
     Object.entries(properties)
       .filter(([name]) => !but.has(name))
@@ -37,12 +37,12 @@ function shapeOf(properties: Readonly<Record<string, StructuralSchema>>, but: Re
   );
 }
 
-/** Defaults pass through the schema like what a client sends, so that defaults within them are filled in, too. */
+/** Adds a default that is parsed like client input, so that nested defaults are filled in too. */
 function withDefault(schema: z.ZodType, value: unknown): z.ZodType {
   return value === undefined || value === null ? schema.optional() : schema.prefault(value);
 }
 
-function keepsUnknown(schema: StructuralSchema): boolean {
+function preservesUnknownFields(schema: StructuralSchema): boolean {
   return schema["x-kubernetes-preserve-unknown-fields"] === true;
 }
 
@@ -54,21 +54,24 @@ function valueSchema(schema: StructuralSchema): z.ZodType {
 
 function typedSchema(schema: StructuralSchema): z.ZodType {
   if (schema.type === "array") return listSchema(schema);
-  if (schema.type !== "object") return keepsUnknown(schema) ? z.unknown() : presentValue;
+  if (schema.type !== "object") return preservesUnknownFields(schema) ? z.unknown() : presentValue;
   const { properties, additionalProperties } = schema;
   const mapType = schema["x-kubernetes-map-type"] === "atomic" ? ({ mapType: "atomic" } as const) : {};
   if (properties === undefined && !schema["x-kubernetes-embedded-resource"]) {
     const values = typeof additionalProperties === "object" ? valueSchema(additionalProperties) : z.unknown();
     const isMap = additionalProperties !== undefined && additionalProperties !== false;
-    if (isMap || keepsUnknown(schema)) return annotate(mapOf(values), { values, ...mapType });
+    if (isMap || preservesUnknownFields(schema)) return annotate(mapOf(values), { values, ...mapType });
   }
-  const shape = { ...(schema["x-kubernetes-embedded-resource"] && embedded()), ...shapeOf(properties ?? {}) };
-  const object = keepsUnknown(schema) ? z.looseObject(shape) : z.object(shape);
+  const shape = {
+    ...(schema["x-kubernetes-embedded-resource"] && embeddedResourceFields()),
+    ...buildZodShape(properties ?? {}),
+  };
+  const object = preservesUnknownFields(schema) ? z.looseObject(shape) : z.object(shape);
   return annotate(object, mapType);
 }
 
-/** The fields that an object within an object has whatever its schema has; `validateValue` checks their values. */
-function embedded() {
+/** The standard fields of an embedded resource. `validateValue` checks their values. */
+function embeddedResourceFields() {
   const names = Object.keys(objectMetaSchema.shape);
   const metadata = z.object(Object.fromEntries(names.map((name) => [name, z.unknown().optional()])));
   return { apiVersion: z.unknown().optional(), kind: z.unknown().optional(), metadata: metadata.optional() };

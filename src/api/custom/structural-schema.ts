@@ -1,4 +1,4 @@
-/** The JSON Schema of a custom kind, as far as Kubernetes takes it; what is not listed here has no effect. */
+/** The subset of JSON Schema that Kubernetes supports for custom kinds. Other keywords have no effect. */
 import { z } from "zod";
 
 const count = z.int().nonnegative().optional();
@@ -46,7 +46,7 @@ const structuralSchemaSchema = z.object({
   "x-kubernetes-int-or-string": flag,
   "x-kubernetes-list-type": z.enum(["atomic", "set", "map"]).optional(),
   "x-kubernetes-list-map-keys": z.array(z.string()).optional(),
-  // Earlier releases stored anything here. Unreadable rules are not checked, and the kind is served all the same.
+  // Earlier releases stored any value here. Malformed rules are ignored, and the kind is still served.
   [rulesKey]: validationRulesSchema.optional().catch(undefined),
   "x-kubernetes-map-type": z.enum(["granular", "atomic"]).optional(),
   get properties() {
@@ -73,7 +73,7 @@ const structuralSchemaSchema = z.object({
 });
 export type StructuralSchema = z.infer<typeof structuralSchemaSchema>;
 
-/** Undefined for what is no schema. */
+/** Returns undefined if `value` is not a structural schema. */
 export function parseStructuralSchema(value: unknown): StructuralSchema | undefined {
   return structuralSchemaSchema.safeParse(value).data;
 }
@@ -89,7 +89,7 @@ export function hasRules(schema: unknown): boolean {
   return Object.hasOwn(schema, rulesKey) || Object.values(schema).some(hasRules);
 }
 
-/** Whether the rules in a JSON Schema have the form of rules; `isNamed`: its members have names of their own. */
+/** Whether all CEL rules in a JSON Schema are well-formed. `isNamed` means that the keys are property names. */
 export function hasReadableRules(schema: unknown, isNamed = false): boolean {
   if (typeof schema !== "object" || schema === null) return true;
   return Object.entries(schema).every(([key, member]) =>

@@ -1,22 +1,22 @@
 /** Validates the JSON Schema of a custom kind, with Kubernetes' messages. */
-import { causeOf } from "../parse-object.ts";
+import { issueToCause } from "../parse-object.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
 import { parseStructuralSchema, type StructuralSchema, structuralIssues } from "./structural-schema.ts";
 import { isPattern } from "./validate-value.ts";
 
-/** `path` is where the schema stands in its definition. */
+/** `path` is the field path of the schema in its CustomResourceDefinition. */
 export function validateStructure(value: unknown, path: string): Cause[] {
   const schema = parseStructuralSchema(value);
-  if (schema !== undefined) return membersCauses(schema, path, false);
+  if (schema !== undefined) return validateChildSchemas(schema, path, false);
   return structuralIssues(value).map((issue) => {
     const field = keywordPath(path, issue.path);
     return issue.code === "invalid_union"
       ? invalid(field, issue.input, "must be true, false or a structural JSON Schema")
-      : { ...causeOf(issue), field };
+      : { ...issueToCause(issue), field };
   });
 }
 
-/** Names of properties and indexes stand in brackets: `properties[spec].allOf[0].type`. */
+/** Formats a path with property names and indexes in brackets: `properties[spec].allOf[0].type`. */
 function keywordPath(root: string, steps: readonly PropertyKey[]): string {
   let path = root;
   for (const step of steps)
@@ -25,19 +25,19 @@ function keywordPath(root: string, steps: readonly PropertyKey[]): string {
 }
 
 /**
- * `isLoose` within `allOf`, `anyOf`, `oneOf` and `not`: these add rules for a value whose structure is declared
- * elsewhere.
+ * Validates one schema node. `isLoose` is true inside `allOf`, `anyOf`, `oneOf` and `not`, where no type is required
+ * because the structure is declared elsewhere.
  */
-function nodeCauses(schema: StructuralSchema, path: string, isLoose: boolean): Cause[] {
+function validateSchemaNode(schema: StructuralSchema, path: string, isLoose: boolean): Cause[] {
   const isAny =
     schema["x-kubernetes-int-or-string"] === true || schema["x-kubernetes-preserve-unknown-fields"] === true;
-  const causes = membersCauses(schema, path, isLoose);
+  const causes = validateChildSchemas(schema, path, isLoose);
   if (schema.type !== undefined || isAny || isLoose) return causes;
   return [required(`${path}.type`, "must not be empty for specified object fields"), ...causes];
 }
 
-function membersCauses(schema: StructuralSchema, path: string, isLoose: boolean): Cause[] {
-  const causes = patternCauses(schema, path);
+function validateChildSchemas(schema: StructuralSchema, path: string, isLoose: boolean): Cause[] {
+  const causes = validatePattern(schema, path);
   const { properties = {}, additionalProperties, items } = schema;
   if (schema.type === "array" && items === undefined && !isLoose)
     causes.push(required(`${path}.items`, "must be specified"));
@@ -49,14 +49,14 @@ function membersCauses(schema: StructuralSchema, path: string, isLoose: boolean)
   ]);
   if (typeof additionalProperties === "object") members.push([`${path}.additionalProperties`, additionalProperties]);
   if (items !== undefined) members.push([`${path}.items`, items]);
-  for (const [at, member] of members) causes.push(...nodeCauses(member, at, isLoose));
+  for (const [at, member] of members) causes.push(...validateSchemaNode(member, at, isLoose));
   const { allOf = [], anyOf = [], oneOf = [], not } = schema;
   for (const other of [...allOf, ...anyOf, ...oneOf, ...(not === undefined ? [] : [not])])
-    causes.push(...nodeCauses(other, path, true));
+    causes.push(...validateSchemaNode(other, path, true));
   return causes;
 }
 
-function patternCauses({ pattern }: StructuralSchema, path: string): Cause[] {
+function validatePattern({ pattern }: StructuralSchema, path: string): Cause[] {
   if (pattern === undefined || isPattern(pattern)) return [];
   return [invalid(`${path}.pattern`, pattern, "must be a valid regular expression in RE2's syntax")];
 }

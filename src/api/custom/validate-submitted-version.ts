@@ -3,7 +3,7 @@
 import { ownValue } from "../../lib/own-value.ts";
 import type { CustomVersion } from "../kinds/apiextensions/custom-resource-definition-spec.ts";
 import type { Cause } from "../validation/cause.ts";
-import { forbidden, invalid, required, tolerated } from "../validation/cause.ts";
+import { forbidden, invalid, markAsWarnings, required } from "../validation/cause.ts";
 import { validateChoice, validateEach, validateText, validateUnique } from "../validation/checks.ts";
 import type { TextRule } from "../validation/names.ts";
 import type { StructuralSchema } from "./structural-schema.ts";
@@ -64,7 +64,7 @@ function validateNode(schema: StructuralSchema, path: string): Cause[] {
   return [
     ...validateDefault(schema, `${path}.default`),
     ...validateMapKeys(schema, path),
-    ...(schema.uniqueItems === true ? tolerated([forbidden(`${path}.uniqueItems`, quadratic)]) : []),
+    ...(schema.uniqueItems === true ? markAsWarnings([forbidden(`${path}.uniqueItems`, quadratic)]) : []),
     ...validateEach(schema["x-kubernetes-validations"], `${path}.x-kubernetes-validations`, ({ reason }, at) =>
       validateChoice(reason, ruleReasons, `${at}.reason`),
     ),

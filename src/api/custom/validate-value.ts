@@ -17,53 +17,53 @@ import {
 import { hasFormat } from "../validation/text-format.ts";
 import type { StructuralSchema } from "./structural-schema.ts";
 
-/** The number of errors reported. */
+/** The maximum number of errors to report. */
 const causesMax = 100;
 
 export function validateValue(schema: StructuralSchema, value: unknown, path: string): Cause[] {
   if (value === null && schema.nullable === true) return [];
-  const type = typeCause(schema, value, path);
+  const type = validateType(schema, value, path);
   if (type !== undefined) return [type];
-  const causes = [...valueCauses(schema, value, path), ...membersCauses(schema, value, path)];
-  return [...causes, ...combinationCauses(schema, value, path)].slice(0, causesMax);
+  const causes = [...validateScalar(schema, value, path), ...validateChildren(schema, value, path)];
+  return [...causes, ...validateCombinators(schema, value, path)].slice(0, causesMax);
 }
 
-function said(path: string, what: string): string {
+function formatBodyMessage(path: string, what: string): string {
   return `${path} in body ${what}`;
 }
 
-function typeCause(schema: StructuralSchema, value: unknown, path: string): Cause | undefined {
+function validateType(schema: StructuralSchema, value: unknown, path: string): Cause | undefined {
   const isEither = schema["x-kubernetes-int-or-string"] === true;
   const { type } = schema;
-  const actual = typeOf(value);
+  const actual = jsonTypeName(value);
   const fits = isEither
     ? actual === "integer" || actual === "string"
     : type === undefined || type === actual || (type === "number" && actual === "integer");
   if (fits) return undefined;
   const wanted = isEither ? "integer,string" : type;
-  return typeInvalid(path, actual, said(path, `must be of type ${wanted}: "${actual}"`));
+  return typeInvalid(path, actual, formatBodyMessage(path, `must be of type ${wanted}: "${actual}"`));
 }
 
-function typeOf(value: unknown): string {
+function jsonTypeName(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";
   if (typeof value === "number") return Number.isInteger(value) ? "integer" : "number";
   return typeof value;
 }
 
-function valueCauses(schema: StructuralSchema, value: unknown, path: string): Cause[] {
+function validateScalar(schema: StructuralSchema, value: unknown, path: string): Cause[] {
   const causes: Cause[] = [];
   if (schema.enum !== undefined && !schema.enum.some((allowed) => sameJson(allowed, value)))
     causes.push(notSupported(path, value, schema.enum));
-  if (typeof value === "number") causes.push(...numberCauses(schema, value, path));
-  if (typeof value === "string") causes.push(...textCauses(schema, value, path));
+  if (typeof value === "number") causes.push(...validateNumber(schema, value, path));
+  if (typeof value === "string") causes.push(...validateString(schema, value, path));
   return causes;
 }
 
-function numberCauses(schema: StructuralSchema, value: number, path: string): Cause[] {
+function validateNumber(schema: StructuralSchema, value: number, path: string): Cause[] {
   const { minimum, maximum, exclusiveMinimum = false, exclusiveMaximum = false, multipleOf } = schema;
   const causes: Cause[] = [];
-  const refuse = (what: string) => causes.push(invalid(path, value, said(path, what)));
+  const refuse = (what: string) => causes.push(invalid(path, value, formatBodyMessage(path, what)));
   if (minimum !== undefined && (exclusiveMinimum ? value <= minimum : value < minimum))
     refuse(`should be greater than ${exclusiveMinimum ? "" : "or equal to "}${minimum}`);
   if (maximum !== undefined && (exclusiveMaximum ? value >= maximum : value > maximum))
@@ -73,23 +73,26 @@ function numberCauses(schema: StructuralSchema, value: number, path: string): Ca
   return causes;
 }
 
-function textCauses(schema: StructuralSchema, value: string, path: string): Cause[] {
+function validateString(schema: StructuralSchema, value: string, path: string): Cause[] {
   const { minLength = 0, maxLength = Number.POSITIVE_INFINITY, pattern, format } = schema;
   const causes: Cause[] = [];
   const length = minLength === 0 && value.length <= maxLength ? 0 : Array.from(value).length;
-  if (length < minLength) causes.push(invalid(path, value, said(path, `should be at least ${minLength} chars long`)));
+  if (length < minLength)
+    causes.push(invalid(path, value, formatBodyMessage(path, `should be at least ${minLength} chars long`)));
   if (length > maxLength) causes.push(tooLong(path, maxLength));
-  if (pattern !== undefined && !matches(pattern, value))
-    causes.push(invalid(path, value, said(path, `should match '${pattern}'`)));
+  if (pattern !== undefined && !matchesPattern(pattern, value))
+    causes.push(invalid(path, value, formatBodyMessage(path, `should match '${pattern}'`)));
   if (format !== undefined && !hasFormat(format, value))
-    causes.push(typeInvalid(path, value, said(path, `must be of type ${format}: ${JSON.stringify(value)}`)));
+    causes.push(
+      typeInvalid(path, value, formatBodyMessage(path, `must be of type ${format}: ${JSON.stringify(value)}`)),
+    );
   return causes;
 }
 
 const compiled = remembered((pattern) => RE2JS.compile(pattern), { keptMax: 1000 });
 
-/** Patterns come from untrusted clients: RE2 needs time in proportion to the text, whatever the pattern. */
-function matches(pattern: string, value: string): boolean {
+/** Matches with RE2, because patterns are untrusted and RE2 runs in linear time for any pattern. */
+function matchesPattern(pattern: string, value: string): boolean {
   return compiled(pattern).matcher(value).find();
 }
 
@@ -103,8 +106,8 @@ export function isPattern(pattern: string): boolean {
   }
 }
 
-function membersCauses(schema: StructuralSchema, value: unknown, path: string): Cause[] {
-  if (Array.isArray(value)) return elementsCauses(schema, value, path);
+function validateChildren(schema: StructuralSchema, value: unknown, path: string): Cause[] {
+  if (Array.isArray(value)) return validateArray(schema, value, path);
   if (!isPlainObject(value)) return [];
   const { properties = {}, additionalProperties, minProperties = 0, maxProperties } = schema;
   const at = (name: string) => (path === "" ? name : `${path}.${name}`);
@@ -113,7 +116,7 @@ function membersCauses(schema: StructuralSchema, value: unknown, path: string): 
   const causes = [...needed].filter((name) => !Object.hasOwn(value, name)).map((name) => required(at(name)));
   const names = Object.keys(value);
   if (names.length < minProperties)
-    causes.push(invalid(path, value, said(path, `should have at least ${minProperties} properties`)));
+    causes.push(invalid(path, value, formatBodyMessage(path, `should have at least ${minProperties} properties`)));
   if (maxProperties !== undefined && names.length > maxProperties)
     causes.push(tooMany(path, names.length, maxProperties));
   const others = typeof additionalProperties === "object" ? additionalProperties : undefined;
@@ -124,22 +127,22 @@ function membersCauses(schema: StructuralSchema, value: unknown, path: string): 
   return causes;
 }
 
-function elementsCauses(schema: StructuralSchema, value: readonly unknown[], path: string): Cause[] {
+function validateArray(schema: StructuralSchema, value: readonly unknown[], path: string): Cause[] {
   const { items, minItems = 0, maxItems, uniqueItems = false } = schema;
   const causes: Cause[] = [];
   if (value.length < minItems)
-    causes.push(invalid(path, value.length, said(path, `should have at least ${minItems} items`)));
+    causes.push(invalid(path, value.length, formatBodyMessage(path, `should have at least ${minItems} items`)));
   if (maxItems !== undefined && value.length > maxItems) causes.push(tooMany(path, value.length, maxItems));
   if (uniqueItems && new Set(value.map((element) => JSON.stringify(element))).size < value.length)
-    causes.push(invalid(path, value, said(path, "shouldn't contain duplicates")));
-  causes.push(...repeatedElements(schema, value, path));
+    causes.push(invalid(path, value, formatBodyMessage(path, "shouldn't contain duplicates")));
+  causes.push(...validateListKeysUnique(schema, value, path));
   if (items !== undefined)
     for (const [index, element] of value.entries()) causes.push(...validateValue(items, element, `${path}[${index}]`));
   return causes;
 }
 
-/** Elements of a set, or of a list that is a map by keys, that are there twice. */
-function repeatedElements(schema: StructuralSchema, value: readonly unknown[], path: string): Cause[] {
+/** Reports duplicate elements in a list of type `set` or `map`. */
+function validateListKeysUnique(schema: StructuralSchema, value: readonly unknown[], path: string): Cause[] {
   const listType = schema["x-kubernetes-list-type"];
   if (listType !== "set" && listType !== "map") return [];
   const keys = schema["x-kubernetes-list-map-keys"] ?? [];
@@ -157,7 +160,7 @@ function repeatedElements(schema: StructuralSchema, value: readonly unknown[], p
   });
 }
 
-function combinationCauses(schema: StructuralSchema, value: unknown, path: string): Cause[] {
+function validateCombinators(schema: StructuralSchema, value: unknown, path: string): Cause[] {
   const { allOf = [], anyOf = [], oneOf = [], not } = schema;
   const fits = (other: StructuralSchema) => validateValue(other, value, path).length === 0;
   const causes = allOf.flatMap((other) => validateValue(other, value, path));

@@ -1,24 +1,24 @@
-import { foreignSysctls } from "../kinds/pod-sysctls.ts";
+import { hostWideSysctls } from "../kinds/pod-sysctls.ts";
 import { persistentNetworkVolumeSources, podNetworkVolumeSources } from "../kinds/volume-network.ts";
 import { definitionPrefix, isPlainObject } from "../meta/schema.ts";
 /** The fields that the API accepts and that have no effect yet. */
 
-/** The objects that a value is in, innermost first. */
+/** The objects that enclose a value, innermost first. */
 export type Around = readonly Readonly<Record<string, unknown>>[];
 
 export interface WithoutEffect {
-  /** The behavior instead, in a few words: it ends a warning of one line. */
+  /** A short description of the actual behavior, used as the end of the warning. */
   readonly instead: string;
-  /** Values that ask for what happens anyway. */
+  /** Values that match the actual behavior, and so cause no warning. */
   readonly except?: readonly unknown[];
-  /** A condition for fields that have no effect only with some values: a text and a rule. */
+  /** Limits the warning to some values: `holds` tests a value, and `when` describes the condition. */
   readonly only?: {
     readonly when: string;
     holds(value: unknown, around: Around): boolean;
   };
 }
 
-/** By OpenAPI definition and field, wherever the definition occurs. */
+/** Fields without effect, keyed by OpenAPI definition name and then by field name. */
 export type FieldsWithoutEffect = Readonly<Record<string, Readonly<Record<string, WithoutEffect>>>>;
 
 const { core, discovery, flowcontrol, networking, storage } = definitionPrefix;
@@ -45,7 +45,7 @@ const podFields: FieldsWithoutEffect = {
     supplementalGroupsPolicy: { instead: "the engine adds the groups of the image", except: ["Merge"] },
     sysctls: {
       instead: "boards refuse the pod, because the parameter belongs to the whole board",
-      only: { when: "of the whole board", holds: (value, [, spec]) => foreignSysctls(value, spec ?? {}).length > 0 },
+      only: { when: "of the whole board", holds: (value, [, spec]) => hostWideSysctls(value, spec ?? {}).length > 0 },
     },
     seLinuxChangePolicy: { instead: noLabels },
   },

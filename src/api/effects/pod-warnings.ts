@@ -8,7 +8,7 @@ import type { Volume } from "../kinds/volume.ts";
 import { causesText } from "../validation/cause.ts";
 import { validateUnique } from "../validation/checks.ts";
 import { placementWarnings } from "./selector-warnings.ts";
-import { byteWarnings, typingWarnings } from "./typing-warnings.ts";
+import { byteWarnings, typoWarnings } from "./typing-warnings.ts";
 
 const useField = (field: string) => `use the "${field}" field instead`;
 const useLabel = (label: string) => `use "${label}" instead`;
@@ -21,7 +21,7 @@ const formerLabels: Readonly<Record<string, string>> = {
   "failure-domain.beta.kubernetes.io/zone": `deprecated since v1.17; ${useLabel("topology.kubernetes.io/zone")}`,
 };
 
-/** By the beginning of their names, which may end with a container's. */
+/** Deprecated annotations, matched by prefix because some names end with a container name. */
 const formerAnnotations: readonly (readonly [prefix: string, message: string])[] = [
   ["scheduler.alpha.kubernetes.io/critical-pod", `non-functional in v1.16+; ${useField("priorityClassName")}`],
   ["security.alpha.kubernetes.io/sysctls", `non-functional in v1.11+; ${useField("sysctls")}`],
@@ -34,7 +34,7 @@ const formerAnnotations: readonly (readonly [prefix: string, message: string])[]
 /** Returns additional warnings about one container, without its field path. */
 export type ContainerWarnings = (spec: PodSpec, container: Container) => readonly string[];
 
-/** `path` is that of the specification: `spec.template.spec`. `annotations` are those of the pod or its template. */
+/** Returns warnings for a pod spec at `path`, such as `spec.template.spec`, and for the pod's annotations. */
 export function podWarnings(
   spec: PodSpec,
   annotations: Readonly<Record<string, string>> | undefined,
@@ -48,7 +48,7 @@ export function podWarnings(
   }
   for (const name of Object.keys(annotations ?? {})) {
     const former = formerAnnotations.find(([prefix]) => name.startsWith(prefix));
-    if (former !== undefined && !hasFieldFor(name, spec))
+    if (former !== undefined && !hasReplacementField(name, spec))
       found.push(`${path.replace(/spec$/, "metadata")}.annotations[${name}]: ${former[1]}`);
   }
   for (const field of ["initContainers", "containers"] as const)
@@ -64,8 +64,8 @@ export function podWarnings(
   return [...found, ...repetitionWarnings(spec, path), ...placementWarnings(spec, path)];
 }
 
-/** Manifests that serve old versions of Kubernetes, too, have an annotation as well as the field that replaced it. */
-function hasFieldFor(annotation: string, spec: PodSpec): boolean {
+/** Whether the field that replaced an annotation is set too, as in manifests that also support old Kubernetes. */
+function hasReplacementField(annotation: string, spec: PodSpec): boolean {
   const field = annotation.startsWith(appArmorAnnotation)
     ? "appArmorProfile"
     : annotation.includes("seccomp.")
@@ -90,7 +90,7 @@ function containerWarnings(container: Container, path: string): string[] {
       );
     names.add(name);
   }
-  return [...found, ...typingWarnings(container, path)];
+  return [...found, ...typoWarnings(container, path)];
 }
 
 /** Warns about duplicate list elements and empty names. */

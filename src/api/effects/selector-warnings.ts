@@ -3,7 +3,7 @@
 import type { NodeSelector, NodeSelectorTerm } from "../kinds/node-selector.ts";
 import type { PodSpec } from "../kinds/pod-spec.ts";
 import type { LabelSelector } from "../meta/label-selector.ts";
-import { integerOf } from "../selectors/label-selector.ts";
+import { parseLabelInteger } from "../selectors/label-selector.ts";
 import { labelValue } from "../validation/names.ts";
 
 const required = "requiredDuringSchedulingIgnoredDuringExecution";
@@ -11,18 +11,20 @@ const preferred = "preferredDuringSchedulingIgnoredDuringExecution";
 
 /** `path` is the field path of the pod spec: `spec.template.spec`. */
 export function placementWarnings({ affinity, topologySpreadConstraints }: PodSpec, path: string): string[] {
-  const spread = each(topologySpreadConstraints, `${path}.topologySpreadConstraints`, podTermWarnings);
+  const spread = collectItemWarnings(topologySpreadConstraints, `${path}.topologySpreadConstraints`, podTermWarnings);
   if (affinity === undefined) return spread;
   const nodes = `${path}.affinity.nodeAffinity`;
   return [
     ...nodeSelectorWarnings(affinity.nodeAffinity?.[required], `${nodes}.${required}`),
-    ...each(affinity.nodeAffinity?.[preferred], `${nodes}.${preferred}`, ({ preference }, at) =>
+    ...collectItemWarnings(affinity.nodeAffinity?.[preferred], `${nodes}.${preferred}`, ({ preference }, at) =>
       nodeTermWarnings(preference, `${at}.preference`),
     ),
     ...(["podAffinity", "podAntiAffinity"] as const).flatMap((name) => [
-      ...each(affinity[name]?.[required], `${path}.affinity.${name}.${required}`, podTermWarnings),
-      ...each(affinity[name]?.[preferred], `${path}.affinity.${name}.${preferred}`, ({ podAffinityTerm }, at) =>
-        podTermWarnings(podAffinityTerm, `${at}.podAffinityTerm`),
+      ...collectItemWarnings(affinity[name]?.[required], `${path}.affinity.${name}.${required}`, podTermWarnings),
+      ...collectItemWarnings(
+        affinity[name]?.[preferred],
+        `${path}.affinity.${name}.${preferred}`,
+        ({ podAffinityTerm }, at) => podTermWarnings(podAffinityTerm, `${at}.podAffinityTerm`),
       ),
     ]),
     ...spread,
@@ -30,14 +32,14 @@ export function placementWarnings({ affinity, topologySpreadConstraints }: PodSp
 }
 
 export function nodeSelectorWarnings(selector: NodeSelector | undefined, path: string): string[] {
-  return each(selector?.nodeSelectorTerms, `${path}.nodeSelectorTerms`, nodeTermWarnings);
+  return collectItemWarnings(selector?.nodeSelectorTerms, `${path}.nodeSelectorTerms`, nodeTermWarnings);
 }
 
 function nodeTermWarnings({ matchExpressions }: NodeSelectorTerm, path: string): string[] {
-  return each(matchExpressions, `${path}.matchExpressions`, ({ operator, values }, at) =>
-    each(values, `${at}.values`, (value, place) => {
+  return collectItemWarnings(matchExpressions, `${path}.matchExpressions`, ({ operator, values }, at) =>
+    collectItemWarnings(values, `${at}.values`, (value, place) => {
       if (operator === "Gt" || operator === "Lt")
-        return integerOf(value) === undefined
+        return parseLabelInteger(value) === undefined
           ? [`${place}: ${operator} needs a whole number, and matches no node`]
           : [];
       const wrong = labelValue(value);
@@ -51,7 +53,7 @@ function podTermWarnings(term: { readonly labelSelector?: LabelSelector | undefi
   return [`${path}.labelSelector: a null labelSelector results in matching no pod`];
 }
 
-function each<Item>(
+function collectItemWarnings<Item>(
   items: readonly Item[] | undefined,
   path: string,
   warningsOf: (item: Item, path: string) => readonly string[],

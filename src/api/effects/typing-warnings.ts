@@ -6,7 +6,7 @@ import type { ApiObject } from "../meta/object-meta.ts";
 import { quantityMilliValue } from "../meta/quantity.ts";
 import { dnsLabel, dnsSubdomain } from "../validation/names.ts";
 
-/** `amount` is memory or disk space, in its canonical text. */
+/** Warns about a probably wrong unit in `amount`, a canonical quantity of memory or disk space. */
 export function byteWarnings(amount: string | undefined, path: string): string[] {
   if (amount === undefined) return [];
   // `128m` is meant as megabytes, but is an eighth of a byte. The warning's text is Kubernetes'.
@@ -16,9 +16,9 @@ export function byteWarnings(amount: string | undefined, path: string): string[]
   return [`${path}: "${amount}" has no unit, so it counts bytes: write ${amount}Mi for mebibytes`];
 }
 
-export function typingWarnings(container: Container, path: string): string[] {
+export function typoWarnings(container: Container, path: string): string[] {
   const { image = "", command = [], args = [], env = [], resources } = container;
-  const imageFault = imageMistake(image);
+  const imageFault = findImageNameProblem(image);
   return [
     ...(imageFault === undefined ? [] : [`${path}.image: no board can pull this image, because ${imageFault}`]),
     ...command.flatMap((word, index) => typographyWarnings(word, `${path}.command[${index}]`)),
@@ -39,7 +39,7 @@ export function typingWarnings(container: Container, path: string): string[] {
   ];
 }
 
-function imageMistake(image: string): string | undefined {
+function findImageNameProblem(image: string): string | undefined {
   if (image.includes("://")) return "its name is an address: leave out the part up to ://";
   const [odd] = /[^\w.:/@+[\]-]/u.exec(image) ?? [];
   if (odd !== undefined) return `its name contains ${JSON.stringify(odd)}`;
@@ -55,7 +55,7 @@ function typographyWarnings(text: string, path: string): string[] {
   return /^[\u2013\u2014]-?[a-z]/i.test(text) ? [`${path}: begins with a dash, but options begin with - or --`] : [];
 }
 
-/** For kinds whose names become the host names of pods. */
+/** Warns if the name is not a DNS label. Used for kinds whose names become host names of pods. */
 export function hostnameWarnings({ metadata: { name } }: ApiObject): string[] {
   if (name === "" || dnsLabel(name) === undefined || dnsSubdomain(name) !== undefined) return [];
   const wrong = name.includes(".") ? "must not contain dots" : "must be no more than 63 characters";

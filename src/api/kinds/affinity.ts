@@ -1,4 +1,4 @@
-/** Where a pod wants to run: node affinity, pod affinity, tolerations and spreading. */
+/** Schemas for pod placement: node affinity, pod affinity, tolerations and topology spread. */
 
 import { z } from "zod";
 import { labelSelectorSchema } from "../meta/label-selector.ts";

@@ -25,7 +25,7 @@ const componentStatusSchema = define(`${prefix}.ComponentStatus`, "Whether a par
 });
 export type ComponentStatus = z.infer<typeof componentStatusSchema>;
 
-const healthOf = ({ conditions }: ComponentStatus) => findCondition(conditions, "Healthy");
+const findHealthCondition = ({ conditions }: ComponentStatus) => findCondition(conditions, "Healthy");
 
 const componentStatus = defineResource<ComponentStatus>({
   group: "",
@@ -41,10 +41,14 @@ const componentStatus = defineResource<ComponentStatus>({
     {
       name: "Status",
       description: "Healthy or Unhealthy.",
-      cell: (object) => (healthOf(object)?.status === "True" ? "Healthy" : "Unhealthy"),
+      cell: (object) => (findHealthCondition(object)?.status === "True" ? "Healthy" : "Unhealthy"),
     },
-    { name: "Message", description: "Where the part runs.", cell: (object) => healthOf(object)?.message ?? "" },
-    { name: "Error", description: "What is wrong.", cell: (object) => healthOf(object)?.error ?? "" },
+    {
+      name: "Message",
+      description: "Where the part runs.",
+      cell: (object) => findHealthCondition(object)?.message ?? "",
+    },
+    { name: "Error", description: "What is wrong.", cell: (object) => findHealthCondition(object)?.error ?? "" },
   ],
 });
 

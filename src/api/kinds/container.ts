@@ -1,4 +1,4 @@
-/** A container of a pod, as desired. */
+/** The schema of a container in a pod spec. */
 
 import { z } from "zod";
 import { quantitySchema } from "../meta/quantity.ts";
@@ -126,7 +126,7 @@ const restartRuleSchema = define(`${prefix}.ContainerRestartRule`, "What is done
   }).optional(),
 });
 
-/** `latest`, and an image without a tag, is pulled always; anything else only where it is missing. */
+/** Returns Always for an image with the tag `latest` or no tag, and IfNotPresent for other tags and for digests. */
 export function defaultPullPolicy(image: string): PullPolicy {
   if (image.includes("@")) return "IfNotPresent";
   const tag = image.slice(image.lastIndexOf("/") + 1).split(":")[1];

@@ -78,7 +78,7 @@ export const endpointsResource: Resource<Endpoints> = {
 
 const shownMax = 3;
 
-/** The first three, and how many there are besides. */
+/** Formats the first three endpoints, followed by the number of remaining ones. */
 function endpointsText({ subsets = [] }: Endpoints): string {
   const all = subsets.flatMap(({ addresses = [], ports = [] }) =>
     ports.length === 0

@@ -4,7 +4,7 @@ import { objectMetaSchema } from "../meta/object-meta.ts";
 import { define, definitionPrefix, int32, text } from "../meta/schema.ts";
 import { microTime, time } from "../meta/time.ts";
 import { typeMeta } from "../meta/type-meta.ts";
-import { age } from "../printing.ts";
+import { formatAge } from "../printing.ts";
 import type { Resource } from "../resource.ts";
 import { type Cause, invalid } from "../validation/cause.ts";
 import { pathSegment } from "../validation/names.ts";
@@ -52,7 +52,7 @@ const eventColumns: readonly Column<Event>[] = [
   {
     name: "Last Seen",
     description: "The time since it last happened.",
-    cell: (event, nowMs) => age(lastSeen(event), nowMs),
+    cell: (event, nowMs) => formatAge(lastSeenTime(event), nowMs),
   },
   { name: "Type", description: "Normal or Warning.", cell: ({ type = "" }) => type },
   { name: "Reason", description: "What happened, in one word.", cell: ({ reason = "" }) => reason },
@@ -69,17 +69,17 @@ const eventColumns: readonly Column<Event>[] = [
     name: "First Seen",
     description: "The time since it first happened.",
     wide: true,
-    cell: (event, nowMs) => age(event.firstTimestamp ?? event.eventTime, nowMs),
+    cell: (event, nowMs) => formatAge(event.firstTimestamp ?? event.eventTime, nowMs),
   },
-  { name: "Count", description: "How often it happened.", wide: true, cell: countOf },
+  { name: "Count", description: "How often it happened.", wide: true, cell: occurrenceCount },
   { name: "Name", description: "The event's name.", wide: true, cell: ({ metadata }) => metadata.name },
 ];
 
-function lastSeen({ series, lastTimestamp, firstTimestamp, eventTime }: Event): string | undefined {
+function lastSeenTime({ series, lastTimestamp, firstTimestamp, eventTime }: Event): string | undefined {
   return series?.lastObservedTime ?? lastTimestamp ?? firstTimestamp ?? eventTime;
 }
 
-function countOf({ series, count }: Event): number {
+function occurrenceCount({ series, count }: Event): number {
   return series?.count ?? count ?? 1;
 }
 

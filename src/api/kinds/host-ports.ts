@@ -11,7 +11,7 @@ export interface HostPort {
   readonly podPort: number;
 }
 
-/** In a pod on the board's own network, every port that a container names is a port of the board. */
+/** Lists the host ports of a pod. With `hostNetwork`, every container port counts as a host port. */
 export function hostPortsOf({ spec }: Pick<Pod, "spec">): readonly HostPort[] {
   const ports = [...sidecarsOf({ spec }), ...spec.containers].flatMap((container) => container.ports ?? []);
   return ports.flatMap(({ protocol, hostPort, hostIP, containerPort }) => {

@@ -1,4 +1,4 @@
-/** Type guards for stored and admitted objects. Their kind's schema has parsed them, so that the kind alone tells the type. */
+/** Type guards for stored and admitted objects. These are already parsed, so checking the kind is enough. */
 
 import type { ApiObject } from "../meta/object-meta.ts";
 import type {
@@ -39,56 +39,65 @@ import type { Service } from "./service.ts";
 import type { ServiceAccount } from "./service-account.ts";
 import type { StorageClass } from "./storage/storage-class.ts";
 
-function guard<T extends ApiObject>(apiVersion: T["apiVersion"], kind: T["kind"]) {
+function createKindGuard<T extends ApiObject>(apiVersion: T["apiVersion"], kind: T["kind"]) {
   return (object: ApiObject): object is T => object.kind === kind && object.apiVersion === apiVersion;
 }
 
-export const isConfigMap = guard<ConfigMap>("v1", "ConfigMap");
-export const isPod = guard<Pod>("v1", "Pod");
-export const isNamespace = guard<Namespace>("v1", "Namespace");
-export const isNode = guard<Node>("v1", "Node");
-export const isSecret = guard<Secret>("v1", "Secret");
-export const isClaim = guard<PersistentVolumeClaim>("v1", "PersistentVolumeClaim");
-export const isVolume = guard<PersistentVolume>("v1", "PersistentVolume");
-export const isEndpoints = guard<Endpoints>("v1", "Endpoints");
-export const isService = guard<Service>("v1", "Service");
-export const isServiceAccount = guard<ServiceAccount>("v1", "ServiceAccount");
-export const isLimitRange = guard<LimitRange>("v1", "LimitRange");
-export const isQuota = guard<ResourceQuota>("v1", "ResourceQuota");
-export const isStorageClass = guard<StorageClass>("storage.k8s.io/v1", "StorageClass");
-export const isPriorityClass = guard<PriorityClass>("scheduling.k8s.io/v1", "PriorityClass");
-export const isIngress = guard<Ingress>("networking.k8s.io/v1", "Ingress");
-export const isIngressClass = guard<IngressClass>("networking.k8s.io/v1", "IngressClass");
-export const isRuntimeClass = guard<RuntimeClass>("node.k8s.io/v1", "RuntimeClass");
-export const isDisruptionBudget = guard<PodDisruptionBudget>("policy/v1", "PodDisruptionBudget");
-export const isSigningRequest = guard<CertificateSigningRequest>("certificates.k8s.io/v1", "CertificateSigningRequest");
-export const isDefinition = guard<CustomResourceDefinition>("apiextensions.k8s.io/v1", "CustomResourceDefinition");
-export const isMutatingConfiguration = guard<MutatingWebhookConfiguration>(
+export const isConfigMap = createKindGuard<ConfigMap>("v1", "ConfigMap");
+export const isPod = createKindGuard<Pod>("v1", "Pod");
+export const isNamespace = createKindGuard<Namespace>("v1", "Namespace");
+export const isNode = createKindGuard<Node>("v1", "Node");
+export const isSecret = createKindGuard<Secret>("v1", "Secret");
+export const isClaim = createKindGuard<PersistentVolumeClaim>("v1", "PersistentVolumeClaim");
+export const isVolume = createKindGuard<PersistentVolume>("v1", "PersistentVolume");
+export const isEndpoints = createKindGuard<Endpoints>("v1", "Endpoints");
+export const isService = createKindGuard<Service>("v1", "Service");
+export const isServiceAccount = createKindGuard<ServiceAccount>("v1", "ServiceAccount");
+export const isLimitRange = createKindGuard<LimitRange>("v1", "LimitRange");
+export const isQuota = createKindGuard<ResourceQuota>("v1", "ResourceQuota");
+export const isStorageClass = createKindGuard<StorageClass>("storage.k8s.io/v1", "StorageClass");
+export const isPriorityClass = createKindGuard<PriorityClass>("scheduling.k8s.io/v1", "PriorityClass");
+export const isIngress = createKindGuard<Ingress>("networking.k8s.io/v1", "Ingress");
+export const isIngressClass = createKindGuard<IngressClass>("networking.k8s.io/v1", "IngressClass");
+export const isRuntimeClass = createKindGuard<RuntimeClass>("node.k8s.io/v1", "RuntimeClass");
+export const isDisruptionBudget = createKindGuard<PodDisruptionBudget>("policy/v1", "PodDisruptionBudget");
+export const isSigningRequest = createKindGuard<CertificateSigningRequest>(
+  "certificates.k8s.io/v1",
+  "CertificateSigningRequest",
+);
+export const isDefinition = createKindGuard<CustomResourceDefinition>(
+  "apiextensions.k8s.io/v1",
+  "CustomResourceDefinition",
+);
+export const isMutatingConfiguration = createKindGuard<MutatingWebhookConfiguration>(
   "admissionregistration.k8s.io/v1",
   "MutatingWebhookConfiguration",
 );
-export const isValidatingConfiguration = guard<ValidatingWebhookConfiguration>(
+export const isValidatingConfiguration = createKindGuard<ValidatingWebhookConfiguration>(
   "admissionregistration.k8s.io/v1",
   "ValidatingWebhookConfiguration",
 );
-export const isApiService = guard<ApiService>("apiregistration.k8s.io/v1", "APIService");
-export const isMutatingPolicy = guard<MutatingAdmissionPolicy>(
+export const isApiService = createKindGuard<ApiService>("apiregistration.k8s.io/v1", "APIService");
+export const isMutatingPolicy = createKindGuard<MutatingAdmissionPolicy>(
   "admissionregistration.k8s.io/v1",
   "MutatingAdmissionPolicy",
 );
-export const isMutatingPolicyBinding = guard<MutatingAdmissionPolicyBinding>(
+export const isMutatingPolicyBinding = createKindGuard<MutatingAdmissionPolicyBinding>(
   "admissionregistration.k8s.io/v1",
   "MutatingAdmissionPolicyBinding",
 );
-export const isValidatingPolicy = guard<ValidatingAdmissionPolicy>(
+export const isValidatingPolicy = createKindGuard<ValidatingAdmissionPolicy>(
   "admissionregistration.k8s.io/v1",
   "ValidatingAdmissionPolicy",
 );
-export const isValidatingPolicyBinding = guard<ValidatingAdmissionPolicyBinding>(
+export const isValidatingPolicyBinding = createKindGuard<ValidatingAdmissionPolicyBinding>(
   "admissionregistration.k8s.io/v1",
   "ValidatingAdmissionPolicyBinding",
 );
-export const isRole = guard<Role>("rbac.authorization.k8s.io/v1", "Role");
-export const isClusterRole = guard<ClusterRole>("rbac.authorization.k8s.io/v1", "ClusterRole");
-export const isRoleBinding = guard<RoleBinding>("rbac.authorization.k8s.io/v1", "RoleBinding");
-export const isClusterRoleBinding = guard<ClusterRoleBinding>("rbac.authorization.k8s.io/v1", "ClusterRoleBinding");
+export const isRole = createKindGuard<Role>("rbac.authorization.k8s.io/v1", "Role");
+export const isClusterRole = createKindGuard<ClusterRole>("rbac.authorization.k8s.io/v1", "ClusterRole");
+export const isRoleBinding = createKindGuard<RoleBinding>("rbac.authorization.k8s.io/v1", "RoleBinding");
+export const isClusterRoleBinding = createKindGuard<ClusterRoleBinding>(
+  "rbac.authorization.k8s.io/v1",
+  "ClusterRoleBinding",
+);

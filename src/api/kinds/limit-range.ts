@@ -7,7 +7,7 @@ import { define, definitionPrefix, requiredText } from "../meta/schema.ts";
 import { typeMeta } from "../meta/type-meta.ts";
 import { createdAtColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, duplicate, forbidden, invalid, required, tolerated } from "../validation/cause.ts";
+import { type Cause, duplicate, forbidden, invalid, markAsWarnings, required } from "../validation/cause.ts";
 import { validateEach, validateText } from "../validation/checks.ts";
 import { labelKey } from "../validation/names.ts";
 import { type ResourceList, resourceList } from "./resource-requirements.ts";
@@ -97,7 +97,7 @@ function validateLimitRange({ spec: { limits } }: LimitRange): Cause[] {
     if (wrong !== undefined) causes.push(invalid(`${path}.type`, item.type, wrong));
     if (types.has(item.type)) causes.push(duplicate(`${path}.type`, item.type));
     types.add(item.type);
-    causes.push(...validateKind(item, path));
+    causes.push(...validateForLimitType(item, path));
     const names = new Set(amounts.flatMap((field) => Object.keys(item[field] ?? {})));
     for (const name of names) causes.push(...validateBounds(item, name, path));
   }
@@ -117,10 +117,10 @@ function validateSubmittedItem(item: LimitRangeItem, path: string): Cause[] {
     const detail = `ratio ${ratio} is greater than max/min = ${max}/${min}`;
     return [invalid(`${path}.maxLimitRequestRatio[${name}]`, ratio, detail)];
   });
-  return [...names, ...tolerated(ratios)];
+  return [...names, ...markAsWarnings(ratios)];
 }
 
-function validateKind(item: LimitRangeItem, path: string): Cause[] {
+function validateForLimitType(item: LimitRangeItem, path: string): Cause[] {
   const causes: Cause[] = [];
   if (item.type === "Pod")
     for (const field of ["default", "defaultRequest"] as const)

@@ -11,7 +11,7 @@ export function isMirrorPod({ metadata }: Pick<ApiObject, "metadata">): boolean 
   return metadata.annotations?.[mirrorAnnotation] !== undefined;
 }
 
-/** The uid of the pod on its board. Only a mirror pod has another one in the API. */
+/** Returns the uid that the board uses for the pod. It differs from the API's uid only for mirror pods. */
 export function boardUidOf({ metadata }: Pick<ApiObject, "metadata">): string {
   return metadata.annotations?.[mirrorAnnotation] ?? metadata.uid ?? "";
 }

@@ -58,7 +58,7 @@ const resource = defineResource<Namespace>({
   initialStatus: () => ({ phase: "Active" }),
   validateSubmitted: ({ spec }) =>
     (spec.finalizers ?? []).flatMap((name) => validateText(name, labelKey, "spec.finalizers")),
-  // The name as a label lets selectors of namespaces choose one by name.
+  // Copy the name into a label, so that namespace selectors can select by name.
   derive: (namespace) => {
     const { metadata } = namespace;
     return { ...namespace, metadata: { ...metadata, labels: { ...metadata.labels, [nameLabel]: metadata.name } } };

@@ -94,19 +94,19 @@ const nodeColumns: readonly Column<Node>[] = [
     name: "OS-Image",
     description: "The operating system.",
     wide: true,
-    cell: ({ status }) => known(status.nodeInfo.osImage),
+    cell: ({ status }) => orUnknown(status.nodeInfo.osImage),
   },
   {
     name: "Kernel-Version",
     description: "The kernel.",
     wide: true,
-    cell: ({ status }) => known(status.nodeInfo.kernelVersion),
+    cell: ({ status }) => orUnknown(status.nodeInfo.kernelVersion),
   },
   {
     name: "Container-Runtime",
     description: "The container engine.",
     wide: true,
-    cell: ({ status }) => known(status.nodeInfo.containerRuntimeVersion),
+    cell: ({ status }) => orUnknown(status.nodeInfo.containerRuntimeVersion),
   },
 ];
 
@@ -131,7 +131,7 @@ function addressText({ status }: Node, type: string): string {
   return orNone(status.addresses?.find((address) => address.type === type)?.address);
 }
 
-function known(text: string): string {
+function orUnknown(text: string): string {
   return text === "" ? "<unknown>" : text;
 }
 
@@ -176,7 +176,7 @@ function validateNode({ spec }: Node): Cause[] {
   return causes;
 }
 
-/** A board's share of the pods' addresses is given once. */
+/** `podCIDR` and `providerID` cannot change once they are set. */
 function validateNodeUpdate(next: Node, current: Node): Cause[] {
   const causes: Cause[] = [];
   for (const field of ["podCIDR", "providerID"] as const)

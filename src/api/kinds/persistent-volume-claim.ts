@@ -104,7 +104,7 @@ export const persistentVolumeClaimResource: Resource<PersistentVolumeClaim> = de
   validateUpdate: validateClaimUpdate,
 });
 
-/** A claim may be bound, and given its default class once. Admission decides whether it may ask for more. */
+/** Volume and class may be set once, and a bound claim may be resized. Admission decides whether it may grow. */
 function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVolumeClaim): Cause[] {
   const causes: Cause[] = [];
   const isBound = current.status.phase === "Bound";
@@ -123,7 +123,7 @@ function validateClaimUpdate(next: PersistentVolumeClaim, current: PersistentVol
   const desired = ownValue(next.spec.resources.requests, "storage") ?? "0";
   const before = ownValue(current.spec.resources.requests, "storage") ?? "0";
   const held = ownValue(current.status.capacity, "storage");
-  // A claim may ask for less again if it did not get what it asked for.
+  // The request may be lowered again after a failed expansion, but not below the actual capacity.
   if (compareQuantities(desired, before) < 0 && (held === undefined || compareQuantities(desired, held) < 0)) {
     const least = held === undefined ? "previous value" : "status.capacity";
     causes.push(forbidden("spec.resources.requests.storage", `field can not be less than ${least}`));

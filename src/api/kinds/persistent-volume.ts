@@ -80,7 +80,7 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
   validate: validatePersistentVolume,
   validateSubmitted: ({ spec }) => validateText(spec.storageClassName, dnsSubdomain, "spec.storageClassName"),
   validateUpdate: (next, current) => [
-    ...(mayMove(current, next)
+    ...(mayChangeNodeAffinity(current, next)
       ? []
       : immutable("spec.nodeAffinity", next.spec.nodeAffinity, current.spec.nodeAffinity)),
     ...immutable("spec.volumeMode", next.spec.volumeMode, current.spec.volumeMode),
@@ -92,8 +92,8 @@ export const persistentVolumeResource: Resource<PersistentVolume> = defineResour
   ],
 });
 
-/** `bramble volume move` takes the fleet's own volumes to another board. */
-function mayMove(current: PersistentVolume, next: PersistentVolume): boolean {
+/** Whether `nodeAffinity` may change: if it was unset, or for Bramble's own volumes (`bramble volume move`). */
+function mayChangeNodeAffinity(current: PersistentVolume, next: PersistentVolume): boolean {
   const isOwn = ({ metadata }: PersistentVolume) => ownValue(metadata.labels, boardLabel) !== undefined;
   return current.spec.nodeAffinity === undefined || isOwn(current) || isOwn(next);
 }

@@ -1,20 +1,19 @@
-/** Conditions of pods, which name the generation of the pod that they are about. */
+/** Helpers for pod conditions, which record the pod's generation in `observedGeneration`. */
 import { withCondition } from "../meta/condition.ts";
 import type { ObjectMeta } from "../meta/object-meta.ts";
 import type { PodCondition } from "./pod-status.ts";
 
-/** `next` as a fact about this generation of the pod. */
-export function ofGeneration(generation: number | undefined, next: PodCondition): PodCondition {
+export function withObservedGeneration(generation: number | undefined, next: PodCondition): PodCondition {
   return generation === undefined ? next : { ...next, observedGeneration: generation };
 }
 
-/** The pod's conditions with `next`, as `withCondition` adds it, about the pod's current generation. */
+/** Sets the condition `next` like `withCondition`, and records the pod's current generation in it. */
 export function withPodCondition(
   { metadata, status }: { readonly metadata: Pick<ObjectMeta, "generation">; readonly status: PodConditions },
   next: PodCondition,
   now: string,
 ): PodCondition[] {
-  return withCondition(status.conditions, ofGeneration(metadata.generation, next), now);
+  return withCondition(status.conditions, withObservedGeneration(metadata.generation, next), now);
 }
 
 interface PodConditions {

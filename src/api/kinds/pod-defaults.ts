@@ -7,11 +7,11 @@ import type { PodSpec } from "./pod-spec.ts";
 import type { Probe } from "./probe.ts";
 import type { ResourceRequirements } from "./resource-requirements.ts";
 
-/** Idempotent: a spec that has the defaults stays as it is. */
+/** Applies the pod defaults to a spec. Applying them twice changes nothing. */
 export function withPodDefaults(spec: PodSpec): PodSpec {
   const complete = (container: Container): Container => {
-    const requested = { ...container, resources: requestLimits(container.resources) };
-    return spec.hostNetwork === true ? onHostPorts(requested) : requested;
+    const requested = { ...container, resources: withDefaultRequests(container.resources) };
+    return spec.hostNetwork === true ? withDefaultHostPorts(requested) : requested;
   };
   const { initContainers, resources } = spec;
   return {
@@ -20,7 +20,7 @@ export function withPodDefaults(spec: PodSpec): PodSpec {
     terminationGracePeriodSeconds: spec.terminationGracePeriodSeconds < 0 ? 1 : spec.terminationGracePeriodSeconds,
     containers: spec.containers.map(complete),
     ...(initContainers === undefined ? {} : { initContainers: initContainers.map(complete) }),
-    ...(resources === undefined ? {} : { resources: requestLimits(resources) }),
+    ...(resources === undefined ? {} : { resources: withDefaultRequests(resources) }),
   };
 }
 
@@ -66,14 +66,14 @@ function withoutZeros({ timeoutSeconds, periodSeconds, successThreshold, failure
   };
 }
 
-/** A resource that has a limit and no request is requested up to its limit. */
-function requestLimits(resources: ResourceRequirements): ResourceRequirements {
+/** Defaults each missing request to the resource's limit. */
+function withDefaultRequests(resources: ResourceRequirements): ResourceRequirements {
   if (resources.limits === undefined) return resources;
   return { ...resources, requests: { ...resources.limits, ...resources.requests } };
 }
 
-/** On the board's own network, a port of a container is that port of the board. */
-function onHostPorts(container: Container): Container {
+/** Defaults each `hostPort` to the `containerPort`, for pods with `hostNetwork`. */
+function withDefaultHostPorts(container: Container): Container {
   if (container.ports === undefined) return container;
   const ports = container.ports.map((port) => ({ ...port, hostPort: port.hostPort || port.containerPort }));
   return { ...container, ports };

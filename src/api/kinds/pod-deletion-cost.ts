@@ -5,12 +5,12 @@ import { type Cause, invalid } from "../validation/cause.ts";
 const annotation = "controller.kubernetes.io/pod-deletion-cost";
 const integer = /^(?:0|-?[1-9]\d{0,9})$/;
 
-/** 0 for a pod without the annotation. */
+/** Returns the pod's deletion cost, or 0 if the annotation is missing or invalid. */
 export function deletionCostOf({ metadata }: Pick<ApiObject, "metadata">): number {
   return parseCost(metadata.annotations?.[annotation] ?? "0") ?? 0;
 }
 
-/** To be asked of new values only: pods may have been stored with others. */
+/** Validates the annotation. Call it only for new values, because stored pods may have invalid ones. */
 export function validateDeletionCost({ metadata }: Pick<ApiObject, "metadata">): Cause[] {
   const text = metadata.annotations?.[annotation] ?? "0";
   return parseCost(text) === undefined

@@ -25,7 +25,7 @@ import { volumeSchema } from "./volume.ts";
 
 const prefix = definitionPrefix.core;
 
-/** The two fields are one: the older name follows the newer. */
+/** Keeps `serviceAccountName` and its deprecated alias `serviceAccount` equal. The newer field wins. */
 function withServiceAccount<S extends { serviceAccountName?: string | undefined; serviceAccount?: string | undefined }>(
   spec: S,
 ): S {

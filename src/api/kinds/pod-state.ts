@@ -42,7 +42,7 @@ export function isSidecar(container: Container): boolean {
   return container.restartPolicy === "Always";
 }
 
-/** They run as long as the pod's own containers do. */
+/** Returns the sidecars: init containers that keep running with the main containers. */
 export function sidecarsOf({ spec }: WithSpec): readonly Container[] {
   return (spec.initContainers ?? []).filter(isSidecar);
 }
@@ -56,8 +56,8 @@ export function qosClassOf({ spec }: WithSpec): "Guaranteed" | "Burstable" | "Be
   const members = [...(spec.initContainers ?? []), ...spec.containers].map(({ resources }) => resources);
   for (const resources of isOfPod ? [spec.resources ?? {}] : members)
     for (const name of ["cpu", "memory"] as const) {
-      const request = amount(resources.requests, name);
-      const limit = amount(resources.limits, name);
+      const request = nonZeroAmount(resources.requests, name);
+      const limit = nonZeroAmount(resources.limits, name);
       if (request !== undefined || limit !== undefined) isBestEffort = false;
       if (limit === undefined || request !== limit) isGuaranteed = false;
     }
@@ -65,7 +65,7 @@ export function qosClassOf({ spec }: WithSpec): "Guaranteed" | "Burstable" | "Be
   return isGuaranteed ? "Guaranteed" : "Burstable";
 }
 
-function amount(list: Readonly<Record<string, string>> | undefined, name: "cpu" | "memory"): string | undefined {
+function nonZeroAmount(list: Readonly<Record<string, string>> | undefined, name: "cpu" | "memory"): string | undefined {
   const text = list?.[name];
   return text === "0" ? undefined : text;
 }

@@ -10,8 +10,8 @@ export function dottedSysctl(name: string): string {
   return /^[^.]*\//.test(name) ? name.replace(/[./]/g, (mark) => swapped[mark] ?? "") : name;
 }
 
-/** Names among `sysctls` that belong to the whole board. `spec` is that of the pod. */
-export function foreignSysctls(sysctls: unknown, spec: { readonly [field: string]: unknown }): readonly string[] {
+/** Returns the sysctls that would affect the whole board, because the pod has no namespace of its own for them. */
+export function hostWideSysctls(sysctls: unknown, spec: { readonly [field: string]: unknown }): readonly string[] {
   const names = (Array.isArray(sysctls) ? sysctls : []).map((one: unknown) =>
     isPlainObject(one) ? dottedSysctl(String(one["name"])) : "",
   );

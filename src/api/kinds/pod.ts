@@ -11,7 +11,7 @@ import type { Cause } from "../validation/cause.ts";
 import { validateEach } from "../validation/checks.ts";
 import { validateIpAddress } from "../validation/network.ts";
 import { immutable } from "../validation/object-meta.ts";
-import { ofGeneration } from "./pod-conditions.ts";
+import { withObservedGeneration } from "./pod-conditions.ts";
 import { withFilledDefaults, withPodDefaults } from "./pod-defaults.ts";
 import { podSpecSchema } from "./pod-spec.ts";
 import { isPodFinished, isPodReady, qosClassOf, sidecarsOf } from "./pod-state.ts";
@@ -57,7 +57,7 @@ function readyText(pod: Pod): string {
   return `${readyCount(pod)}/${pod.spec.containers.length + sidecarNames(pod).size}`;
 }
 
-/** The number of ready containers among those that keep running. */
+/** Counts the ready containers, including sidecars. */
 export function readyCount(pod: Pod): number {
   const sidecars = sidecarNames(pod);
   const readySidecars = (pod.status.initContainerStatuses ?? []).filter(
@@ -67,28 +67,28 @@ export function readyCount(pod: Pod): number {
   return ready.length + readySidecars.length;
 }
 
-/** While the pod initializes, the restarts of its init containers; then those of what keeps running. */
+/** Counts the restarts of init containers while the pod initializes, and afterwards of main containers and sidecars. */
 export function restartCount(pod: Pod): number {
   const init = pod.status.initContainerStatuses ?? [];
   const sum = (statuses: readonly ContainerStatus[]) =>
     statuses.reduce((total, { restartCount }) => total + restartCount, 0);
-  if (initializing(pod) !== undefined) return sum(init);
+  if (initStatusText(pod) !== undefined) return sum(init);
   const sidecars = sidecarNames(pod);
   return sum(init.filter(({ name }) => sidecars.has(name))) + sum(pod.status.containerStatuses ?? []);
 }
 
-/** `Running`, `Completed`, `CrashLoopBackOff`, `Init:0/2`, `Terminating`…: what kubectl shows for a pod's status. */
+/** Returns the STATUS that kubectl shows for a pod, such as `Running`, `CrashLoopBackOff` or `Init:0/2`. */
 export function podStatusText(pod: Pod): string {
   const { status, metadata } = pod;
   if (metadata.deletionTimestamp !== undefined && !isPodFinished(pod))
     return status.reason === "NodeLost" ? "Unknown" : "Terminating";
   const gated = status.conditions?.some((c) => c.type === "PodScheduled" && c.reason === "SchedulingGated") === true;
   const overall = status.reason ?? (gated ? "SchedulingGated" : (status.phase ?? "Unknown"));
-  return initializing(pod) ?? runningText(pod, overall);
+  return initStatusText(pod) ?? runningText(pod, overall);
 }
 
 /** The state of the first unfinished init container; undefined once all have finished. */
-function initializing(pod: Pod): string | undefined {
+function initStatusText(pod: Pod): string | undefined {
   if (isConditionTrue(pod.status.conditions, "Initialized")) return undefined;
   const sidecars = sidecarNames(pod);
   for (const [index, { name, state, started }] of (pod.status.initContainerStatuses ?? []).entries()) {
@@ -165,7 +165,7 @@ export const podResource: Resource<Pod> = defineResource<Pod>({
   initialStatus: (pod) => ({
     phase: "Pending",
     qosClass: qosClassOf(pod),
-    ...(isGated(pod) && { conditions: [ofGeneration(pod.metadata.generation, gatedCondition)] }),
+    ...(isGated(pod) && { conditions: [withObservedGeneration(pod.metadata.generation, gatedCondition)] }),
   }),
   answersWithDeleted: true,
   validate: validatePod,

@@ -12,7 +12,7 @@ import { validateNonnegative } from "../validation/share.ts";
 import { workloadConditions } from "./apps/workload-condition.ts";
 import { podTemplateSpecSchema } from "./pod-template.ts";
 import { replicaColumns } from "./replica-columns.ts";
-import { validateLastingTemplate } from "./validate-selected-template.ts";
+import { validateLongRunningTemplate } from "./validate-selected-template.ts";
 
 const prefix = definitionPrefix.core;
 
@@ -58,7 +58,7 @@ interface Labelled {
   };
 }
 
-/** Selector and labels are the template's where they are left out. */
+/** Defaults the selector and the labels to the labels of the pod template. */
 function withLabels<C extends Labelled>(controller: C): C {
   const { metadata, spec } = controller;
   const labels = spec.template?.metadata.labels;
@@ -118,5 +118,5 @@ function validateReplicationController({ spec }: ReplicationController): Cause[]
         "`selector` does not match template `labels`",
       ),
     );
-  return [...causes, ...validateLastingTemplate(template, "ReplicationController")];
+  return [...causes, ...validateLongRunningTemplate(template, "ReplicationController")];
 }

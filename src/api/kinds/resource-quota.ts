@@ -7,7 +7,7 @@ import { atomic, choice, define, definitionPrefix, textList } from "../meta/sche
 import { typeMeta } from "../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../printing.ts";
 import type { Resource } from "../resource.ts";
-import { type Cause, forbidden, invalid, notSupported, required, tolerated } from "../validation/cause.ts";
+import { type Cause, forbidden, invalid, markAsWarnings, notSupported, required } from "../validation/cause.ts";
 import { labelKey } from "../validation/names.ts";
 import { immutable } from "../validation/object-meta.ts";
 import { resourceList } from "./resource-requirements.ts";
@@ -83,8 +83,16 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
   schema: resourceQuotaSchema,
   columns: [
     nameColumn,
-    { name: "Request", description: "What is used of what may be requested.", cell: (quota) => usage(quota, false) },
-    { name: "Limit", description: "What is used of what may be limited to.", cell: (quota) => usage(quota, true) },
+    {
+      name: "Request",
+      description: "What is used of what may be requested.",
+      cell: (quota) => formatUsage(quota, false),
+    },
+    {
+      name: "Limit",
+      description: "What is used of what may be limited to.",
+      cell: (quota) => formatUsage(quota, true),
+    },
     ageColumn,
   ],
   initialStatus: () => ({}),
@@ -94,7 +102,7 @@ export const resourceQuotaResource: Resource<ResourceQuota> = defineResource<Res
   validateUpdate: validateResourceQuotaUpdate,
 });
 
-function usage({ status: { hard = {}, used } }: ResourceQuota, ofLimits: boolean): string {
+function formatUsage({ status: { hard = {}, used } }: ResourceQuota, ofLimits: boolean): string {
   const names = Object.keys(hard).filter((name) => name.startsWith("limits") === ofLimits);
   return names
     .sort()
@@ -110,7 +118,7 @@ function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector }
   for (const [name, amount] of Object.entries(hard)) causes.push(...validateBound(name, amount, `spec.hard[${name}]`));
   for (const scope of scopes) {
     if (!scopeNames.includes(scope)) causes.push(notSupported("spec.scopes", scope, scopeNames));
-    else if (!Object.keys(hard).every((name) => isScoped(name, scope)))
+    else if (!Object.keys(hard).every((name) => isValidForScope(name, scope)))
       causes.push(invalid("spec.scopes", scopes, `unsupported scope applied to resource`));
   }
   for (const [first, second] of contradictions)
@@ -121,18 +129,18 @@ function validateResourceQuota({ spec: { hard = {}, scopes = [], scopeSelector }
   return causes;
 }
 
-/** Unsuitable resources are tolerated if the quota still limits others that fit the scope. */
+/** Refuses resources that do not fit a selected scope. Only warns if the quota also limits resources that fit. */
 function validateSelectedScopes({ spec: { hard = {}, scopeSelector } }: ResourceQuota): Cause[] {
   const names = Object.keys(hard);
   return (scopeSelector?.matchExpressions ?? []).flatMap(({ scopeName }) => {
     const unfit = names.filter(
-      (name) => isStandard(name) && !name.includes("hugepages-") && !isScoped(name, scopeName),
+      (name) => isStandardResource(name) && !name.includes("hugepages-") && !isValidForScope(name, scopeName),
     );
     if (unfit.length === 0 || !scopeNames.includes(scopeName)) return [];
     const detail = `unsupported scope applied to resource ${unfit.join(", ")}`;
     const causes = [invalid("spec.scopeSelector.matchExpressions", scopeName, detail)];
-    const isOfPods = (name: string) => scopeName !== "VolumeAttributesClass" && isScoped(name, "Terminating");
-    return unfit.length < names.length || unfit.some(isOfPods) ? tolerated(causes) : causes;
+    const isOfPods = (name: string) => scopeName !== "VolumeAttributesClass" && isValidForScope(name, "Terminating");
+    return unfit.length < names.length || unfit.some(isOfPods) ? markAsWarnings(causes) : causes;
   });
 }
 
@@ -140,7 +148,7 @@ function validateBound(name: string, amount: string, path: string): Cause[] {
   const causes: Cause[] = [];
   const wrong = labelKey(name);
   if (wrong !== undefined) causes.push(invalid(path, name, wrong));
-  else if (!name.includes("/") && !isStandard(name))
+  else if (!name.includes("/") && !isStandardResource(name))
     causes.push(invalid(path, name, "must be a standard resource for quota"));
   if (compareQuantities(amount, "0") < 0) causes.push(invalid(path, amount, "must be greater than or equal to 0"));
   const isCounted = countedKinds.has(name) || name.startsWith("count/");
@@ -162,7 +170,7 @@ const countedKinds = new Set([
 ]);
 const amounts = new Set(["cpu", "memory", "ephemeral-storage", "requests.storage"]);
 
-function isStandard(name: string): boolean {
+function isStandardResource(name: string): boolean {
   const amount = name.replace(/^(requests|limits)\./, "");
   return countedKinds.has(name) || amounts.has(name) || amounts.has(amount) || amount.startsWith("hugepages-");
 }
@@ -172,7 +180,7 @@ const contradictions = [
   ["Terminating", "NotTerminating"],
 ] as const;
 
-function isScoped(name: string, scope: string): boolean {
+function isValidForScope(name: string, scope: string): boolean {
   if (scope === "BestEffort") return name === "pods";
   if (scope === "VolumeAttributesClass") return name === "persistentvolumeclaims" || name === "requests.storage";
   return computeResources.includes(name.replace(/^(requests|limits)\./, "")) || name === "count/pods";

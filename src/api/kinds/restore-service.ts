@@ -1,25 +1,25 @@
 /** Fields that a Service keeps when an update leaves them out. */
 import { sameJson } from "../../lib/same-json.ts";
-import { checksHealth, usesNodePorts } from "./service-needs.ts";
+import { needsHealthCheckPort, usesNodePorts } from "./service-needs.ts";
 import { isReachedFromOutside, type ServicePort, type ServiceSpec } from "./service-spec.ts";
 
-/** Addresses and ports that the fleet chose stay; what the former type needed and this one may not have goes. */
+/** On update, keeps the allocated addresses and ports, and drops fields that the new Service type does not allow. */
 export function restoreService<Service extends { readonly spec: ServiceSpec }>(
   next: Service,
   current: Service,
 ): Service {
-  const spec = withoutFormer(withSameAddress(next.spec, current.spec), current.spec);
+  const spec = withoutObsoleteFields(withSyncedClusterIps(next.spec, current.spec), current.spec);
   return { ...next, spec: withAllocations(spec, current.spec) };
 }
 
-/** `clusterIP` and `clusterIPs` belong together: a change of the first changes the second. */
-function withSameAddress(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
+/** Updates `clusterIPs` if the client changed only `clusterIP`. */
+function withSyncedClusterIps(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
   const { clusterIP } = spec;
   const isHalf = clusterIP !== undefined && clusterIP !== current.clusterIP;
   return isHalf && sameJson(spec.clusterIPs, current.clusterIPs) ? { ...spec, clusterIPs: [clusterIP] } : spec;
 }
 
-/** A manifest can be sent again without what was chosen for it. */
+/** Fills in omitted addresses and ports from the current Service, so that the original manifest can be applied again. */
 function withAllocations(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
   const { clusterIP, clusterIPs, ipFamilies, ipFamilyPolicy, healthCheckNodePort } = current;
   const hasAddress = spec.type !== "ExternalName" && current.type !== "ExternalName";
@@ -32,13 +32,13 @@ function withAllocations(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
     ...(keepsAddress ? { clusterIP, clusterIPs } : {}),
     ...(keepsFamilies ? { ipFamilyPolicy, ipFamilies: spec.ipFamilies ?? ipFamilies } : {}),
     ...(ports === undefined ? {} : { ports: usesNodePorts(spec) ? withNodePorts(ports, current.ports) : ports }),
-    ...(checksHealth(spec) && healthCheckNodePort !== undefined
+    ...(needsHealthCheckPort(spec) && healthCheckNodePort !== undefined
       ? { healthCheckNodePort: spec.healthCheckNodePort || healthCheckNodePort }
       : {}),
   };
 }
 
-/** A port is the one that had its name, whatever else of it has changed; a number that moved to another port has moved. */
+/** Restores omitted node ports by port name, unless the update gives that number to another port. */
 function withNodePorts(ports: readonly ServicePort[], current: readonly ServicePort[] = []): ServicePort[] {
   const given = new Set(ports.map(({ nodePort }) => nodePort));
   const known = new Map(current.map(({ name, nodePort }) => [name, given.has(nodePort) ? undefined : nodePort]));
@@ -51,13 +51,13 @@ function withNodePorts(ports: readonly ServicePort[], current: readonly ServiceP
 const ofLoadBalancers = ["allocateLoadBalancerNodePorts", "loadBalancerClass"] as const;
 const ofAddresses = ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"] as const;
 
-/** Only values that the client left unchanged: new ones are left for validation to refuse. */
-function withoutFormer(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
+/** Drops fields that the new type does not allow, if they are unchanged. Validation refuses new values. */
+function withoutObsoleteFields(spec: ServiceSpec, current: ServiceSpec): ServiceSpec {
   const former: (keyof ServiceSpec)[] = [
     ...(spec.type === "LoadBalancer" ? [] : ofLoadBalancers),
     ...(spec.type === "ExternalName" ? ofAddresses : []),
     ...(isReachedFromOutside(spec) ? [] : (["externalTrafficPolicy"] as const)),
-    ...(checksHealth(spec) ? [] : (["healthCheckNodePort"] as const)),
+    ...(needsHealthCheckPort(spec) ? [] : (["healthCheckNodePort"] as const)),
   ];
   const dropped = former.filter((field) => sameJson(spec[field], current[field]));
   const left = { ...spec, ...Object.fromEntries(dropped.map((field) => [field, undefined])) };

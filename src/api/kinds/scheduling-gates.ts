@@ -40,8 +40,8 @@ export function validateGatesUpdate(next: PodSpec, current: PodSpec): Cause[] {
   });
 }
 
-/** Whether the pod is gated, and may run on no board that it could not run on before. */
-export function narrowsGatedPlace(next: PodSpec, current: PodSpec): boolean {
+/** Whether the pod has scheduling gates and the update only narrows the set of nodes that it may run on. */
+export function narrowsGatedPlacement(next: PodSpec, current: PodSpec): boolean {
   if (!isGated({ spec: current })) return false;
   const labels = Object.entries(current.nodeSelector ?? {});
   const terms = requiredTerms(current);
@@ -49,7 +49,7 @@ export function narrowsGatedPlace(next: PodSpec, current: PodSpec): boolean {
   return (
     labels.every(([key, value]) => ownValue(next.nodeSelector, key) === value) &&
     (terms === undefined ||
-      (terms.length === nextTerms.length && terms.every((term, index) => isWithin(term, nextTerms[index]))))
+      (terms.length === nextTerms.length && terms.every((term, index) => keepsAllRequirements(term, nextTerms[index]))))
   );
 }
 
@@ -57,15 +57,15 @@ function requiredTerms({ affinity }: PodSpec): readonly NodeSelectorTerm[] | und
   return affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
 }
 
-/** Whether `next` demands everything that `term` does. */
-function isWithin(term: NodeSelectorTerm, next: NodeSelectorTerm | undefined): boolean {
+/** Whether `next` contains all requirements of `term`. */
+function keepsAllRequirements(term: NodeSelectorTerm, next: NodeSelectorTerm | undefined): boolean {
   const hasAll = (all: readonly object[] = [], some: readonly object[] = []) =>
     some.every((one) => all.some((other) => sameJson(one, other)));
   return hasAll(next?.matchExpressions, term.matchExpressions) && hasAll(next?.matchFields, term.matchFields);
 }
 
 /** The spec without the fields that select nodes. */
-export function withoutPlace({ nodeSelector: _, affinity, ...spec }: PodSpec): object {
+export function withoutNodeSelection({ nodeSelector: _, affinity, ...spec }: PodSpec): object {
   const { requiredDuringSchedulingIgnoredDuringExecution: __, ...node } = affinity?.nodeAffinity ?? {};
   const { podAffinity, podAntiAffinity } = affinity ?? {};
   return { ...spec, placeless: [node, podAffinity ?? {}, podAntiAffinity ?? {}] };

@@ -57,7 +57,7 @@ export const secretResource: Resource<Secret> = defineResource<Secret>({
   ],
 });
 
-/** Text that was given for writing becomes data. */
+/** Encodes `stringData` in base64 and merges it into `data`. */
 function withStringData(secret: Secret): Secret {
   const { stringData, ...rest } = secret;
   if (stringData === undefined) return secret;

@@ -38,7 +38,10 @@ const seccompProfileSchema = define(`${prefix}.SeccompProfile`, "Which system ca
   localhostProfile: text,
 });
 
-/** Followed by the container's name. Its value is `unconfined`, `runtime/default` or `localhost/<profile>`. */
+/**
+ * Annotation prefix, followed by a container name. The value is `unconfined`, `runtime/default` or
+ * `localhost/<profile>`.
+ */
 export const appArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
 
 const appArmorProfileSchema = define(`${prefix}.AppArmorProfile`, "The AppArmor profile of a container.", {

@@ -17,12 +17,15 @@ export function usesNodePorts({ type }: Typed): boolean {
   return type === "NodePort" || type === "LoadBalancer";
 }
 
-/** Whether ports that name none are given a port of the boards. */
+/** Whether Service ports without a `nodePort` get one automatically. */
 export function allocatesNodePorts(spec: Pick<ServiceSpec, "type" | "allocateLoadBalancerNodePorts">): boolean {
   return spec.type === "NodePort" || (spec.type === "LoadBalancer" && spec.allocateLoadBalancerNodePorts !== false);
 }
 
-/** Whether balancers ask each board if it has a pod of the service. */
-export function checksHealth({ type, externalTrafficPolicy }: Pick<ServiceSpec, "type" | "externalTrafficPolicy">) {
+/** Whether the Service needs a `healthCheckNodePort`, where load balancers check each board for local pods. */
+export function needsHealthCheckPort({
+  type,
+  externalTrafficPolicy,
+}: Pick<ServiceSpec, "type" | "externalTrafficPolicy">) {
   return type === "LoadBalancer" && externalTrafficPolicy === "Local";
 }

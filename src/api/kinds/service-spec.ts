@@ -16,7 +16,7 @@ import {
 import { protocolSchema } from "./container.ts";
 
 const prefix = definitionPrefix.core;
-/** Three hours. */
+/** The default session affinity timeout: three hours. */
 const affinitySecondsDefault = 10_800;
 
 const servicePortSchema = define(

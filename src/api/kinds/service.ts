@@ -54,7 +54,7 @@ function externalText({ spec, status }: Service): string {
   return all.length === 0 ? "<pending>" : all.join(",");
 }
 
-/** `80/TCP,443:30443/TCP` */
+/** Formats the ports, such as `80/TCP,443:30443/TCP`. */
 function portsText({ spec }: Service): string {
   const texts = (spec.ports ?? []).map(({ port, nodePort = 0, protocol }) =>
     nodePort > 0 ? `${port}:${nodePort}/${protocol}` : `${port}/${protocol}`,

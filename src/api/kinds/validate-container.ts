@@ -130,7 +130,7 @@ function validateMounts({ volumeMounts = [] }: Container, path: string, volumes:
   return causes;
 }
 
-/** Block volumes. Only claims can have them. */
+/** Validates a container's block devices, which must come from claims. */
 function validateDevices(container: Container, path: string, volumes: readonly Volume[]): Cause[] {
   const { volumeDevices = [], volumeMounts = [] } = container;
   const causes: Cause[] = [];

@@ -11,10 +11,10 @@ import { validateEphemeralContainers } from "./validate-ephemeral-containers.ts"
 import { validateSpread } from "./validate-spread.ts";
 import { validateVolumes } from "./validate-volumes.ts";
 
-/** Linux's limit. */
+/** The maximum length of a host name on Linux. */
 const hostnameLengthMax = 64;
 
-/** `path` is the field path of the spec: `spec`, or `spec.template.spec`. */
+/** Validates a pod spec at the field path `path`, such as `spec` or `spec.template.spec`. */
 export function validatePodSpec(spec: PodSpec, path: string): Cause[] {
   const causes = [
     ...validateVolumes(spec.volumes ?? [], `${path}.volumes`),

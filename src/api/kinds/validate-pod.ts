@@ -5,7 +5,7 @@ import { type Cause, forbidden } from "../validation/cause.ts";
 import type { Container } from "./container.ts";
 import { validateDeletionCost } from "./pod-deletion-cost.ts";
 import type { PodSpec } from "./pod-spec.ts";
-import { narrowsGatedPlace, validateGatesUpdate, withoutPlace } from "./scheduling-gates.ts";
+import { narrowsGatedPlacement, validateGatesUpdate, withoutNodeSelection } from "./scheduling-gates.ts";
 import { validatePodSpec } from "./validate-pod-spec.ts";
 
 interface Pod extends ApiObject {
@@ -16,23 +16,23 @@ export function validatePod({ spec }: Pod): Cause[] {
   return validatePodSpec(spec, "spec");
 }
 
-/** The refusal of every other change. */
+/** The error for an update that changes an immutable field of the pod spec. */
 export const immutableSpec = forbidden(
   "spec",
   "pod updates may not change fields other than `spec.containers[*].image`,`spec.initContainers[*].image`,`spec.activeDeadlineSeconds`,`spec.tolerations` (only additions to existing tolerations),`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)",
 );
 
-/** A pod is bound and run once; what it is stays, but for what a running pod can take up. */
+/** Validates a pod update. The spec is immutable, except for the few fields that a running pod can adopt. */
 export function validatePodUpdate(next: Pod, current: Pod): Cause[] {
   const causes: Cause[] = [];
-  const comparable = narrowsGatedPlace(next.spec, current.spec)
-    ? ({ spec }: Pod) => withoutPlace(withoutMutable(spec))
+  const comparable = narrowsGatedPlacement(next.spec, current.spec)
+    ? ({ spec }: Pod) => withoutNodeSelection(withoutMutable(spec))
     : ({ spec }: Pod) => withoutMutable(spec);
   causes.push(...validateGatesUpdate(next.spec, current.spec));
   if (!sameJson(comparable(next), comparable(current))) causes.push(immutableSpec);
   const kept = current.spec.tolerations ?? [];
   const missing = kept.filter(
-    (old) => !(next.spec.tolerations ?? []).some((toleration) => isExtension(toleration, old)),
+    (old) => !(next.spec.tolerations ?? []).some((toleration) => isSameToleration(toleration, old)),
   );
   if (missing.length > 0)
     causes.push(forbidden("spec.tolerations", "existing toleration can not be modified except its tolerationSeconds"));
@@ -44,7 +44,7 @@ export function validatePodUpdate(next: Pod, current: Pod): Cause[] {
   return causes;
 }
 
-function isExtension(toleration: object, old: object): boolean {
+function isSameToleration(toleration: object, old: object): boolean {
   return sameJson({ ...toleration, tolerationSeconds: undefined }, { ...old, tolerationSeconds: undefined });
 }
 
@@ -52,12 +52,12 @@ function withoutMutable(spec: PodSpec): PodSpec {
   const { activeDeadlineSeconds: _, tolerations: __, ephemeralContainers: ___, schedulingGates: ____, ...rest } = spec;
   return {
     ...rest,
-    containers: withoutOwnPaths(spec.containers),
-    initContainers: withoutOwnPaths(spec.initContainers ?? []),
+    containers: withoutImagesAndResources(spec.containers),
+    initContainers: withoutImagesAndResources(spec.initContainers ?? []),
   };
 }
 
-/** Images may change. Resources have the subresource `resize`, and each path of the API refuses what is not its own. */
-function withoutOwnPaths(containers: readonly Container[]): Container[] {
+/** Omits images, which may change, and resources, whose changes are checked for the `resize` subresource. */
+function withoutImagesAndResources(containers: readonly Container[]): Container[] {
   return containers.map((container) => ({ ...container, image: undefined, resources: {} }));
 }

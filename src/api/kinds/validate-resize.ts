@@ -15,7 +15,7 @@ interface Pod extends ApiObject {
   readonly spec: PodSpec;
 }
 
-/** Both pods have the same containers. */
+/** Validates a resize. `next` and `current` must have the same containers. */
 export function validateResize(next: Pod, current: Pod): Cause[] {
   if (isMirrorPod(current)) return [forbidden("metadata", "static pods cannot be resized")];
   const causes = (["initContainers", "containers"] as const).flatMap((list) =>
@@ -37,12 +37,12 @@ function validateChange(next: Container, current: Container | undefined, path: s
     const after = next.resources[kind] ?? {};
     const removed = Object.keys(before).filter((name) => resizable.has(name) && !Object.hasOwn(after, name));
     if (removed.length > 0) return [forbidden(`${path}.${kind}`, `resource ${kind} cannot be removed`)];
-    if (sameJson(fixedPart(before), fixedPart(after))) return [];
+    if (sameJson(nonResizableAmounts(before), nonResizableAmounts(after))) return [];
     return [forbidden(`${path}.${kind}`, "only cpu and memory resources are mutable")];
   });
 }
 
-function fixedPart(amounts: ResourceList): ResourceList {
+function nonResizableAmounts(amounts: ResourceList): ResourceList {
   return Object.fromEntries(Object.entries(amounts).filter(([name]) => !resizable.has(name)));
 }
 

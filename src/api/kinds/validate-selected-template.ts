@@ -9,7 +9,7 @@ import { validatePodSpec } from "./validate-pod-spec.ts";
 
 const templatePath = "spec.template";
 
-/** `word` names the kind in messages about the selector, `ofPods` the kind that makes the pods. */
+/** Validates selector and template. Messages use the kind name `word` for the selector, and `ofPods` for the pods. */
 export function validateSelectedTemplate(
   { selector, template }: { readonly selector: LabelSelector; readonly template: PodTemplateSpec },
   word: string,
@@ -29,11 +29,11 @@ export function validateSelectedTemplate(
         "`selector` does not match template `labels`",
       ),
     );
-  return [...causes, ...validateLastingTemplate(template, ofPods)];
+  return [...causes, ...validateLongRunningTemplate(template, ofPods)];
 }
 
 /** Validates the template of a workload whose pods are replaced whenever they end. */
-export function validateLastingTemplate(template: PodTemplateSpec, ofPods: string): Cause[] {
+export function validateLongRunningTemplate(template: PodTemplateSpec, ofPods: string): Cause[] {
   const causes = validateTemplate(template, templatePath);
   const { restartPolicy, activeDeadlineSeconds } = template.spec;
   if (restartPolicy !== "Always")

@@ -6,7 +6,7 @@ import type { ServiceSpec } from "./service-spec.ts";
 export function validateServiceAddresses(spec: ServiceSpec): Cause[] {
   return [
     ...validateClusterIps(spec),
-    // Another word for a name has neither, which is said elsewhere.
+    // An ExternalName Service may not have IP families at all, which is reported elsewhere.
     ...(spec.type === "ExternalName" ? [] : validateFamilies(spec)),
     ...validateExternalIps(spec),
   ];
@@ -44,7 +44,7 @@ function validateFamilies({ clusterIPs = [], ipFamilies = [] }: ServiceSpec): Ca
   return causes;
 }
 
-/** Of an address that is valid. */
+/** Returns the IP family of a valid address. */
 export function familyOf(ip: string): "IPv4" | "IPv6" {
   return ip.includes(":") ? "IPv6" : "IPv4";
 }

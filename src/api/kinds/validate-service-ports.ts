@@ -44,7 +44,7 @@ function validatePort({ name, port, targetPort, appProtocol }: ServicePort, path
   return causes;
 }
 
-/** The allocator decides whether the Service may have that port. */
+/** Checks only that the Service type allows node ports. The allocator checks the range and availability. */
 function validateNodePort({ nodePort = 0 }: ServicePort, type: ServiceSpec["type"], path: string): Cause[] {
   if (nodePort === 0 || usesNodePorts({ type })) return [];
   return [forbidden(`${path}.nodePort`, `may not be used when \`type\` is '${type}'`)];

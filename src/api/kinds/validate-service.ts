@@ -8,7 +8,7 @@ import { validateCidr } from "../validation/network.ts";
 import { validateLabels } from "../validation/object-meta.ts";
 import type { LoadBalancerStatus } from "./load-balancer-status.ts";
 import { validateBalancerAddresses } from "./load-balancer-status.ts";
-import { checksHealth } from "./service-needs.ts";
+import { needsHealthCheckPort } from "./service-needs.ts";
 import { isReachedFromOutside, type ServiceSpec } from "./service-spec.ts";
 import { validateServiceAddresses } from "./validate-service-addresses.ts";
 import { validateServicePorts } from "./validate-service-ports.ts";
@@ -21,7 +21,6 @@ interface WithStatus extends WithSpec {
   readonly status: { readonly loadBalancer: LoadBalancerStatus };
 }
 
-/** One day. */
 const affinitySecondsMax = 86_400;
 
 export function validateService({ spec }: WithSpec): Cause[] {
@@ -64,7 +63,7 @@ function validateExternalName({
   for (const [field, isSet] of Object.entries(unwanted))
     if (isSet) causes.push(forbidden(`spec.${field}`, "may not be set for ExternalName services"));
   if (externalName === undefined) return [...causes, required("spec.externalName")];
-  // A name may end in the root's dot.
+  // A fully qualified name may end in a dot.
   const wrong = dnsSubdomain(externalName.replace(/\.$/, ""));
   return wrong === undefined ? causes : [...causes, invalid("spec.externalName", externalName, wrong)];
 }
@@ -102,14 +101,14 @@ function validateTraffic(spec: ServiceSpec): Cause[] {
 /** A Service keeps its allocated addresses and ports as long as it needs them. */
 export function validateServiceUpdate(next: WithStatus, current: WithStatus): Cause[] {
   return [
-    ...keptAddress(next.spec, current.spec),
-    ...keptHealthPort(next.spec, current.spec),
+    ...validateClusterIpUnchanged(next.spec, current.spec),
+    ...validateHealthPortUnchanged(next.spec, current.spec),
     ...validateClassUnchanged(next.spec, current.spec),
     ...validateNewAddresses(next, current),
   ];
 }
 
-/** The addresses of a former LoadBalancer stay until its controller removes them. */
+/** Only a LoadBalancer may get new status addresses. After a type change, the old ones stay until they are removed. */
 function validateNewAddresses({ spec, status }: WithStatus, current: WithStatus): Cause[] {
   const { ingress = [] } = status.loadBalancer;
   if (spec.type === "LoadBalancer" || ingress.length === 0 || sameJson(ingress, current.status.loadBalancer.ingress))
@@ -124,15 +123,16 @@ function validateClassUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[
   return isKept ? [] : [invalid("spec.loadBalancerClass", loadBalancerClass, "may not change once set")];
 }
 
-function keptAddress(next: ServiceSpec, current: ServiceSpec): Cause[] {
+function validateClusterIpUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[] {
   const before = current.clusterIPs ?? [];
   if (before.length === 0 || next.type === "ExternalName" || current.type === "ExternalName") return [];
   const after = next.clusterIPs ?? [];
   return sameJson(after, before) ? [] : [invalid("spec.clusterIPs[0]", after, "may not change once set")];
 }
 
-function keptHealthPort(next: ServiceSpec, current: ServiceSpec): Cause[] {
-  if (current.healthCheckNodePort === undefined || !checksHealth(next) || !checksHealth(current)) return [];
+function validateHealthPortUnchanged(next: ServiceSpec, current: ServiceSpec): Cause[] {
+  if (current.healthCheckNodePort === undefined || !needsHealthCheckPort(next) || !needsHealthCheckPort(current))
+    return [];
   const isKept = next.healthCheckNodePort === current.healthCheckNodePort;
   return isKept ? [] : [forbidden("spec.healthCheckNodePort", "field is immutable")];
 }

@@ -6,7 +6,7 @@
 import type { ApiObject } from "../meta/object-meta.ts";
 import { isPlainObject } from "../meta/schema.ts";
 import type { AnyResource } from "../resource.ts";
-import { type Cause, invalid, tolerated } from "../validation/cause.ts";
+import { type Cause, invalid, markAsWarnings } from "../validation/cause.ts";
 import { validateChoice, validateEach, validateText } from "../validation/checks.ts";
 import { labelKey } from "../validation/names.ts";
 import type { Container } from "./container.ts";
@@ -25,7 +25,7 @@ const specPaths = ["spec", "spec.template.spec", "spec.jobTemplate.spec.template
   path.split("."),
 );
 
-/** `object` must have been parsed by the schema of `resource`. Returns no causes for objects without a pod spec. */
+/** Validates the pod spec inside an object, if there is one. `object` must be parsed by the schema of `resource`. */
 export function validateSubmittedPod(resource: AnyResource, object: ApiObject): Cause[] {
   if (resource.isCustom === true) return [];
   return specPaths.flatMap((steps) => {
@@ -35,7 +35,7 @@ export function validateSubmittedPod(resource: AnyResource, object: ApiObject): 
   });
 }
 
-/** No other spec of a built-in kind has containers. */
+/** Recognizes a pod spec by `containers`, which no other spec of a built-in kind has. */
 function isPodSpec(value: unknown): value is PodSpec {
   return isPlainObject(value) && Array.isArray(value["containers"]);
 }
@@ -64,7 +64,6 @@ function validateSpec(spec: PodSpec, path: string): Cause[] {
   ];
 }
 
-/** Validates probes and lifecycle hooks. */
 function validateProbesAndHooks(
   container: Container,
   { terminationGracePeriodSeconds: grace }: PodSpec,
@@ -75,7 +74,7 @@ function validateProbesAndHooks(
     for (const { name } of action?.httpGet?.httpHeaders ?? [])
       if (!/^[-A-Za-z0-9]*$/.test(name)) {
         const cause = invalid(`${at}.httpGet.httpHeaders`, name, "must consist of alphanumeric characters or '-'");
-        causes.push(...(/^[\w.-]+$/.test(name) ? tolerated([cause]) : [cause]));
+        causes.push(...(/^[\w.-]+$/.test(name) ? markAsWarnings([cause]) : [cause]));
       }
   };
   for (const name of ["livenessProbe", "readinessProbe", "startupProbe"] as const) {
@@ -91,7 +90,7 @@ function validateProbesAndHooks(
     const seconds = hook?.sleep?.seconds ?? 0;
     const detail = `must be non-negative and less than terminationGracePeriodSeconds (${grace})`;
     if (seconds < 0) causes.push(invalid(`${at}.sleep`, seconds, detail));
-    else if (seconds > Math.max(grace, 0)) causes.push(...tolerated([invalid(`${at}.sleep`, seconds, detail)]));
+    else if (seconds > Math.max(grace, 0)) causes.push(...markAsWarnings([invalid(`${at}.sleep`, seconds, detail)]));
   }
   return causes;
 }

@@ -62,7 +62,7 @@ function validateVolume(volume: Volume, path: string): Cause[] {
   return causes;
 }
 
-/** A path of a board, in a pod or in a PersistentVolume. */
+/** Validates the hostPath source of a pod's volume or of a PersistentVolume. */
 export function validateHostPath(
   { path, type }: { readonly path: string; readonly type: string },
   at: string,
@@ -73,7 +73,7 @@ export function validateHostPath(
   return causes;
 }
 
-/** A directory of an NFS server, in a pod or in a PersistentVolume. */
+/** Validates the NFS source of a pod's volume or of a PersistentVolume. */
 export function validateNfs({ path }: { readonly path: string }, at: string): Cause[] {
   return path.startsWith("/") ? [] : [invalid(`${at}.path`, path, "must be an absolute path")];
 }

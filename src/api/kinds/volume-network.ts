@@ -75,8 +75,11 @@ const sameForPods = {
   }).optional(),
 };
 
-/** What some sources call a Secret differs between pods (their own namespace) and PersistentVolumes (any). */
-function withSecrets<Secret extends z.ZodType>(secret: Secret, suffix: "VolumeSource" | "PersistentVolumeSource") {
+/** Builds the sources that refer to a Secret: in the same namespace for pods, in any namespace for PersistentVolumes. */
+function sourcesWithSecretRef<Secret extends z.ZodType>(
+  secret: Secret,
+  suffix: "VolumeSource" | "PersistentVolumeSource",
+) {
   const secretRef = secret.optional();
   return {
     iscsi: define(`${prefix}.ISCSI${suffix}`, "A disk over iSCSI.", {
@@ -140,7 +143,7 @@ function withSecrets<Secret extends z.ZodType>(secret: Secret, suffix: "VolumeSo
 
 export const podNetworkVolumeSources = {
   ...sameForPods,
-  ...withSecrets(localObjectReferenceSchema, "VolumeSource"),
+  ...sourcesWithSecretRef(localObjectReferenceSchema, "VolumeSource"),
   glusterfs: define(`${prefix}.GlusterfsVolumeSource`, "A volume of Gluster.", {
     endpoints: requiredText,
     path: requiredText,
@@ -173,7 +176,7 @@ export const podNetworkVolumeSources = {
 
 export const persistentNetworkVolumeSources = {
   ...sameForPods,
-  ...withSecrets(secretReferenceSchema, "PersistentVolumeSource"),
+  ...sourcesWithSecretRef(secretReferenceSchema, "PersistentVolumeSource"),
   glusterfs: define(`${prefix}.GlusterfsPersistentVolumeSource`, "A volume of Gluster.", {
     endpoints: requiredText,
     path: requiredText,

@@ -1,12 +1,12 @@
-/** Discovery as our own clients read it. */
+/** Schemas of the discovery documents, with the fields that Bramble's clients read. */
 import { z } from "zod";
 
 const listedResourceSchema = z.object({
-  /** `pods`, and `pods/log` for what is below them. */
+  /** The resource name, such as `pods`, or `pods/log` for a subresource. */
   name: z.string(),
   singularName: z.string().default(""),
   namespaced: z.boolean().default(false),
-  /** Where they differ from the list's. */
+  /** Group and version are set only if they differ from those of the list. */
   group: z.string().optional(),
   version: z.string().optional(),
   kind: z.string(),

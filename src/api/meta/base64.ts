@@ -1,4 +1,4 @@
-/** Base64 (RFC 4648 §4) without an environment's functions for it, which the pure rooms cannot reach. */
+/** Base64 (RFC 4648 §4), implemented here because pure code may not use Node's or the browser's functions. */
 const alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 const shape = /^[A-Za-z0-9+/]*={0,2}$/;
 

@@ -38,8 +38,8 @@ export function isConditionTrue(conditions: readonly Condition[] | undefined, ty
 }
 
 /**
- * The conditions with `next` in the place of its predecessor, or at the end. The time of transition is `now` where the
- * status changed and stays what it was otherwise.
+ * Replaces the condition of the same type with `next`, or appends it. `lastTransitionTime` becomes `now` only if the
+ * status has changed.
  */
 export function withCondition<C extends Condition>(conditions: readonly C[] | undefined, next: C, now: string): C[] {
   const known = conditions ?? [];

@@ -9,7 +9,7 @@ export const intOrStringSchema = annotate(z.union([z.int32(), z.string()]), {
 });
 export type IntOrString = z.infer<typeof intOrStringSchema>;
 
-/** `25%` of `total`, or the number itself; undefined where the text is no percentage. */
+/** Resolves a percentage against `total`, or returns a number unchanged. Returns undefined for any other text. */
 export function scaledValue(value: IntOrString, total: number, rounding: "up" | "down"): number | undefined {
   if (typeof value === "number") return value;
   const match = /^(\d{1,6})%$/.exec(value);

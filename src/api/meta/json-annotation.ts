@@ -6,14 +6,14 @@ export interface AnnotatedObject {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
 }
 
-/** `unreadable`: the text is damaged, or from a later release. */
+/** The result of reading an annotation. `unreadable` means that it is damaged or from a later release. */
 export type Reading<T> =
   | { readonly state: "absent" | "unreadable"; readonly value?: undefined }
   | { readonly state: "value"; readonly value: T };
 
 export interface JsonAnnotation<T, Written> {
   readonly key: string;
-  /** A caller that uses only `value` treats an unreadable annotation as absent. */
+  /** Parses the annotation. `value` is undefined both if it is absent and if it is unreadable. */
   readonly read: (object: AnnotatedObject) => Reading<T>;
   readonly text: (value: Written) => string;
   /** The annotation with this value, to be merged into an object's annotations. */

@@ -88,11 +88,11 @@ export const objectMetaSchema = define(
 );
 export type ObjectMeta = z.infer<typeof objectMetaSchema>;
 
-/** Metadata within a template, which names nothing yet. */
+/** The metadata of a template, where the name is optional. */
 export const templateMetaSchema = define(`${prefix}.ObjectMeta`, description, { name: text, ...shared }, fields);
 export type TemplateMeta = z.infer<typeof templateMetaSchema>;
 
-/** Any object of the API, seen only as far as every object is alike. */
+/** The fields that all API objects have. */
 export interface ApiObject {
   apiVersion: string;
   kind: string;

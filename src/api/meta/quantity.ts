@@ -16,7 +16,7 @@ const shape = /^([+-]?)(\d*)(?:\.(\d*))?(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei|[eE
 const decimalSuffixes = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const binarySuffixes = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 
-/** The quantity that `text` writes; undefined where it writes none. Linear in the length of `text`. */
+/** Parses a quantity in linear time. Returns undefined for invalid text. */
 export const parseQuantity = remembered((text): Quantity | undefined => {
   const match = text.length <= lengthMax ? shape.exec(text) : null;
   if (match === null) return undefined;
@@ -42,7 +42,7 @@ function ceilDivide(dividend: bigint, divisor: bigint): bigint {
   return (dividend + divisor - 1n) / divisor;
 }
 
-/** The canonical text: no fraction, the largest suffix that keeps it whole. */
+/** Formats a quantity in canonical form: a whole number with the largest possible suffix. */
 export function formatQuantity({ nano, format }: Quantity): string {
   if (nano === 0n) return "0";
   // Binary suffixes cannot write fractions: Kubernetes falls back to decimal ones.
@@ -67,9 +67,9 @@ function formatDecimal(nano: bigint, asExponent: boolean): string {
   return exponent === 0 ? `${rest}` : `${rest}e${exponent}`;
 }
 
-/** Negative, zero or positive, for sorting. Text that is no quantity counts as 0. */
+/** Compares two quantities for sorting. Invalid text counts as 0. */
 export function compareQuantities(a: string, b: string): number {
-  const difference = nanoOf(a) - nanoOf(b);
+  const difference = parseNanoUnits(a) - parseNanoUnits(b);
   return difference < 0n ? -1 : difference > 0n ? 1 : 0;
 }
 
@@ -78,23 +78,23 @@ export function addQuantities(a: Quantity, b: Quantity): Quantity {
   return { nano: a.nano + b.nano, format: a.nano === 0n ? b.format : a.format };
 }
 
-/** In whole units rounded up (bytes, pods), 0 for text that is no quantity. */
+/** Returns a quantity in whole units, such as bytes, rounded up. Invalid text counts as 0. */
 export function quantityValue(text: string): number {
-  return wholeUnits(nanoOf(text));
+  return nanoToWholeUnits(parseNanoUnits(text));
 }
 
-/** In thousandths rounded up (of a CPU), 0 for text that is no quantity. */
+/** Returns a quantity in thousandths, such as millicores, rounded up. Invalid text counts as 0. */
 export function quantityMilliValue(text: string): number {
-  return thousandths(nanoOf(text));
+  return nanoToMilli(parseNanoUnits(text));
 }
 
-/** `nano` is that of a `Quantity`. Rounded up. */
-export function wholeUnits(nano: bigint): number {
+/** Converts billionths to whole units, rounded up. */
+export function nanoToWholeUnits(nano: bigint): number {
   return Number(roundUp(nano, nanoPerUnit));
 }
 
-/** `nano` is that of a `Quantity`. Rounded up. */
-export function thousandths(nano: bigint): number {
+/** Converts billionths to thousandths, rounded up. */
+export function nanoToMilli(nano: bigint): number {
   return Number(roundUp(nano, 1_000_000n));
 }
 
@@ -102,11 +102,11 @@ function roundUp(nano: bigint, unit: bigint): bigint {
   return nano > 0n ? ceilDivide(nano, unit) : nano / unit;
 }
 
-function nanoOf(text: string): bigint {
+function parseNanoUnits(text: string): bigint {
   return parseQuantity(text)?.nano ?? 0n;
 }
 
-/** Text or a JSON number in, canonical text out. */
+/** Accepts a quantity as text or as a JSON number, and converts it to canonical text. */
 export const quantitySchema = annotate(
   z.union([z.string(), z.number()]).transform((input, context): string => {
     const parsed = parseQuantity(String(input));

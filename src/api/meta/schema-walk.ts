@@ -1,10 +1,10 @@
-/** Reads zod schemas as data: what is inside their wrappers, their fields and elements. */
+/** Inspects zod schemas: removes their wrappers, and finds their fields and elements. */
 import type { z } from "zod";
 import { type ApiMeta, apiMetaOf } from "./schema.ts";
 
 type AnySchema = z.core.$ZodType;
 
-/** A schema without what merely makes it optional, defaulted or transformed. */
+/** A schema without its optional, default and transform wrappers. */
 export interface Unwrapped {
   readonly def: z.core.$ZodTypes["_zod"]["def"];
   readonly meta: ApiMeta;
@@ -32,7 +32,7 @@ function withoutWrappers(schema: AnySchema): Unwrapped {
     case "nullable":
       return unwrap(def.innerType);
     case "pipe":
-      // `preprocess` has its function first.
+      // With `preprocess`, the input side is the function and the output side is the schema.
       return unwrap(def.in._zod.def.type === "transform" ? def.out : def.in);
     default:
       return { def, meta };

@@ -18,15 +18,15 @@ export interface ApiMeta {
   readonly patchStrategies?: readonly PatchStrategy[];
   /** Which field identifies an element of a list of objects in a strategic merge patch. */
   readonly mergeKey?: string;
-  /** How server-side apply treats a list: as one value, as a set of values, or by key; one value where absent. */
+  /** How server-side apply treats a list: as one value (the default), as a set, or as a map by key. */
   readonly listType?: "atomic" | "set" | "map";
   /** The fields that together identify an element of a list of type `map`. */
   readonly listMapKeys?: readonly string[];
-  /** Server-side apply treats an object or a map as one value; its fields as values of their own where absent. */
+  /** Makes server-side apply treat an object or a map as one value. By default each field is managed separately. */
   readonly mapType?: "atomic";
   /** The plain OpenAPI type of a schema, if it does not follow from the zod type. */
   readonly openapi?: Readonly<Record<string, unknown>>;
-  /** Of a schema that takes any value: null counts as absent all the same. */
+  /** Treats null as absent, even though the schema accepts any value. */
   readonly neverNull?: boolean;
   /** The schema of the values of a map. */
   readonly values?: z.core.$ZodType;
@@ -34,7 +34,7 @@ export interface ApiMeta {
 
 const metas = new WeakMap<z.core.$ZodType, ApiMeta>();
 
-/** Remembers `meta` of the schema and of what zod derives from it by adding checks; wrappers have none of it. */
+/** Attaches API metadata to a schema. Schemas derived by adding checks inherit it; wrappers do not. */
 export function annotate<Schema extends z.core.$ZodType>(schema: Schema, meta: ApiMeta): Schema {
   metas.set(schema, meta);
   return schema;
@@ -122,17 +122,20 @@ export function mapList<Item extends z.ZodType>(item: Item, ...listMapKeys: read
   return annotate(z.array(item), { listType: "map", listMapKeys });
 }
 
-/** An object that a strategic merge patch replaces, or of which it keeps the named fields alone. */
-export function patched<Schema extends z.ZodType>(schema: Schema, strategy: "replace" | "retainKeys"): Schema {
+/** Sets the patch strategy of an object: `replace` it entirely, or `retainKeys` to keep only the listed fields. */
+export function withPatchStrategy<Schema extends z.ZodType>(
+  schema: Schema,
+  strategy: "replace" | "retainKeys",
+): Schema {
   return annotate(schema.clone(), { ...apiMetaOf(schema), patchStrategies: [strategy] });
 }
 
-/** An object or a map that server-side apply treats as one value. Lists are so by default. */
+/** Marks an object or a map as one value for server-side apply. Lists are atomic by default. */
 export function atomic<Schema extends z.core.$ZodType>(schema: Schema): Schema {
   return annotate(schema, { ...apiMetaOf(schema), mapType: "atomic" });
 }
 
-/** Absent or empty alike, as in Kubernetes wherever a string is no pointer. */
+/** An optional string where "" counts as absent, like a non-pointer string in Kubernetes' Go types. */
 export const text = z
   .string()
   .transform((value) => (value === "" ? undefined : value))
@@ -142,7 +145,7 @@ export function choice(choices: readonly string[], schema: z.ZodString = z.strin
   return annotate(schema, { openapi: { type: "string", enum: choices } });
 }
 
-/** Like `text`, for a `choice`. */
+/** An optional `choice` where "" counts as absent. */
 export function choiceText(choices: readonly string[]) {
   return choice(choices)
     .transform((value) => (value === "" ? undefined : value))
@@ -158,7 +161,7 @@ export const int32Value = annotate(z.int32(), { openapi: { type: "integer", form
 export const int64Value = annotate(z.int(), { openapi: { type: "integer", format: "int64" } });
 export const int32 = int32Value.optional();
 export const int64 = int64Value.optional();
-/** A count in a status: 0 until something is counted. */
+/** A counter in a status, which defaults to 0. */
 export const count = int32Value.default(0);
 
 /**
@@ -179,7 +182,7 @@ export function mapOf<Value extends z.ZodType>(value: Value) {
         for (const issue of parsed.error?.issues ?? [])
           context.issues.push({
             code: "custom",
-            message: issue.code === "invalid_type" ? wantedType(issue.expected, item) : issue.message,
+            message: issue.code === "invalid_type" ? wrongTypeMessage(issue.expected, item) : issue.message,
             path: [key, ...issue.path],
             input: item,
             params: { malformed: true },
@@ -190,8 +193,8 @@ export function mapOf<Value extends z.ZodType>(value: Value) {
   return annotate(schema, { values: value });
 }
 
-/** YAML makes `1.10` and `yes` something else than text. */
-export function wantedType(expected: string, value: unknown): string {
+/** Builds the message for a wrong type. Suggests quotes, because YAML reads `1.10` and `yes` as non-strings. */
+export function wrongTypeMessage(expected: string, value: unknown): string {
   const isBareWord = expected === "string" && (typeof value === "number" || typeof value === "boolean");
   return `must be of type ${expected}${isBareWord ? ": put it in quotes" : ""}`;
 }
@@ -209,7 +212,7 @@ export const bytesMap = mapOf(bytes).optional();
 export const stringMap = mapOf(z.string()).optional();
 /** Labels to match, which server-side apply treats as one value. */
 export const atomicMap = atomic(mapOf(z.string())).optional();
-/** Absent or empty alike, as in Kubernetes' own metadata. */
+/** A string map where an empty map counts as absent, as in Kubernetes' metadata. */
 export const filledMap = mapOf(z.string())
   .transform((map) => (Object.keys(map).length === 0 ? undefined : map))
   .optional();

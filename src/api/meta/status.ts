@@ -1,4 +1,4 @@
-/** The body of every refusal, and of a deletion that left nothing. */
+/** The Status object: the response body for errors, and for deletions that return no object. */
 import { z } from "zod";
 import { listMetaSchema } from "./list-meta.ts";
 import { define, definitionPrefix, int32, text } from "./schema.ts";

@@ -1,4 +1,4 @@
-/** Objects as rows of cells: what `kubectl get` prints. */
+/** The Table format that `kubectl get` prints. */
 import type { ListMeta } from "./list-meta.ts";
 import type { ApiObject, ObjectMeta } from "./object-meta.ts";
 
@@ -10,7 +10,7 @@ export interface ColumnDefinition {
   /** `name` marks the column that names the object. */
   readonly format: string;
   readonly description: string;
-  /** 0 is always shown, 1 with `-o wide`. */
+  /** Columns with priority 0 are always shown, those with 1 only with `-o wide`. */
   readonly priority: number;
 }
 

@@ -5,7 +5,7 @@ import { annotate } from "./schema.ts";
 const lengthMax = 40;
 const shape = /^\d{4}-\d\d-\d\d[Tt]\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:[Zz]|[+-]\d\d:\d\d)$/;
 
-/** Milliseconds since 1970 of an RFC 3339 timestamp; undefined where it is none. */
+/** Parses an RFC 3339 timestamp into milliseconds since 1970. Returns undefined if it is invalid. */
 export function parseTime(timestamp: string): number | undefined {
   if (timestamp.length > lengthMax || !shape.test(timestamp)) return undefined;
   const ms = Date.parse(timestamp.toUpperCase());
@@ -13,8 +13,8 @@ export function parseTime(timestamp: string): number | undefined {
 }
 
 /**
- * The last seconds that were formatted, by their last digit: most objects are stamped with one of them, several times each.
- * Events are a little behind.
+ * Caches recently formatted seconds, indexed by their last digit. Most timestamps are the current second, and those of
+ * events are slightly older.
  */
 const latest: { readonly second: number; readonly text: string }[] = [];
 

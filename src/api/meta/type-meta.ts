@@ -8,7 +8,7 @@ export function typeMeta<const ApiVersion extends string, const Kind extends str
   return { apiVersion: z.literal(apiVersion), kind: z.literal(kind) };
 }
 
-/** `apps/v1`, or `v1` for the core group. */
+/** Formats an API version: `apps/v1`, or just `v1` for the core group. */
 export function apiVersionOf(group: string, version: string): string {
   return group === "" ? version : `${group}/${version}`;
 }

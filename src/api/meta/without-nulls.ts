@@ -3,74 +3,78 @@ import type { z } from "zod";
 import { apiMetaOf, isPlainObject } from "./schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "./schema-walk.ts";
 
-/** Far deeper than any kind's schema; a body nested deeper is an attack on the stack. */
+/** The maximum nesting depth. Far deeper than any schema, it protects against stack overflow attacks. */
 export const nestingMax = 100;
 
 type AnySchema = z.core.$ZodType;
 
 /**
- * The value without fields that are null, unless `schema` takes null there; in a map of text null is empty text, as in
- * Kubernetes. The value itself where it holds no nulls. Undefined where it is nested deeper than `nestingMax`.
+ * Removes null fields, unless `schema` allows null there. In a string map, null becomes "", as in Kubernetes. Returns
+ * the same value if it has no nulls, and undefined if it is nested deeper than `nestingMax`.
  */
 export function withoutNulls(value: unknown, schema?: AnySchema): { readonly value: unknown } | undefined {
-  const found = lookFor(value, 0);
+  const found = scanForNulls(value, 0);
   if (found === "too deep") return undefined;
-  return { value: found === "nulls" ? clean(value, schema) : value };
+  return { value: found === "nulls" ? removeNulls(value, schema) : value };
 }
 
-function lookFor(value: unknown, nesting: number): "nulls" | "none" | "too deep" {
+function scanForNulls(value: unknown, nesting: number): "nulls" | "none" | "too deep" {
   if (value === null) return "nulls";
   if (typeof value !== "object") return "none";
   if (nesting > nestingMax) return "too deep";
   let found: "nulls" | "none" = "none";
-  // Lists too: their nulls stay, and those within their elements do not.
+  // Search lists too: null elements are kept, but null fields inside elements are removed.
   for (const member of Array.isArray(value) ? value : Object.values(value)) {
     if (typeof member !== "object") continue;
-    const below = lookFor(member, nesting + 1);
+    const below = scanForNulls(member, nesting + 1);
     if (below === "too deep") return below;
     if (below === "nulls") found = below;
   }
   return found;
 }
 
-function clean(value: unknown, schema: AnySchema | undefined): unknown {
+function removeNulls(value: unknown, schema: AnySchema | undefined): unknown {
   const known = schema && unwrap(schema);
   if (Array.isArray(value)) {
-    const element = known?.def.type === "array" ? known.def.element : untyped(schema, known);
-    return value.map((item) => clean(item, element));
+    const element = known?.def.type === "array" ? known.def.element : schemaIfUntyped(schema, known);
+    return value.map((item) => removeNulls(item, element));
   }
   if (!isPlainObject(value)) return value;
   const entries: [string, unknown][] = [];
   for (const key of Object.keys(value)) {
-    const member = memberOf(schema, known, key);
-    const field = value[key] === null ? nullIn(member, known) : clean(value[key], member);
+    const member = findMemberSchema(schema, known, key);
+    const field = value[key] === null ? replacementForNull(member, known) : removeNulls(value[key], member);
     if (field !== undefined) entries.push([key, field]);
   }
-  // `fromEntries` makes `__proto__` a field like any other.
+  // `fromEntries` treats `__proto__` as an ordinary key.
   return Object.fromEntries(entries);
 }
 
-function memberOf(schema: AnySchema | undefined, known: Unwrapped | undefined, key: string): AnySchema | undefined {
+function findMemberSchema(
+  schema: AnySchema | undefined,
+  known: Unwrapped | undefined,
+  key: string,
+): AnySchema | undefined {
   if (known === undefined) return undefined;
   if (known.meta.values !== undefined) return known.meta.values;
   const fields = fieldsOf(known);
-  if (fields === undefined) return untyped(schema, known);
+  if (fields === undefined) return schemaIfUntyped(schema, known);
   if (Object.hasOwn(fields, key)) return fields[key];
   return known.def.type === "object" ? known.def.catchall : undefined;
 }
 
-/** A value of any type may contain values of any type. */
-function untyped(schema: AnySchema | undefined, known: Unwrapped | undefined): AnySchema | undefined {
+/** Returns the schema if it accepts any value, because it then also applies to nested values. */
+function schemaIfUntyped(schema: AnySchema | undefined, known: Unwrapped | undefined): AnySchema | undefined {
   return known?.def.type === "unknown" ? schema : undefined;
 }
 
-function nullIn(member: AnySchema | undefined, parent: Unwrapped | undefined): unknown {
+function replacementForNull(member: AnySchema | undefined, parent: Unwrapped | undefined): unknown {
   if (member === undefined) return undefined;
-  if (takesNull(member)) return null;
+  if (acceptsNull(member)) return null;
   return parent?.meta.values !== undefined && unwrap(member).def.type === "string" ? "" : undefined;
 }
 
-function takesNull(schema: AnySchema): boolean {
+function acceptsNull(schema: AnySchema): boolean {
   const { def } = (schema as z.core.$ZodTypes)._zod;
   switch (def.type) {
     case "nullable":
@@ -80,7 +84,7 @@ function takesNull(schema: AnySchema): boolean {
     case "optional":
     case "default":
     case "prefault":
-      return takesNull(def.innerType);
+      return acceptsNull(def.innerType);
     default:
       return false;
   }

@@ -12,7 +12,7 @@ import { healthRowSchema } from "./health-row.ts";
 export const healthAnnotation = "bramble.io/health";
 const healthReport = defineBoardReport(healthAnnotation, z.array(z.unknown()).readonly());
 
-/** Skips unreadable rows. */
+/** Reads the health table from a Node's annotation, and skips unreadable rows. */
 export function healthOf(node: Pick<Node, "metadata">): readonly HealthRow[] {
   return healthReport.read(node).value?.flatMap((row) => healthRowSchema.safeParse(row).data ?? []) ?? [];
 }
@@ -43,7 +43,7 @@ export function healthConditions(
     .filter((type) => hasPodCidr || type !== "NetworkUnavailable")
     .flatMap((type) => {
       const before = previous.filter((condition) => condition.type === type);
-      return withCondition(before, conditionOf(type, rows), now);
+      return withCondition(before, buildHealthCondition(type, rows), now);
     })
     .map((condition) => {
       // Without a time, `kubectl describe node` shows the year 1. A current one would need a write at every heartbeat.
@@ -51,7 +51,7 @@ export function healthConditions(
     });
 }
 
-function conditionOf(type: FaultCondition, rows: readonly HealthRow[]): NodeCondition {
+function buildHealthCondition(type: FaultCondition, rows: readonly HealthRow[]): NodeCondition {
   const own = rows.filter(({ condition }) => condition === type);
   const [first] = own;
   const status = (first === undefined) === (type === "Ready") ? "True" : "False";

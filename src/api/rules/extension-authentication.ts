@@ -1,14 +1,14 @@
 /**
- * The ConfigMap by which extensions recognize the API server: a request whose certificate is signed by this authority, and
- * has this name, may say in headers who the caller is.
+ * The ConfigMap that extension servers use to authenticate the API server. They trust the user named in the request
+ * headers if the client certificate has the listed CA and name.
  */
 import type { ConfigMap } from "../kinds/config-map.ts";
 
 /** The common name of the API server's certificate towards extensions. */
 export const frontProxyName = "front-proxy-client";
 
-/** `caPem` is the fleet's authority, which signs both clients and the API server. */
-export function extensionAuthentication(caPem: string): ConfigMap {
+/** Builds the ConfigMap. `caPem` is the fleet's CA, which signs the certificates of clients and of the API server. */
+export function extensionAuthenticationConfigMap(caPem: string): ConfigMap {
   const certificate = `${caPem.trim()}\n`;
   return {
     apiVersion: "v1",

@@ -4,7 +4,7 @@ import { controllerOf } from "../meta/owner.ts";
 import { templateHashLabel } from "./deployment/names.ts";
 
 export interface PodOwner {
-  /** `deployments` */
+  /** The plural resource name, such as `deployments`. */
   readonly resource: string;
   readonly name: string;
 }

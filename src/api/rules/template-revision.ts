@@ -14,8 +14,8 @@ export const templateOf = memoize(({ data }: ControllerRevision): PodTemplateSpe
 });
 
 /**
- * The same text that Kubernetes writes, including its null and the order of fields: programs compare it with the
- * workload.
+ * Builds the revision data exactly as Kubernetes does, including the null and the field order, because tools compare it
+ * with the workload.
  */
 export function revisionData(template: PodTemplateSpec): Record<string, unknown> {
   const metadata = { ...template.metadata, creationTimestamp: null };

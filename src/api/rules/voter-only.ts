@@ -18,7 +18,7 @@ export interface VoterOnly {
   readonly health: readonly HealthRow[];
 }
 
-export function voterOnlyPlace(node: string): { readonly namespace: string; readonly name: string } {
+export function voterOnlyRecordName(node: string): { readonly namespace: string; readonly name: string } {
   return { namespace: "kube-system", name: `voter-${node}` };
 }
 
@@ -27,7 +27,7 @@ export function voterOnlyRecord({ node, voterId, version, health }: VoterOnly): 
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      ...voterOnlyPlace(node),
+      ...voterOnlyRecordName(node),
       labels: { [label]: node },
       annotations: { [healthAnnotation]: healthText(health) },
     },
@@ -35,12 +35,12 @@ export function voterOnlyRecord({ node, voterId, version, health }: VoterOnly): 
   };
 }
 
-/** Undefined for any other ConfigMap. */
-export function voterOnlyOf({ metadata, data }: Pick<ConfigMap, "metadata" | "data">): VoterOnly | undefined {
+/** Parses the ConfigMap of a voter-only machine. Returns undefined for any other ConfigMap. */
+export function parseVoterOnlyRecord({ metadata, data }: Pick<ConfigMap, "metadata" | "data">): VoterOnly | undefined {
   const node = metadata.labels?.[label];
   const { voterId, version } = data ?? {};
   if (node === undefined || voterId === undefined || version === undefined) return undefined;
-  const { namespace, name } = voterOnlyPlace(node);
+  const { namespace, name } = voterOnlyRecordName(node);
   if (metadata.namespace !== namespace || metadata.name !== name) return undefined;
   return { node, voterId, version, health: healthOf({ metadata }) };
 }

@@ -4,7 +4,7 @@ import { changeCauseKey, failureAnnotation, revisionKey, templateHashLabel } fro
 
 export interface WorkloadRevision {
   readonly revision: number;
-  /** The change that made it, as its author described it. */
+  /** The author's description of the change, from the change-cause annotation. */
   readonly cause?: string;
   /** Set if the revision was rolled back: where and why it failed, followed by its log. */
   readonly failure?: string;
@@ -14,7 +14,7 @@ export interface WorkloadRevision {
 }
 
 const texts = z.record(z.string(), z.string());
-/** Without defaults: a restored template must equal the earlier one. */
+/** Parses a pod template without adding defaults, because a restored template must equal the original. */
 const templateSchema = z.looseObject({
   metadata: z.looseObject({ labels: texts.optional() }).optional(),
   spec: z.looseObject({ containers: z.array(z.looseObject({ image: z.string().optional() })) }),
@@ -38,7 +38,7 @@ export function revisionResource(resource: string): "replicasets" | "controllerr
 
 /** Whether `rollout undo` has a revision to return to, judged by the metadata alone. `resource` is a plural. */
 export function hasEarlierRevision(resource: string, { annotations, generation = 1 }: RevisedMetadata): boolean {
-  // Scaling a Deployment changes its generation, too.
+  // For Deployments, use the revision annotation, because scaling also changes the generation.
   return (resource === "deployments" ? Number(annotations?.[revisionKey]) : generation) > 1;
 }
 
@@ -47,7 +47,7 @@ export interface RevisedMetadata {
   readonly generation?: number | undefined;
 }
 
-/** Oldest first; the last one is current. `items` are the namespace's ReplicaSets or ControllerRevisions. */
+/** Lists a workload's revisions from the namespace's ReplicaSets or ControllerRevisions, oldest first, current last. */
 export function revisionsOf(
   kept: "replicasets" | "controllerrevisions",
   items: readonly unknown[],
@@ -66,7 +66,7 @@ function isOwned(item: unknown, ownerUid: string): boolean {
 
 function controllerRevision(item: unknown): WorkloadRevision {
   const { metadata, revision, data } = controllerRevisionSchema.parse(item);
-  return { revision, ...described(metadata.annotations, data.spec.template), data };
+  return { revision, ...describeRevision(metadata.annotations, data.spec.template), data };
 }
 
 function revisionOfReplicaSet(item: unknown): WorkloadRevision {
@@ -76,7 +76,7 @@ function revisionOfReplicaSet(item: unknown): WorkloadRevision {
   const { [templateHashLabel]: _, ...labels } = template.metadata?.labels ?? {};
   return {
     revision: Number(annotations[revisionKey] ?? "0"),
-    ...described(annotations, template),
+    ...describeRevision(annotations, template),
     data: {
       metadata: { annotations: { [changeCauseKey]: annotations[changeCauseKey] ?? null } },
       spec: { template: { ...template, metadata: { ...template.metadata, labels }, $patch: "replace" } },
@@ -84,7 +84,7 @@ function revisionOfReplicaSet(item: unknown): WorkloadRevision {
   };
 }
 
-function described(annotations: Readonly<Record<string, string>>, { spec }: z.infer<typeof templateSchema>) {
+function describeRevision(annotations: Readonly<Record<string, string>>, { spec }: z.infer<typeof templateSchema>) {
   const { [changeCauseKey]: cause, [failureAnnotation]: failure } = annotations;
   return {
     ...(cause !== undefined && { cause }),

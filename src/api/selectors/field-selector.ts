@@ -10,10 +10,7 @@ export type ParsedFieldSelector =
   | { readonly ok: true; readonly terms: readonly FieldTerm[] }
   | { readonly ok: false; readonly message: string };
 
-/**
- * Reads a selector over `known` fields. Linear in the length of `text`; a backslash takes the meaning from `,`, `=` and
- * itself.
- */
+/** Parses a selector on the `known` fields, in linear time. A backslash escapes `,`, `=` and another backslash. */
 export function parseFieldSelector(text: string, known: readonly string[]): ParsedFieldSelector {
   const terms: FieldTerm[] = [];
   for (const part of splitUnescaped(text)) {
@@ -50,12 +47,12 @@ function splitUnescaped(text: string): string[] {
 function parseTerm(part: string): FieldTerm | undefined {
   const operator = /!=|==|=/.exec(part);
   if (operator === null) return undefined;
-  const value = unescaped(part.slice(operator.index + operator[0].length));
+  const value = unescapeValue(part.slice(operator.index + operator[0].length));
   if (value === undefined) return undefined;
   return { field: part.slice(0, operator.index).trim(), value, isEqual: operator[0] !== "!=" };
 }
 
-function unescaped(text: string): string | undefined {
+function unescapeValue(text: string): string | undefined {
   let value = "";
   for (let at = 0; at < text.length; at += 1) {
     const character = text.charAt(at);

@@ -1,4 +1,4 @@
-/** Which objects a selector chooses, by their labels. */
+/** Matches label selectors against labels, and formats them as text. */
 import { ownValue } from "../../lib/own-value.ts";
 import type { LabelSelector } from "../meta/label-selector.ts";
 
@@ -45,17 +45,17 @@ export function matchesRequirement({ key, operator, values }: LabelRequirement, 
       return value === undefined;
     case "Gt":
     case "Lt":
-      return isOrdered(operator, integerOf(value), integerOf(values[0]));
+      return satisfiesComparison(operator, parseLabelInteger(value), parseLabelInteger(values[0]));
   }
 }
 
-function isOrdered(operator: "Gt" | "Lt", value: number | undefined, bound: number | undefined): boolean {
+function satisfiesComparison(operator: "Gt" | "Lt", value: number | undefined, bound: number | undefined): boolean {
   if (value === undefined || bound === undefined) return false;
   return operator === "Gt" ? value > bound : value < bound;
 }
 
-/** The whole number that a label writes. */
-export function integerOf(text: string | undefined): number | undefined {
+/** Parses a label value as an integer. Returns undefined if it is not one. */
+export function parseLabelInteger(text: string | undefined): number | undefined {
   return text !== undefined && /^[+-]?\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
@@ -63,13 +63,20 @@ export function integerOf(text: string | undefined): number | undefined {
 export function labelSelectorText(selector: LabelSelector | undefined): string {
   const conditions = [
     ...Object.entries(selector?.matchLabels ?? {}).map(([key, value]) => ({ key, text: `${key}=${value}` })),
-    ...(selector?.matchExpressions ?? []).map((expression) => ({ key: expression.key, text: textOf(expression) })),
+    ...(selector?.matchExpressions ?? []).map((expression) => ({
+      key: expression.key,
+      text: formatExpression(expression),
+    })),
   ];
   const texts = conditions.sort((a, b) => (a.key < b.key ? -1 : a.key > b.key ? 1 : 0)).map(({ text }) => text);
   return texts.length === 0 ? "<none>" : texts.join(",");
 }
 
-function textOf({ key, operator, values = [] }: NonNullable<LabelSelector["matchExpressions"]>[number]): string {
+function formatExpression({
+  key,
+  operator,
+  values = [],
+}: NonNullable<LabelSelector["matchExpressions"]>[number]): string {
   switch (operator) {
     case "In":
       return `${key} in (${values.toSorted().join(",")})`;

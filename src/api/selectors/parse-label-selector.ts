@@ -1,6 +1,6 @@
 /** Reads label selectors as queries write them: `app=web,tier in (a,b),!old,size>3`. */
 import { labelKey, labelValue } from "../validation/names.ts";
-import { integerOf, type LabelRequirement } from "./label-selector.ts";
+import { type LabelRequirement, parseLabelInteger } from "./label-selector.ts";
 
 export type ParsedLabelSelector =
   | { readonly ok: true; readonly requirements: readonly LabelRequirement[] }
@@ -20,10 +20,10 @@ type Token =
 const special = new Set([",", "(", ")", "!", "=", ">", "<"]);
 const space = new Set([" ", "\t", "\n", "\r"]);
 
-/** Linear in the length of `text`. An empty text selects everything. */
+/** Parses a label selector in linear time. An empty text selects everything. */
 export function parseLabelSelector(text: string): ParsedLabelSelector {
   try {
-    return { ok: true, requirements: new Parser(tokens(text)).requirements() };
+    return { ok: true, requirements: new Parser(tokenize(text)).requirements() };
   } catch (error) {
     if (error instanceof SelectorSyntaxError)
       return { ok: false, message: `unable to parse requirement: ${error.message}` };
@@ -31,7 +31,7 @@ export function parseLabelSelector(text: string): ParsedLabelSelector {
   }
 }
 
-function tokens(text: string): Token[] {
+function tokenize(text: string): Token[] {
   const found: Token[] = [];
   let at = 0;
   while (at < text.length) {
@@ -67,19 +67,19 @@ class Parser {
     const found: LabelRequirement[] = [];
     if (this.#peek().type === "end") return found;
     for (;;) {
-      found.push(this.#requirement());
+      found.push(this.#parseRequirement());
       const next = this.#next();
       if (next.type === "end") return found;
-      if (next.type !== ",") throw unexpected(next, "',' or the end");
+      if (next.type !== ",") throw unexpectedTokenError(next, "',' or the end");
     }
   }
 
-  #requirement(): LabelRequirement {
+  #parseRequirement(): LabelRequirement {
     if (this.#peek().type === "!") {
       this.#next();
-      return { key: this.#key(), operator: "DoesNotExist", values: [] };
+      return { key: this.#parseKey(), operator: "DoesNotExist", values: [] };
     }
-    const key = this.#key();
+    const key = this.#parseKey();
     const operator = this.#peek();
     switch (operator.type) {
       case "end":
@@ -89,30 +89,30 @@ class Parser {
       case "==":
       case "!=":
         this.#next();
-        return { key, operator: operator.type === "!=" ? "NotIn" : "In", values: [this.#value(key)] };
+        return { key, operator: operator.type === "!=" ? "NotIn" : "In", values: [this.#parseValue(key)] };
       case ">":
       case "<":
         this.#next();
-        return { key, operator: operator.type === ">" ? "Gt" : "Lt", values: [this.#bound(key)] };
+        return { key, operator: operator.type === ">" ? "Gt" : "Lt", values: [this.#parseInteger(key)] };
       case "word":
-        if (operator.text !== "in" && operator.text !== "notin") throw unexpected(operator, "an operator");
+        if (operator.text !== "in" && operator.text !== "notin") throw unexpectedTokenError(operator, "an operator");
         this.#next();
-        return { key, operator: operator.text === "in" ? "In" : "NotIn", values: this.#values(key) };
+        return { key, operator: operator.text === "in" ? "In" : "NotIn", values: this.#parseValueList(key) };
       default:
-        throw unexpected(operator, "an operator");
+        throw unexpectedTokenError(operator, "an operator");
     }
   }
 
-  #key(): string {
+  #parseKey(): string {
     const token = this.#next();
-    if (token.type !== "word") throw unexpected(token, "a label's key");
+    if (token.type !== "word") throw unexpectedTokenError(token, "a label's key");
     const wrong = labelKey(token.text);
     if (wrong !== undefined) throw new SelectorSyntaxError(`key "${token.text}": ${wrong}`);
     return token.text;
   }
 
   /** The value after an operator; a missing one is the empty value. */
-  #value(key: string): string {
+  #parseValue(key: string): string {
     const token = this.#peek();
     if (token.type !== "word") return "";
     this.#next();
@@ -121,21 +121,22 @@ class Parser {
     return token.text;
   }
 
-  #bound(key: string): string {
-    const value = this.#value(key);
-    if (integerOf(value) === undefined) throw new SelectorSyntaxError(`"${key}" must be compared with a whole number`);
+  #parseInteger(key: string): string {
+    const value = this.#parseValue(key);
+    if (parseLabelInteger(value) === undefined)
+      throw new SelectorSyntaxError(`"${key}" must be compared with a whole number`);
     return value;
   }
 
-  #values(key: string): string[] {
+  #parseValueList(key: string): string[] {
     const open = this.#next();
-    if (open.type !== "(") throw unexpected(open, "'('");
+    if (open.type !== "(") throw unexpectedTokenError(open, "'('");
     const values = new Set<string>();
     for (;;) {
-      values.add(this.#value(key));
+      values.add(this.#parseValue(key));
       const next = this.#next();
       if (next.type === ")") return [...values];
-      if (next.type !== ",") throw unexpected(next, "',' or ')'");
+      if (next.type !== ",") throw unexpectedTokenError(next, "',' or ')'");
     }
   }
 
@@ -150,7 +151,7 @@ class Parser {
   }
 }
 
-function unexpected(token: Token, expected: string): SelectorSyntaxError {
+function unexpectedTokenError(token: Token, expected: string): SelectorSyntaxError {
   const found = token.type === "word" ? `'${token.text}'` : token.type === "end" ? "the end" : `'${token.type}'`;
   return new SelectorSyntaxError(`found ${found}, expected: ${expected}`);
 }

@@ -2,7 +2,7 @@
 
 export const kubeVipAnnotation = "kube-vip.io/loadbalancerIPs";
 
-/** These ask for an address, as `spec.loadBalancerIP` does. */
+/** Annotations that request a specific address, like `spec.loadBalancerIP`. */
 export const requestAnnotations: readonly string[] = [
   "bramble.io/load-balancer-ip",
   "metallb.io/loadBalancerIPs",

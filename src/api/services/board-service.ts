@@ -14,17 +14,17 @@ export interface BoardServicePort {
 }
 
 export interface BoardServiceEndpoint {
-  /** IPv4. */
+  /** The endpoint's IPv4 address. */
   readonly address: string;
-  /** The node that it is on; undefined outside the fleet. */
+  /** The endpoint's node; undefined for an endpoint outside the fleet. */
   readonly node: string | undefined;
-  /** On this board. */
+  /** Whether the endpoint is on this board. */
   readonly isLocal: boolean;
-  /** The pod's `hostname` where its `subdomain` names the Service: it has a DNS name of its own then. */
+  /** The pod's `hostname`, set only if its `subdomain` is the Service's name. The pod then gets its own DNS name. */
   readonly hostname: string | undefined;
-  /** Takes new connections. */
+  /** Whether the endpoint accepts new connections. */
   readonly ready: boolean;
-  /** Its probes succeed; still true of an endpoint that is terminating and finishes its work. */
+  /** Whether the readiness probes succeed. Unlike `ready`, this can stay true while the pod is terminating. */
   readonly serving: boolean;
   readonly terminating: boolean;
   /** Ports by the name and protocol of the Service's port. A named target port that the pod lacks is missing. */
@@ -40,36 +40,36 @@ export interface BoardEndpointPort {
 export interface BoardService {
   readonly namespace: string;
   readonly name: string;
-  /** For events. Boards do not get the uid of a Service that has only a cluster address. */
+  /** The Service's uid, used to record events. Not sent for a Service that has only a cluster IP. */
   readonly uid?: string;
   readonly type: "ClusterIP" | "NodePort" | "LoadBalancer" | "ExternalName";
-  /** Undefined of a headless Service and of an ExternalName. */
+  /** Undefined for headless and ExternalName Services. */
   readonly clusterIP: string | undefined;
   /** Further addresses that every board answers on for the Service. */
   readonly externalIPs: readonly string[];
-  /** The load balancer's, which every board answers on, too. */
+  /** The load balancer's addresses. Every board accepts traffic for them too. */
   readonly loadBalancerIPs: readonly string[];
-  /** The one of them that belongs to this Service alone: one board at a time answers for it on the LAN. */
+  /** The load balancer address that only this Service uses. One board at a time announces it on the LAN. */
   readonly lan?: { readonly address: string; readonly serviceUid: string };
-  /** Of an ExternalName. */
+  /** The DNS name that an ExternalName Service resolves to. */
   readonly externalName: string | undefined;
   readonly ports: readonly BoardServicePort[];
   /** The time for which a client keeps its endpoint; undefined without session affinity. */
   readonly affinitySeconds: number | undefined;
-  /** Pods of a board reach that board's endpoints alone. */
+  /** Whether `internalTrafficPolicy` is Local: pods reach only the endpoints on their own board. */
   readonly internalLocal: boolean;
   /** Traffic from outside stays on the node that it arrived at, and keeps its client's address. */
   readonly externalLocal: boolean;
   readonly healthCheckNodePort: number | undefined;
-  /** Prefixes that may use the load balancer's addresses; everybody where empty. */
+  /** The CIDRs that may connect to the load balancer's addresses. An empty list allows all clients. */
   readonly sourceRanges: readonly string[];
   /** Only the annotations that boards need; the leader leaves out all others. */
   readonly annotations?: Readonly<Record<string, string>>;
-  /** Those that this board can reach, or all of them where it can reach none. */
+  /** The endpoints that this board can reach, or all endpoints if it can reach none. */
   readonly endpoints: readonly BoardServiceEndpoint[];
 }
 
-/** The difference to the last change; the first one has everything. Keys are `<namespace>/<name>`. */
+/** An incremental update of the Services. The first update contains all of them. Keys are `<namespace>/<name>`. */
 export interface BoardServiceChange {
   readonly upserts: readonly BoardService[];
   readonly removes: readonly string[];

@@ -1,8 +1,8 @@
-/** The Service under which every pod finds the fleet's names. */
+/** The name of the cluster DNS Service. */
 
 export const clusterDnsName = "kube-dns";
 export const clusterDnsNamespace = "kube-system";
-/** Every name of the fleet ends in it. */
+/** The suffix of all DNS names in the fleet. */
 export const clusterDomain = "cluster.local";
 /** The ConfigMap with further host names and stub domains for all pods. */
 export const fleetNamesMap = { namespace: "kube-system", name: "fleet-names" } as const;

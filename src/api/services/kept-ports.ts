@@ -4,6 +4,6 @@ const sshPort = 22;
 export const lanAdvertisementPort = 8885;
 
 /** The ports that no Service gets on a board's own address. `fleetPorts` are the ports for traffic between boards. */
-export function keptPortsOf(fleetPorts: Readonly<Record<string, number>>): readonly number[] {
+export function reservedBoardPorts(fleetPorts: Readonly<Record<string, number>>): readonly number[] {
   return [sshPort, ...Object.values(fleetPorts)];
 }

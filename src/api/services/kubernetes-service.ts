@@ -1,4 +1,4 @@
-/** The Service under which every pod finds the API. */
+/** The Service through which pods reach the API server. */
 
 export const kubernetesServiceName = "kubernetes";
 export const kubernetesServiceNamespace = "default";

@@ -49,7 +49,7 @@ const otherPorts: ReadonlySet<number> = new Set([
   21, 22, 25, 53, 139, 143, 445, 465, 554, 587, 853, 993, 1883, 2049, 3306, 5432, 5672, 6379, 8883, 11211, 27017,
 ]);
 
-/** `board` is the address of a board, for node ports. */
+/** Lists the external URLs of a Service. `board` is the board address to use for node ports. */
 export function serviceUrls({ spec, status }: ReachedService, board: string | undefined): string[] {
   const { ip, hostname } = status.loadBalancer.ingress?.[0] ?? {};
   const own = ip ?? hostname ?? spec.externalIPs?.[0];
@@ -75,24 +75,24 @@ export function ingressUrls(
   return routes
     .filter(({ host, backend }) => isWanted(backend.service?.name ?? "") && host?.startsWith("*") !== true)
     .map(({ host, path = "" }) => {
-      const isSecure = spec.tls?.some(({ hosts = [] }) => hosts.some((name) => covers(name, host))) === true;
+      const isSecure = spec.tls?.some(({ hosts = [] }) => hosts.some((name) => matchesTlsHost(name, host))) === true;
       const scheme = isSecure ? "https" : "http";
       // If the path is a pattern, use its literal prefix.
       const [literal = ""] = /^\/[\w\-./~%]*?(?=$|\.?[^\w\-./~%])/.exec(path) ?? [];
-      return urlOf(scheme, host ?? address, ports[scheme]) + (literal === "/" ? "" : literal);
+      return formatUrl(scheme, host ?? address, ports[scheme]) + (literal === "/" ? "" : literal);
     });
 }
 
 /** `port` is the port to connect to; `named` determines the protocol. */
 export function portUrl(host: string, port: number, named: NamedPort): string {
-  return urlOf(schemeOf(named), host, port);
+  return formatUrl(guessScheme(named), host, port);
 }
 
-function covers(name: string, host: string | undefined): boolean {
+function matchesTlsHost(name: string, host: string | undefined): boolean {
   return name === host || name === host?.replace(/^[^.]+/, "*");
 }
 
-function schemeOf({ port, name = "", protocol = "TCP", appProtocol = "" }: NamedPort): string {
+function guessScheme({ port, name = "", protocol = "TCP", appProtocol = "" }: NamedPort): string {
   if (protocol !== "TCP") return protocol.toLowerCase();
   const words = `${appProtocol} ${name}`.toLowerCase();
   if (/https|websecure/.test(words)) return "https";
@@ -101,7 +101,7 @@ function schemeOf({ port, name = "", protocol = "TCP", appProtocol = "" }: Named
   return appProtocol !== "" || otherPorts.has(port) ? "tcp" : "http";
 }
 
-function urlOf(scheme: string, host: string, port: number): string {
+function formatUrl(scheme: string, host: string, port: number): string {
   const isUsual = (scheme === "http" && port === 80) || (scheme === "https" && port === 443);
   return `${scheme}://${host.includes(":") ? `[${host}]` : host}${isUsual ? "" : `:${port}`}`;
 }

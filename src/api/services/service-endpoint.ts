@@ -9,16 +9,16 @@ import { isPodFinished, isPodReady } from "../kinds/pod-state.ts";
 import type { ServicePort, ServiceSpec } from "../kinds/service-spec.ts";
 import type { BoardEndpointPort } from "./board-service.ts";
 
-/** On an EndpointSlice: the Service that its endpoints stand behind. */
+/** The label of an EndpointSlice that names its Service. */
 export const serviceNameLabel = "kubernetes.io/service-name";
 
-/** Whether the fleet finds the Service's endpoints; for others a person lists them, and an ExternalName has none. */
+/** Whether the Service's endpoints come from a selector. Otherwise users list them, or it is an ExternalName. */
 export function hasSelector({ type, selector }: Pick<ServiceSpec, "type" | "selector">): boolean {
   return type !== "ExternalName" && Object.keys(selector ?? {}).length > 0;
 }
 
 /** Whether the Service's selector chooses the pod; a Service without a selector chooses none. */
-export function isSelected({ selector }: Pick<ServiceSpec, "selector">, pod: Pick<Pod, "metadata">): boolean {
+export function selectsPod({ selector }: Pick<ServiceSpec, "selector">, pod: Pick<Pod, "metadata">): boolean {
   const labels = Object.entries(selector ?? {});
   return labels.length > 0 && labels.every(([key, value]) => ownValue(pod.metadata.labels, key) === value);
 }
@@ -43,12 +43,12 @@ export function endpointState(
   return { ready: publishNotReadyAddresses === true || (serving && !terminating), serving, terminating };
 }
 
-/** The endpoint's own DNS label: only of a pod whose `subdomain` names the Service. */
+/** Returns the pod's `hostname` for DNS, but only if its `subdomain` is the Service's name. */
 export function endpointHostname(service: string, { spec }: Pick<Pod, "spec">): string | undefined {
   return spec.subdomain === service && spec.hostname !== "" ? spec.hostname : undefined;
 }
 
-/** The pod's ports behind the Service's; one whose named target port the pod lacks is left out. */
+/** Resolves the Service's target ports for a pod. Skips named ports that the pod does not have. */
 export function endpointPorts(ports: readonly ServicePort[], pod: Pick<Pod, "spec">): readonly BoardEndpointPort[] {
   return ports.flatMap((port) => {
     const number = targetPort(port, pod);

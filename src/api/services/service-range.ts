@@ -1,13 +1,13 @@
-/** The fleet's range of Service addresses, and the two of them that every board knows. */
+/** The fleet's range of Service addresses, with the fixed addresses of the API and of DNS. */
 import { addressAt, parsePrefix } from "../../lib/ipv4.ts";
 
 export const defaultServiceCidr = "10.43.0.0/16";
 
 export interface ServiceRange {
   readonly cidr: string;
-  /** Of the Service under which every pod finds the API. Every voter's certificate is valid for it. */
+  /** The cluster IP of the `kubernetes` Service. Every voter's certificate is valid for it. */
   readonly apiAddress: string;
-  /** Of the Service under which every pod finds the fleet's names. */
+  /** The cluster IP of the DNS Service. */
   readonly dnsAddress: string;
 }
 
@@ -18,5 +18,5 @@ export function serviceRangeOf(cidr = defaultServiceCidr): ServiceRange {
   return { cidr, apiAddress: addressAt(prefix, 1), dnsAddress: addressAt(prefix, 10) };
 }
 
-/** Of fleets that were founded without `--service-cidr`. */
+/** The Service range of fleets that were created without `--service-cidr`. */
 export const defaultServiceRange = serviceRangeOf();

@@ -18,7 +18,7 @@ export function usableTargets(
 ): readonly Target[] {
   const having = endpoints.flatMap((endpoint) => {
     const port = endpoint.ports.find((each) => each.name === name && each.protocol === protocol)?.port;
-    return port === undefined || !isLeadable(endpoint.address) ? [] : [{ endpoint, port }];
+    return port === undefined || !isAllowedTarget(endpoint.address) ? [] : [{ endpoint, port }];
   });
   const ready = having.filter(({ endpoint }) => endpoint.ready);
   const chosen = ready.length > 0 ? ready : having.filter(({ endpoint }) => endpoint.serving && endpoint.terminating);
@@ -26,12 +26,12 @@ export function usableTargets(
 }
 
 /**
- * The API refuses such endpoints, too. A board never forwards to its own loopback or to a metadata server, whatever it
- * receives.
+ * Address ranges that a board never forwards to, such as loopback and metadata servers, whatever endpoints it receives.
+ * The API also refuses such endpoints.
  */
 export const forbiddenTargets: readonly string[] = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4"];
 const forbidden = forbiddenTargets.flatMap((text) => parsePrefix(text) ?? []);
 
-function isLeadable(address: string): boolean {
+function isAllowedTarget(address: string): boolean {
   return parseAddress(address) !== undefined && !forbidden.some((prefix) => includesAddress(prefix, address));
 }

@@ -19,16 +19,16 @@ export type CauseReason =
 export interface Cause extends StatusCause {
   readonly reason: CauseReason;
   readonly message: string;
-  /** `spec.containers[0].image` */
+  /** The field's path, such as `spec.containers[0].image`. */
   readonly field: string;
   /** The path that Kubernetes reports for this mistake, if it differs from the path in the manifest. */
   readonly reportedField?: string;
-  /** See `tolerated`. */
+  /** Whether the error is only reported as a warning. */
   readonly isTolerated?: true;
 }
 
 /** Marks causes as mere warnings. Use it for input that Kubernetes refuses but an earlier release handled sensibly. */
-export function tolerated(causes: readonly Cause[]): Cause[] {
+export function markAsWarnings(causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ ...cause, isTolerated: true }));
 }
 
@@ -38,15 +38,18 @@ export function statusCause({ reason, message, field, reportedField = field }: C
 }
 
 /** The reverse of `statusCause`: the place in the manifest, and the message without it. */
-export function exactCause({ field, message }: Pick<Cause, "field" | "message">): Pick<Cause, "field" | "message"> {
+export function parseStatusCause({
+  field,
+  message,
+}: Pick<Cause, "field" | "message">): Pick<Cause, "field" | "message"> {
   const [, text = message, place = field] = /^(.*) \(at ([a-z]+[.[][^"]*)\)$/is.exec(message) ?? [];
   return { field: place, message: text };
 }
 
 const shownCharactersMax = 256;
 
-/** A value as messages show it: JSON, cut where it is long. */
-function shown(value: unknown): string {
+/** Formats a value as JSON for a message, truncated if it is long. */
+function formatValue(value: unknown): string {
   const json = JSON.stringify(value) ?? "null";
   return json.length <= shownCharactersMax ? json : `${json.slice(0, shownCharactersMax)}…`;
 }
@@ -57,20 +60,20 @@ export function required(field: string, detail?: string): Cause {
 }
 
 export function invalid(field: string, value: unknown, detail: string): Cause {
-  return { reason: "FieldValueInvalid", message: `Invalid value: ${shown(value)}: ${detail}`, field };
+  return { reason: "FieldValueInvalid", message: `Invalid value: ${formatValue(value)}: ${detail}`, field };
 }
 
 export function typeInvalid(field: string, value: unknown, detail: string): Cause {
-  return { reason: "FieldValueTypeInvalid", message: `Invalid value: ${shown(value)}: ${detail}`, field };
+  return { reason: "FieldValueTypeInvalid", message: `Invalid value: ${formatValue(value)}: ${detail}`, field };
 }
 
 export function notSupported(field: string, value: unknown, supported: readonly unknown[]): Cause {
-  const message = `Unsupported value: ${shown(value)}: supported values: ${supported.map(shown).join(", ")}`;
+  const message = `Unsupported value: ${formatValue(value)}: supported values: ${supported.map(formatValue).join(", ")}`;
   return { reason: "FieldValueNotSupported", message, field };
 }
 
 export function duplicate(field: string, value: unknown): Cause {
-  return { reason: "FieldValueDuplicate", message: `Duplicate value: ${shown(value)}`, field };
+  return { reason: "FieldValueDuplicate", message: `Duplicate value: ${formatValue(value)}`, field };
 }
 
 export function forbidden(field: string, detail: string): Cause {
@@ -78,7 +81,7 @@ export function forbidden(field: string, detail: string): Cause {
 }
 
 export function notFound(field: string, value: unknown): Cause {
-  return { reason: "FieldValueNotFound", message: `Not found: ${shown(value)}`, field };
+  return { reason: "FieldValueNotFound", message: `Not found: ${formatValue(value)}`, field };
 }
 
 export function tooLong(field: string, bytesMax: number): Cause {
@@ -90,13 +93,13 @@ export function tooMany(field: string, count: number, countMax: number): Cause {
   return { reason: "FieldValueTooMany", message, field };
 }
 
-/** `spec.a: Required value`, or several in brackets; as a refusal's message lists them. */
+/** Formats errors for a message: `spec.a: Required value`, or a list in brackets if there are several. */
 export function causesText(causes: readonly Cause[]): string {
   const texts = causes.map(({ field, message }) => (field === "" ? message : `${field}: ${message}`));
   return texts.length === 1 ? (texts[0] ?? "") : `[${texts.join(", ")}]`;
 }
 
-/** `["spec", "containers", 0, "image"]` as `spec.containers[0].image`. */
+/** Formats `["spec", "containers", 0, "image"]` as `spec.containers[0].image`. */
 export function fieldPath(path: readonly PropertyKey[]): string {
   let text = "";
   for (const part of path) {

@@ -22,7 +22,7 @@ export function validateUnique(values: readonly string[], pathOf: (index: number
   return causes;
 }
 
-/** `path` is the field path of the list. */
+/** Validates each item of a list. `path` is the field path of the list. */
 export function validateEach<Item>(
   items: readonly Item[] | undefined,
   path: string,

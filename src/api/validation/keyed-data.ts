@@ -20,7 +20,7 @@ export function validateKeys(content: Content, path: string): Cause[] {
   });
 }
 
-/** Keys and values of a map of bytes. */
+/** Validates the keys of a map, and checks that its values are base64. */
 export function validateBase64(content: Content, path: string): Cause[] {
   const causes = validateKeys(content, path);
   for (const [key, value] of Object.entries(content ?? {}))
@@ -28,7 +28,7 @@ export function validateBase64(content: Content, path: string): Cause[] {
   return causes;
 }
 
-/** The total size of texts and bytes. */
+/** Checks the combined size of the text and binary values against the limit. */
 export function validateSize(texts: Content, bytes: Content, path: string): Cause[] {
   let size = 0;
   for (const value of Object.values(texts ?? {})) size += value.length;
@@ -36,7 +36,7 @@ export function validateSize(texts: Content, bytes: Content, path: string): Caus
   return size > contentBytesMax ? [tooLong(path, contentBytesMax)] : [];
 }
 
-/** Content that was declared immutable stays, and stays immutable. */
+/** If `immutable` is set, refuses changes to the given fields and to `immutable` itself. */
 export function validateImmutable<Field extends string>(
   next: { readonly [field in Field | "immutable"]?: unknown },
   current: { readonly [field in Field | "immutable"]?: unknown },

@@ -1,6 +1,6 @@
-/** Which texts may name objects, labels and keys. Every check is linear in the length of its text. */
+/** Validates the names of objects, labels and keys. Every check runs in linear time. */
 
-/** Says what is wrong with a text; undefined where nothing is. */
+/** Validates a text. Returns an error message, or undefined if the text is valid. */
 export type TextRule = (text: string) => string | undefined;
 
 const label = /^[a-z0-9](?:[-a-z0-9]*[a-z0-9])?$/;
@@ -19,36 +19,36 @@ const qualifiedDetail =
 const labelValueDetail =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue' or 'my_value')";
 
-function tooLong(max: number): string {
+function tooLongMessage(max: number): string {
   return `must be no more than ${max} characters`;
 }
 
-/** RFC 1123 label: namespaces, containers, volumes. */
+/** Validates an RFC 1123 label, as used for names of namespaces, containers and volumes. */
 export const dnsLabel: TextRule = (text) => {
-  if (text.length > 63) return tooLong(63);
+  if (text.length > 63) return tooLongMessage(63);
   return label.test(text) ? undefined : labelDetail;
 };
 
-/** RFC 1035 label, which must not start with a digit: services. */
+/** Validates an RFC 1035 label, as used for Service names. It must not start with a digit. */
 export const dns1035Label: TextRule = (text) => {
-  if (text.length > 63) return tooLong(63);
+  if (text.length > 63) return tooLongMessage(63);
   return label.test(text) && /^[a-z]/.test(text) ? undefined : label1035Detail;
 };
 
-/** Anything that can be one segment of a path: roles, whose names may carry colons. */
+/** Accepts any valid URL path segment. Used for names that may contain colons, such as those of roles. */
 export const pathSegment: TextRule = (text) => {
   if (text === "." || text === "..") return `may not be '${text}'`;
   if (text.includes("/")) return "may not contain '/'";
   return text.includes("%") ? "may not contain '%'" : undefined;
 };
 
-/** RFC 1123 subdomain: most objects. */
+/** Validates an RFC 1123 subdomain, as used for the names of most objects. */
 export const dnsSubdomain: TextRule = (text) => {
-  if (text.length > 253) return tooLong(253);
+  if (text.length > 253) return tooLongMessage(253);
   return text.split(".").every((part) => label.test(part)) ? undefined : subdomainDetail;
 };
 
-/** The key of a label, an annotation or a taint: a name, with a DNS subdomain and a slash before it or not. */
+/** Validates the key of a label, an annotation or a taint: a name with an optional `subdomain/` prefix. */
 export const labelKey: TextRule = (text) => {
   const slash = text.indexOf("/");
   const prefix = slash < 0 ? undefined : text.slice(0, slash);
@@ -60,18 +60,18 @@ export const labelKey: TextRule = (text) => {
     if (wrong !== undefined) return `prefix part ${wrong}`;
   }
   if (name === "") return "name part must be non-empty";
-  if (name.length > 63) return `name part ${tooLong(63)}`;
+  if (name.length > 63) return `name part ${tooLongMessage(63)}`;
   return qualifiedName.test(name) ? undefined : qualifiedDetail;
 };
 
 export const labelValue: TextRule = (text) => {
-  if (text.length > 63) return tooLong(63);
+  if (text.length > 63) return tooLongMessage(63);
   return text === "" || qualifiedName.test(text) ? undefined : labelValueDetail;
 };
 
 /** A key of a ConfigMap or a Secret, which becomes the name of a file. */
 export const configKey: TextRule = (text) => {
-  if (text.length > 253) return tooLong(253);
+  if (text.length > 253) return tooLongMessage(253);
   if (text === "." || text === "..") return `must not be '${text}'`;
   if (text.startsWith("..")) return "must not start with '..'";
   if (dataKey.test(text)) return undefined;
@@ -104,5 +104,6 @@ export const innerPath: TextRule = (text) => {
   return text.split("/").includes("..") ? "must not contain '..'" : undefined;
 };
 
-/** A CSI driver, whose name may have capitals. */
-export const driverName: TextRule = (text) => (text.length > 63 ? tooLong(63) : dnsSubdomain(text.toLowerCase()));
+/** Validates the name of a CSI driver, which may contain capital letters. */
+export const driverName: TextRule = (text) =>
+  text.length > 63 ? tooLongMessage(63) : dnsSubdomain(text.toLowerCase());

@@ -22,7 +22,7 @@ export function validateIpAddress(text: string, path: string): Cause[] {
  */
 export function validateTargetAddress(text: string, path: string): Cause[] {
   if (!isIpAddress(text)) return validateIpAddress(text, path);
-  const why = unreachableRange(text);
+  const why = findForbiddenRange(text);
   return why === undefined ? [] : [invalid(path, text, why)];
 }
 
@@ -33,13 +33,12 @@ const unreachableRanges: readonly { readonly of: RegExp; readonly why: string }[
   { of: /^(224\.0\.0\.|ff02:)/, why: "may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)" },
 ];
 
-function unreachableRange(address: string): string | undefined {
-  // An IPv4 address in the clothes of IPv6 is the same address.
+function findForbiddenRange(address: string): string | undefined {
+  // Treat an IPv4-mapped IPv6 address as the IPv4 address.
   const plain = address.toLowerCase().replace(/^[0:]*:ffff:(?=\d+\.)/, "");
   return unreachableRanges.find(({ of }) => of.test(plain))?.why;
 }
 
-/** A range of addresses with the length of its prefix. */
 export function validateCidr(text: string, path: string): Cause[] {
   const isRange = text.length <= addressLengthMax && cidrSchema.safeParse(text).success;
   return isRange ? [] : [invalid(path, text, "must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)")];

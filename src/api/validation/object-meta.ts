@@ -2,7 +2,7 @@
 
 import { sameJson } from "../../lib/same-json.ts";
 import type { ObjectMeta, TemplateMeta } from "../meta/object-meta.ts";
-import { type Cause, forbidden, invalid, required, tolerated, tooLong } from "./cause.ts";
+import { type Cause, forbidden, invalid, markAsWarnings, required, tooLong } from "./cause.ts";
 import { validateEach } from "./checks.ts";
 import { dnsLabel, labelKey, labelValue, type TextRule } from "./names.ts";
 
@@ -16,13 +16,14 @@ export function validateObjectMeta(meta: ObjectMeta, namespaced: boolean, nameRu
     if (wrong !== undefined) causes.push(invalid("metadata.generateName", meta.generateName, wrong));
   }
   if (meta.name === "") causes.push(required("metadata.name", "name or generateName is required"));
-  else check("metadata.name", meta.name, nameRule, causes);
+  else appendRuleError("metadata.name", meta.name, nameRule, causes);
   if (!namespaced && meta.namespace !== undefined)
     causes.push(forbidden("metadata.namespace", "not allowed on this type"));
   if (namespaced && meta.namespace === undefined) causes.push(required("metadata.namespace"));
-  else if (namespaced && meta.namespace !== undefined) check("metadata.namespace", meta.namespace, dnsLabel, causes);
+  else if (namespaced && meta.namespace !== undefined)
+    appendRuleError("metadata.namespace", meta.namespace, dnsLabel, causes);
   causes.push(...validateLabelsAndAnnotations(meta, "metadata"), ...validateOwners(meta));
-  for (const finalizer of meta.finalizers ?? []) check("metadata.finalizers", finalizer, labelKey, causes);
+  for (const finalizer of meta.finalizers ?? []) appendRuleError("metadata.finalizers", finalizer, labelKey, causes);
   return causes;
 }
 
@@ -30,7 +31,7 @@ const standardFinalizers = ["kubernetes", "orphan", "foregroundDeletion"];
 
 export function validateSubmittedMeta({ finalizers }: ObjectMeta): Cause[] {
   if (finalizers === undefined) return [];
-  const causes = tolerated(validateEach(finalizers, "metadata.finalizers", validateFinalizer));
+  const causes = markAsWarnings(validateEach(finalizers, "metadata.finalizers", validateFinalizer));
   if (!finalizers.includes("orphan") || !finalizers.includes("foregroundDeletion")) return causes;
   const detail = "finalizer orphan and foregroundDeletion cannot be both set";
   return [...causes, invalid("metadata.finalizers", finalizers, detail)];
@@ -41,7 +42,7 @@ function validateFinalizer(name: string, path: string): Cause[] {
   return [invalid(path, name, "name is neither a standard finalizer name nor is it fully qualified")];
 }
 
-function check(field: string, value: string, rule: TextRule, causes: Cause[]): void {
+function appendRuleError(field: string, value: string, rule: TextRule, causes: Cause[]): void {
   const wrong = rule(value);
   if (wrong !== undefined) causes.push(invalid(field, value, wrong));
 }
@@ -51,7 +52,7 @@ export function validateLabelsAndAnnotations(meta: TemplateMeta, path: string): 
   const causes = validateLabels(meta.labels, `${path}.labels`);
   let bytes = 0;
   for (const [key, value] of Object.entries(meta.annotations ?? {})) {
-    check(`${path}.annotations`, key.toLowerCase(), labelKey, causes);
+    appendRuleError(`${path}.annotations`, key.toLowerCase(), labelKey, causes);
     bytes += key.length + value.length;
   }
   if (bytes > annotationsBytesMax) causes.push(tooLong(`${path}.annotations`, annotationsBytesMax));
@@ -61,8 +62,8 @@ export function validateLabelsAndAnnotations(meta: TemplateMeta, path: string): 
 export function validateLabels(labels: Readonly<Record<string, string>> | undefined, path: string): Cause[] {
   const causes: Cause[] = [];
   for (const [key, value] of Object.entries(labels ?? {})) {
-    check(path, key, labelKey, causes);
-    check(path, value, labelValue, causes);
+    appendRuleError(path, key, labelKey, causes);
+    appendRuleError(path, value, labelValue, causes);
   }
   return causes;
 }
@@ -74,7 +75,7 @@ function validateOwners({ ownerReferences = [] }: ObjectMeta): Cause[] {
   return [invalid("metadata.ownerReferences", names, "only one reference can have controller set to true")];
 }
 
-/** Expects both objects to be valid and `next` to carry `current`'s restored fields where the client left them out. */
+/** Validates a metadata update. Both objects must be valid, and omitted fields of `next` already filled from `current`. */
 export function validateObjectMetaUpdate(next: ObjectMeta, current: ObjectMeta): Cause[] {
   const causes: Cause[] = [];
   for (const field of ["name", "namespace", "uid"] as const)
@@ -92,7 +93,7 @@ export function validateObjectMetaUpdate(next: ObjectMeta, current: ObjectMeta):
   return causes;
 }
 
-/** A field that must stay what it was. */
+/** Returns an error if the value of an immutable field has changed. */
 export function immutable(field: string, next: unknown, current: unknown): Cause[] {
   return sameJson(next, current) ? [] : [invalid(field, next, "field is immutable")];
 }

@@ -8,15 +8,15 @@ export function validateNonnegative(value: number | undefined, path: string): Ca
   return value === undefined || value >= 0 ? [] : [invalid(path, value, "must be greater than or equal to 0")];
 }
 
-/** At most 100% where it is a percentage. */
-export function validateShare(value: IntOrString, path: string): Cause[] {
-  const causes = validateSurplus(value, path);
+/** Validates a non-negative count, or a percentage of at most 100%. */
+export function validateCountOrPercent(value: IntOrString, path: string): Cause[] {
+  const causes = validateSurge(value, path);
   if (causes.length > 0 || typeof value === "number" || (scaledValue(value, 100, "up") ?? 0) <= 100) return causes;
   return [invalid(path, value, "must not be greater than 100%")];
 }
 
-/** A share that may be more than the whole. */
-export function validateSurplus(value: IntOrString, path: string): Cause[] {
+/** Validates a non-negative count or percentage, which may exceed 100%. */
+export function validateSurge(value: IntOrString, path: string): Cause[] {
   const share = scaledValue(value, 100, "up");
   if (share === undefined) return [invalid(path, value, notPercent)];
   return validateNonnegative(share, path).map(() => invalid(path, value, "must be greater than or equal to 0"));

@@ -18,8 +18,8 @@ import {
 } from "../../api/rules/pod-security/evaluate.ts";
 import {
   type PodSecurityMode,
-  podSecurityLabelCauses,
-  policyOf,
+  readPodSecurityPolicy,
+  validatePodSecurityLabels,
 } from "../../api/rules/pod-security/namespace-policies.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import { objectKey } from "../storage/object-key.ts";
@@ -98,17 +98,17 @@ function findings(pod: CheckedPod, policy: PodSecurityPolicy): string | undefine
 async function policiesOf({ fleet }: AdmissionContext, { namespace = "" }: Submitted) {
   const found = await fleet.get(objectKey(namespaceResource, { name: namespace }));
   const labels = found?.object.metadata.labels;
-  return (mode: PodSecurityMode) => policyOf(labels, mode);
+  return (mode: PodSecurityMode) => readPodSecurityPolicy(labels, mode);
 }
 
 /** Labels must be valid. A stricter level returns a warning for each existing pod that violates it. */
 async function judgeNamespace(context: AdmissionContext, request: Submitted, namespace: ApiObject): Promise<undefined> {
   const { labels, name } = namespace.metadata;
   const before = request.oldObject?.metadata.labels;
-  const causes = sameJson(labels, before) ? [] : podSecurityLabelCauses(labels);
+  const causes = sameJson(labels, before) ? [] : validatePodSecurityLabels(labels);
   if (causes.length > 0) throw ApiError.invalid(request.resource, name, causes);
-  const policy = policyOf(labels, "enforce");
-  if (request.oldObject === undefined || sameJson(policy, policyOf(before, "enforce"))) return;
+  const policy = readPodSecurityPolicy(labels, "enforce");
+  if (request.oldObject === undefined || sameJson(policy, readPodSecurityPolicy(before, "enforce"))) return;
   const byReasons = new Map<string, string[]>();
   for (const { object } of await readCollection(context.fleet, podResource, name)) {
     if (!isPod(object)) continue;

@@ -3,7 +3,7 @@ import { ApiError } from "../../api/api-error.ts";
 import { isDisruptionBudget, isPod } from "../../api/kinds/kind-guards.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { withPodCondition } from "../../api/kinds/pod-conditions.ts";
-import { disruption } from "../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { type Eviction, evictionSchema } from "../../api/kinds/policy/eviction.ts";
 import type { PodDisruptionBudget } from "../../api/kinds/policy/pod-disruption-budget.ts";
@@ -20,7 +20,7 @@ import { changeByDeletion, parseDeleteOptions } from "./delete-object.ts";
 import { planEviction } from "./eviction.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
-const evictionCondition = disruption("EvictionByEvictionAPI", "Eviction API: evicting");
+const evictionCondition = disruptionCondition("EvictionByEvictionAPI", "Eviction API: evicting");
 
 /** Throws `ApiError`; 429 where a budget does not let the pod go at the moment. */
 export async function evictPod(context: ServerContext, request: ObjectRequest): Promise<ApiStatus> {

@@ -1,7 +1,7 @@
 /** Parses a submitted object, reports its unknown and duplicate fields, and compares it with the path and the stored one. */
 
 import { ApiError } from "../../api/api-error.ts";
-import { allCauses } from "../../api/further-causes.ts";
+import { findAllValidationErrors } from "../../api/further-causes.ts";
 import { validateSubmittedPod } from "../../api/kinds/validate-submitted-pod.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
@@ -20,7 +20,7 @@ type FieldValidation = "Ignore" | "Warn" | "Strict";
 export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
   const { resource } = request;
   const object = parseOrRefuse(resource, body, (sent, causes) =>
-    refusalCauses(resource, sent, allCauses(resource, sent) ?? causes),
+    refusalCauses(resource, sent, findAllValidationErrors(resource, sent) ?? causes),
   );
   const validation = fieldValidation(request);
   const faults = validation === "Ignore" ? [] : faultsOf(request, body);

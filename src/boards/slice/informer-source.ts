@@ -13,7 +13,7 @@ import { type ReferencedKind, referencesOf } from "../../api/pod-references.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { fleetNamesMap } from "../../api/services/cluster-dns.ts";
 import { boardLabel } from "../../api/volume-names.ts";
-import { versionsOf } from "../../client/define-controller.ts";
+import { oldAndNewObjects } from "../../client/define-controller.ts";
 import type { Informer } from "../../client/informer.ts";
 import type { SharedInformers } from "../../client/shared-informers.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -74,7 +74,7 @@ export function informerSource(
   pods.onChange((change) => {
     // Most changes are the boards' own reports.
     if (change.type === "updated" && isSameForBoard(change.old, change.object)) return;
-    touch(versionsOf(change).flatMap(byNodeName));
+    touch(oldAndNewObjects(change).flatMap(byNodeName));
   });
   nodes.onChange((change) => {
     const before = change.type === "updated" ? change.old : undefined;
@@ -89,7 +89,7 @@ export function informerSource(
     onTouched(after.metadata.name);
   });
   volumes.onChange((change) => {
-    touch(versionsOf(change).flatMap(byBoard));
+    touch(oldAndNewObjects(change).flatMap(byBoard));
     const { claimRef } = change.object.spec;
     if (claimRef?.name !== undefined) touchUsersOf("PersistentVolumeClaim", claimRef.namespace, claimRef.name);
   });

@@ -1,5 +1,5 @@
 /** The operations on this board's pods: list, show logs, run a command, restart. */
-import { age } from "../../api/printing.ts";
+import { formatAge } from "../../api/printing.ts";
 import { matchesRequirements } from "../../api/selectors/label-selector.ts";
 import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts";
 import { UsageError } from "../../lib/errors.ts";
@@ -128,7 +128,15 @@ export class LocalSession {
 function rowOf(pod: LocalPod, nowMs: number) {
   const { namespace, name, labels = {}, running, desired, status, restarts, createdAt, address = null } = pod;
   return {
-    cells: [name, `${running}/${desired}`, status, restarts, age(createdAt, nowMs), address, pod.containers.join(",")],
+    cells: [
+      name,
+      `${running}/${desired}`,
+      status,
+      restarts,
+      formatAge(createdAt, nowMs),
+      address,
+      pod.containers.join(","),
+    ],
     object: { metadata: { namespace, labels } },
   };
 }

@@ -15,7 +15,7 @@ import { endpointsResource } from "../../api/kinds/endpoints.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { withCondition } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { extensionAuthentication } from "../../api/rules/extension-authentication.ts";
+import { extensionAuthenticationConfigMap } from "../../api/rules/extension-authentication.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
 import { defineController, watch } from "../../client/define-controller.ts";
@@ -40,7 +40,7 @@ export function apiServiceController(context: ControllerContext, caPem: string, 
   const services = informers.for(serviceResource);
   const endpoints = informers.for(endpointsResource);
   const configMaps = informers.for(configMapResource);
-  const authentication = extensionAuthentication(caPem);
+  const authentication = extensionAuthenticationConfigMap(caPem);
   const authenticationKey = objectKey(authentication);
 
   async function reconcile(key: string, signal: AbortSignal): Promise<Outcome> {

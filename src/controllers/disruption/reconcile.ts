@@ -7,7 +7,7 @@ import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -66,7 +66,7 @@ export function disruptionController(context: ControllerContext): Controller {
         (change) =>
           change.type === "updated" && !affectsBudgets(change.old, change.object)
             ? []
-            : versionsOf(change).flatMap(budgetKeysForPod),
+            : oldAndNewObjects(change).flatMap(budgetKeysForPod),
         gatherMs,
       ),
     ],

@@ -7,7 +7,7 @@ import { endpointsResource } from "../../api/kinds/endpoints.ts";
 import { serviceResource } from "../../api/kinds/service.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { serviceKeyOfSlice } from "../endpoint-slice/slice-changes.ts";
 import { writeSlices } from "../endpoint-slice/write-slices.ts";
@@ -35,7 +35,11 @@ export function endpointSliceMirroringController(context: ControllerContext): Co
 
   return defineController(context, {
     name: "endpoint-slice-mirroring",
-    watches: [watch(services), watch(endpoints), watch(slices, (change) => versionsOf(change).flatMap(byServiceKey))],
+    watches: [
+      watch(services),
+      watch(endpoints),
+      watch(slices, (change) => oldAndNewObjects(change).flatMap(byServiceKey)),
+    ],
     reconcile,
   });
 }

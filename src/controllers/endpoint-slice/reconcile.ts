@@ -7,7 +7,7 @@ import { nodeResource } from "../../api/kinds/node.ts";
 import { type Service, serviceResource } from "../../api/kinds/service.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { followSelectedPods } from "../selected-pods.ts";
 import { managedByThis, planEndpointSlices } from "./plan.ts";
@@ -55,7 +55,7 @@ export function endpointSliceController(context: ControllerContext): Controller 
     name: "endpoint-slice",
     concurrency: 8,
     // No debounce: a pod that is no longer ready keeps getting requests until the slices are updated.
-    watches: [...watches, watch(slices, (change) => versionsOf(change).flatMap(byServiceKey))],
+    watches: [...watches, watch(slices, (change) => oldAndNewObjects(change).flatMap(byServiceKey))],
     reconcile,
   });
 }

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { disruption } from "../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import { ModelJob } from "./testing/model-job.ts";
 
 const exits = (...values: number[]) => ({ operator: "In" as const, values });
@@ -205,7 +205,7 @@ describe("a Job whose pods fail", () => {
   it("does not count pods whose board lost its power, nor does it wait for their sake", () => {
     const model = started({ backoffLimit: 0 });
     for (let turn = 0; turn < 5; turn += 1) {
-      model.end(model.active[0], "Failed", { exitCode: 255, conditions: [disruption("BoardRestarted", "")] });
+      model.end(model.active[0], "Failed", { exitCode: 255, conditions: [disruptionCondition("BoardRestarted", "")] });
       expect(model.settle()).toBeUndefined();
     }
     expect(model.created).toBe(6);
@@ -300,7 +300,7 @@ describe("a policy on failures", () => {
   it.each([
     ["ignores", { exitCode: 3 }, undefined, []],
     ["counts what no rule matches", { exitCode: 1 }, 1, []],
-    ["counts lost pods too, where a rule says so", { conditions: [disruption("BoardRestarted", "")] }, 1, []],
+    ["counts lost pods too, where a rule says so", { conditions: [disruptionCondition("BoardRestarted", "")] }, 1, []],
     ["ends the Job", { exitCode: 42 }, 1, ["PodFailurePolicy", "PodFailurePolicy"]],
   ])("%s", (_, end, failed, reasons) => {
     const model = started({ podFailurePolicy: { rules } });
@@ -372,7 +372,7 @@ describe("any Job", () => {
           if (pod === undefined) continue;
           if (act === "delete") model.delete(pod);
           if (act === "fail") model.end(pod, "Failed");
-          if (act === "disrupt") model.end(pod, "Failed", { conditions: [disruption("BoardRestarted", "")] });
+          if (act === "disrupt") model.end(pod, "Failed", { conditions: [disruptionCondition("BoardRestarted", "")] });
           // A pod that a leader began to dismiss counts nowhere.
           if (act === "succeed" && pod.metadata.finalizers?.length === 1) {
             model.end(pod, "Succeeded");

@@ -1,7 +1,7 @@
 /** Removes the pods of deleted or out-of-service nodes, and the oldest finished pods if there are too many. */
 import { nodeResource } from "../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { disruption } from "../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
@@ -19,7 +19,7 @@ const gatherMs = 1000;
 /** The key for all finished pods. Keys of single pods contain a slash. */
 const allFinished = "finished";
 
-const nodeIsGone = disruption("DeletionByPodGC", "PodGC: node no longer exists");
+const nodeIsGone = disruptionCondition("DeletionByPodGC", "PodGC: node no longer exists");
 
 function finishedPodIndexKeys(pod: Pod): readonly string[] {
   return isPodFinished(pod) ? [allFinished] : [];

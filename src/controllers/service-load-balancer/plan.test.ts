@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { conditionsWith, lanAddressOf } from "../../api/services/lan-address.ts";
+import { lanAddressOf, withLanAddressCondition } from "../../api/services/lan-address.ts";
 import { isIngressService } from "../../capabilities/ingress/leader/address/plan.ts";
 import { makeNode, makeService } from "../../client/testing/objects.ts";
 import { parseRanges } from "./address-ranges.ts";
@@ -48,7 +48,7 @@ function balancedService(
   name: string,
   { current, asked, spec = {} }: { current?: string; asked?: string; spec?: object },
 ) {
-  const conditions = conditionsWith(undefined, current, now);
+  const conditions = withLanAddressCondition(undefined, current, now);
   return makeService(name, {
     metadata: { uid: name, ...(asked !== undefined && { annotations: { "metallb.io/loadBalancerIPs": asked } }) },
     spec: { type: "LoadBalancer", ...spec },

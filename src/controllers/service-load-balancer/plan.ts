@@ -2,7 +2,7 @@
 import { isNodeReady, type Node } from "../../api/kinds/node.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { lacksNetwork } from "../../api/rules/scheduling/board-taints.ts";
-import { conditionsWith } from "../../api/services/lan-address.ts";
+import { withLanAddressCondition } from "../../api/services/lan-address.ts";
 import type { Assignment } from "./assign-addresses.ts";
 
 /** Kubernetes' label for nodes that do not serve load balancers. */
@@ -43,7 +43,7 @@ export function planLoadBalancer(
   const mayUseBoards = isTyped && assignment === undefined && !isProxyService(service);
   const addresses = own !== undefined ? [own] : mayUseBoards ? boards : [];
   const { conditions: _, ...others } = status;
-  const conditions = conditionsWith(status.conditions, own, now);
+  const conditions = withLanAddressCondition(status.conditions, own, now);
   return {
     ...others,
     loadBalancer: addresses.length === 0 ? {} : { ingress: addresses.map((ip) => ({ ip, ipMode: "VIP" })) },

@@ -12,7 +12,7 @@ import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
 import { serviceNameLabel } from "../../api/services/service-endpoint.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
-import { defineController, versionsOf, watch } from "../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import type { Change } from "../../client/informer.ts";
 import { objectKey } from "../../client/object-cache.ts";
@@ -133,7 +133,7 @@ export function serviceLoadBalancerController(
       ),
       // An address that another Service waits for may be free now.
       watch(services, (change) =>
-        change.type !== "added" && versionsOf(change).some(isBrambleLoadBalancer) ? loadBalancerKeys() : [],
+        change.type !== "added" && oldAndNewObjects(change).some(isBrambleLoadBalancer) ? loadBalancerKeys() : [],
       ),
     ],
     reconcile,

@@ -14,7 +14,7 @@ import { templateOf } from "../../api/rules/template-revision.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
 import type { ControllerContext } from "../../client/controller-context.ts";
-import { controllerKey, defineController, versionsOf, watch } from "../../client/define-controller.ts";
+import { controllerKey, defineController, oldAndNewObjects, watch } from "../../client/define-controller.ts";
 import { EventRecorder } from "../../client/event-recorder.ts";
 import { objectKey } from "../../client/object-cache.ts";
 import { AwayBoards } from "../away-boards.ts";
@@ -202,7 +202,7 @@ export function statefulSetController(context: ControllerContext, { gates }: Con
       ...(gates?.watches(statefulSetResource.kind, sets) ?? []),
       watch(claims, ({ type, object }) => (type === "deleted" ? setsOfClaim(object) : [])),
       watch(nodes, (change) => {
-        const states = versionsOf(change).map(isNodeReady);
+        const states = oldAndNewObjects(change).map(isNodeReady);
         if (states.length === 2 && states[0] === states[1]) return [];
         return podsByNode.get(change.key).flatMap((pod) => controllerKey(pod, statefulSetResource.kind) ?? []);
       }),

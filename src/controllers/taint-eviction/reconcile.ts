@@ -4,7 +4,7 @@ import { type Node, nodeResource } from "../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { type Pod, podResource } from "../../api/kinds/pod.ts";
-import { disruption } from "../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { volumeOfClaim } from "../../api/rules/volumes/volume-of-claim.ts";
 import { type Controller, done, type Outcome } from "../../client/controller.ts";
@@ -41,7 +41,7 @@ export function taintEvictionController(context: ControllerContext): Controller 
 
   async function evictPod(pod: Pod, signal: AbortSignal): Promise<void> {
     const { uid } = pod.metadata;
-    const why = disruption("DeletionByTaintManager", "Taint manager: deleting due to NoExecute taint");
+    const why = disruptionCondition("DeletionByTaintManager", "Taint manager: deleting due to NoExecute taint");
     await endPod(context, pod, why, {}, signal);
     const message = `Marking for deletion Pod ${objectKey(pod)}`;
     recorder.record(pod, { type: "Normal", reason: "TaintManagerEviction", message });

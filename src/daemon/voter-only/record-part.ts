@@ -1,6 +1,6 @@
 /** Maintains the fleet's record of a voter-only machine: its version and its health table. */
 import { configMapResource } from "../../api/kinds/config-map.ts";
-import { voterOnlyOf, voterOnlyPlace, voterOnlyRecord } from "../../api/rules/voter-only.ts";
+import { parseVoterOnlyRecord, voterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
 import type { HealthTable } from "../../lib/parts/health-table.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -28,9 +28,9 @@ export function recordPart(
       const { node, voterId } = identity;
       if (client === undefined || voterId === undefined || lacksLeader) return { againMs: withoutLeaderMs };
       const record = voterOnlyRecord({ node, voterId, version: bramble.version, health: health.rows });
-      const stored = await client.find(configMapResource, voterOnlyPlace(node), signal);
+      const stored = await client.find(configMapResource, voterOnlyRecordName(node), signal);
       if (stored === undefined) await client.create(configMapResource, record, signal);
-      else if (!sameJson(voterOnlyOf(stored), voterOnlyOf(record)))
+      else if (!sameJson(parseVoterOnlyRecord(stored), parseVoterOnlyRecord(record)))
         await client.update(configMapResource, record, signal);
       return { againMs: checkEveryMs };
     },

@@ -1,6 +1,6 @@
 /** The work of the leader: initial objects, controllers and the scheduler. Its term fences every write. */
 
-import { keptPortsOf } from "../../api/services/kept-ports.ts";
+import { reservedBoardPorts } from "../../api/services/kept-ports.ts";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
 import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
@@ -93,7 +93,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     presence,
     podCidr: board.identity.podCidr,
     serviceRange,
-    keptPorts: keptPortsOf(board.identity.ports),
+    keptPorts: reservedBoardPorts(board.identity.ports),
     caPem,
     apiServers: apiServersOf(options, signal),
     timeMs: () => board.time.scheduleMs,

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
-import { voterOnlyOf, voterOnlyPlace } from "../../api/rules/voter-only.ts";
+import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
 import { type ApiServer, createApiServer } from "../../apiserver/api-server.ts";
 import type { AuditOptions } from "../../apiserver/audit/audit-log.ts";
 import { EventExchange } from "../../apiserver/events/event-exchange.ts";
@@ -165,8 +165,8 @@ export async function serveVoterApi(
 /** For a voter-only machine, deletes its record instead. */
 async function deleteNode(client: ApiClient, name: string): Promise<void> {
   try {
-    const record = await client.find(configMapResource, voterOnlyPlace(name));
-    if (record !== undefined && voterOnlyOf(record) !== undefined)
+    const record = await client.find(configMapResource, voterOnlyRecordName(name));
+    if (record !== undefined && parseVoterOnlyRecord(record) !== undefined)
       await client.delete(configMapResource, record.metadata);
     await client.delete(nodeResource, { name });
   } catch (error) {

@@ -1,5 +1,5 @@
 /** Applies one manifest, or previews its changes. */
-import { exactCause } from "../../api/validation/cause.ts";
+import { parseStatusCause } from "../../api/validation/cause.ts";
 import "../interpreted-schemas.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { type Change, changesBetween } from "../state/object-changes.ts";
@@ -110,7 +110,7 @@ function faultsOf({ message, causes }: RefusedError, manifest: Manifest): readon
     message: `${words.charAt(0).toUpperCase()}${words.slice(1)}`,
   }));
   if (unknown.length > 0) return unknown;
-  const placed = causes.map(exactCause).filter(({ field }) => field !== "");
+  const placed = causes.map(parseStatusCause).filter(({ field }) => field !== "");
   if (placed.length === 0) return [{ line: manifest.line, message }];
   return placed.map((cause) => ({
     line: manifest.lineOf(cause.field),

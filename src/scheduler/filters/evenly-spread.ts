@@ -1,7 +1,7 @@
 /**
  * Spread constraints with `DoNotSchedule`: with this pod, no domain may have `maxSkew` more pods than the emptiest one.
  */
-import { isSpreadAmong } from "../../api/rules/scheduling/other-pods.ts";
+import { countsForSpread } from "../../api/rules/scheduling/other-pods.ts";
 import type { Filter, FleetRule } from "../candidate.ts";
 import { countPodsByDomain, hasTopologyLabels } from "../spread-counts.ts";
 
@@ -18,7 +18,7 @@ export const evenlySpread: FleetRule<Filter> = ({ pod }, fleet) => {
     const all = counts.all(topologyKey);
     // With fewer domains than `minDomains`, the missing ones count as empty.
     const fewest = all.length < minDomains ? 0 : Math.min(...all);
-    const itself = isSpreadAmong(constraint, pod, pod) ? 1 : 0;
+    const itself = countsForSpread(constraint, pod, pod) ? 1 : 0;
     return { topologyKey, counts, countMax: maxSkew + fewest - itself };
   });
   const filter: Filter = {

@@ -4,7 +4,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../api/kinds/pod-state.ts";
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import { formatTime } from "../../api/meta/time.ts";
-import { rolloutWait } from "../../api/rules/daemon-set/boards-reached.ts";
+import { rolloutWaitMessage } from "../../api/rules/daemon-set/boards-reached.ts";
 import { placementOn } from "../../api/rules/daemon-set/placement.ts";
 import { hashLabel, templateHash } from "../../api/rules/daemon-set/template-hash.ts";
 import type { BoardProgress, RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
@@ -51,7 +51,7 @@ function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: Tar
   const hash = templateHash(set);
   const byBoard = Map.groupBy(pods, ({ spec }) => spec.nodeName);
   const away = new Set(nodes.filter(isAway).map(({ metadata }) => metadata.name));
-  const isAwaited = rolloutWait(set.status.conditions) !== undefined;
+  const isAwaited = rolloutWaitMessage(set.status.conditions) !== undefined;
   return targets.map((step) => ({
     ...step,
     state: progressOf(byBoard.get(step.node) ?? [], hash, away.has(step.node), isAwaited),

@@ -18,7 +18,7 @@ const matchConditionSchema = define(
 export type MatchCondition = z.infer<typeof matchConditionSchema>;
 export const matchConditionsSchema = mergeList(matchConditionSchema, "name").optional();
 
-/** All but the expressions themselves. */
+/** Validates match conditions, without compiling their CEL expressions. */
 export function validateMatchConditions(conditions: readonly MatchCondition[] = [], path: string): Cause[] {
   const causes: Cause[] = [];
   if (conditions.length > conditionsMax) causes.push(tooMany(path, conditions.length, conditionsMax));

@@ -1,4 +1,4 @@
-/** The requests that an admission policy, or a binding of it, is about. */
+/** Selects the requests that an admission policy or its binding applies to. */
 
 import { z } from "zod";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";

@@ -1,4 +1,4 @@
-/** What admission policies that refuse and those that change objects have in common. */
+/** Schemas, columns and validation shared by validating and mutating admission policies. */
 
 import { z } from "zod";
 import type { Column } from "../../define-resource.ts";
@@ -81,7 +81,7 @@ interface PolicyScope {
   readonly matchConditions: readonly MatchCondition[] | undefined;
 }
 
-/** All but the expressions themselves. */
+/** Validates the fields that select requests and parameters, without compiling CEL expressions. */
 export function validatePolicyScope({ paramKind, matchConstraints, matchConditions }: PolicyScope): Cause[] {
   const causes: Cause[] = [];
   if (paramKind !== undefined)

@@ -1,13 +1,13 @@
-/** The versions of the reviews that webhooks get. Validation is in Kubernetes' words. */
+/** The versions of review objects sent to webhooks, and their validation with Kubernetes' messages. */
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { dns1035Label } from "../../validation/names.ts";
 
-/** Those that the server writes, the preferred one first. */
+/** The review versions that the server can send, in order of preference. */
 const knownVersions = ["v1", "v1beta1"] as const;
 export type ReviewVersion = (typeof knownVersions)[number];
 
-/** The first version that the webhook reads and the server writes. */
-export function reviewVersion(accepted: readonly string[]): ReviewVersion | undefined {
+/** Returns the first of the webhook's accepted versions that the server supports. */
+export function chooseReviewVersion(accepted: readonly string[]): ReviewVersion | undefined {
   return accepted.flatMap((version) => knownVersions.filter((known) => known === version))[0];
 }
 
@@ -21,12 +21,12 @@ export function validateReviewVersions(versions: readonly string[], path: string
   });
 }
 
-/** None for an empty list, which `validateReviewVersions` refuses. */
+/** Requires at least one supported version. An empty list is left to `validateReviewVersions`. */
 export function validateKnownVersions(versions: readonly string[], path: string): Cause[] {
   const isKnown = versions.length === 0 || knownVersions.some((known) => versions.includes(known));
-  return isKnown ? [] : [unknownVersions(path, versions)];
+  return isKnown ? [] : [unknownVersionsError(path, versions)];
 }
 
-export function unknownVersions(path: string, versions: readonly string[]): Cause {
+export function unknownVersionsError(path: string, versions: readonly string[]): Cause {
   return invalid(path, versions, `must include at least one of ${knownVersions.join(", ")}`);
 }

@@ -1,11 +1,11 @@
-/** Where a webhook is reached, and how its certificate is checked. */
+/** The address of a webhook, and the CA bundle that verifies its certificate. */
 import type { z } from "zod";
 import { bytes, define, definitionPrefix, int32Value, pointerText, requiredText } from "../../meta/schema.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { dnsSubdomain } from "../../validation/names.ts";
 import { validatePortNumber } from "../../validation/network.ts";
 
-/** `prefix` is that of the definitions in OpenAPI: conversion webhooks have definitions of their own. */
+/** Builds the schema under an OpenAPI name prefix, because conversion webhooks have separate definitions. */
 export const webhookClientConfigIn = (prefix: string) =>
   define(
     `${prefix}.WebhookClientConfig`,
@@ -53,7 +53,7 @@ function validateWebhookUrl(url: string, path: string): Cause[] {
   if (scheme.toLowerCase() !== "https")
     causes.push(invalid(path, scheme, `'https' is the only allowed URL scheme${form}`));
   if (host === "") causes.push(invalid(path, host, `host must be specified${form}`));
-  // The value is a password, perhaps.
+  // Hide the value, because it may contain a password.
   if (userEnd >= 0) causes.push(invalid(path, "…", "user information is not permitted in the URL"));
   if (fragment !== "") causes.push(invalid(path, fragment, "fragments are not permitted in the URL"));
   if (query !== "") causes.push(invalid(path, query, "query parameters are not permitted in the URL"));

@@ -13,7 +13,7 @@ const group = "admissionregistration.k8s.io";
 const prefix = definitionPrefix.admissionregistration;
 const olderPrefix = "io.k8s.api.admissionregistration.v1beta1";
 
-/** Where `v1beta1` differs from `v1`. */
+/** The fields whose defaults differ between `v1beta1` and `v1`. */
 const olderFields = {
   failurePolicy: z.enum(["Fail", "Ignore"]).default("Ignore"),
   matchPolicy: z.enum(["Equivalent", "Exact"]).default("Exact"),
@@ -62,7 +62,7 @@ interface Configuration extends ApiObject {
   readonly webhooks?: readonly AnyWebhook[] | undefined;
 }
 
-/** What both kinds have in common. */
+/** Settings shared by mutating and validating configurations. */
 const shared = {
   group,
   version: "v1",
@@ -156,7 +156,7 @@ export const olderValidatingWebhookConfigurationResource: Resource = defineVersi
   fromStored: (object) => ({ ...object, apiVersion: olderApiVersion }),
 });
 
-/** Webhooks of `v1beta1` need not name them. */
+/** Defaults `sideEffects` to Unknown, because the field is optional in `v1beta1`. */
 function withSideEffects<W extends Pick<AnyWebhook, "sideEffects">>(webhook: W): W {
   return { ...webhook, sideEffects: webhook.sideEffects ?? "Unknown" };
 }

@@ -7,18 +7,18 @@ import { validateLabelSelector } from "../../validation/label-selector.ts";
 import { dnsSubdomain } from "../../validation/names.ts";
 import { type AdmissionRule, admissionRuleSchema, validateAdmissionRule } from "./admission-rule.ts";
 import { type MatchCondition, matchConditionsSchema, validateMatchConditions } from "./match-condition.ts";
-import { unknownVersions, validateKnownVersions, validateReviewVersions } from "./review-versions.ts";
+import { unknownVersionsError, validateKnownVersions, validateReviewVersions } from "./review-versions.ts";
 import {
   validateWebhookClientConfig,
   type WebhookClientConfig,
   webhookClientConfigSchema,
 } from "./webhook-client-config.ts";
 
-/** What a configuration of `v1` may name. Others were allowed in `v1beta1`, and stay where they are stored. */
+/** The `sideEffects` values that `v1` allows. Stored objects may keep the other values of `v1beta1`. */
 const harmlessSideEffects = ["None", "NoneOnDryRun"] as const;
 const timeoutSecondsMax = 30;
 
-/** The defaults of `v1`, which `v1beta1` replaces. */
+/** The webhook fields with their `v1` defaults. `v1beta1` overrides some of them. */
 export const webhookFields = {
   name: z.string().default(""),
   clientConfig: webhookClientConfigSchema.prefault({}),
@@ -48,7 +48,7 @@ export const webhookFieldTexts = {
   matchConditions: "Expressions that must all hold, or the webhook is not asked.",
 };
 
-/** A webhook of either kind, as far as both are alike. */
+/** The fields that mutating and validating webhooks have in common. */
 export interface AnyWebhook {
   readonly name: string;
   readonly clientConfig: WebhookClientConfig;
@@ -63,7 +63,7 @@ export interface AnyWebhook {
   readonly matchConditions?: readonly MatchCondition[] | undefined;
 }
 
-/** In Kubernetes' words. */
+/** Validates webhooks, with the same messages as Kubernetes. */
 export function validateWebhooks(webhooks: readonly AnyWebhook[] = []): Cause[] {
   const names = new Set<string>();
   return webhooks.flatMap((webhook, index) => {
@@ -105,7 +105,7 @@ function validateName(name: string, path: string): Cause[] {
   return [invalid(path, name, "should be a domain with at least three segments separated by dots")];
 }
 
-/** What `v1beta1` allowed: a client of `v1` may go on to change the rest of such a configuration. */
+/** Rules that `v1` added. A configuration that already breaks one may still be updated. */
 const newerRules: readonly {
   holds(webhook: AnyWebhook): boolean;
   cause(webhook: AnyWebhook, path: string): Cause;
@@ -117,11 +117,11 @@ const newerRules: readonly {
   {
     holds: ({ admissionReviewVersions: versions }) => validateKnownVersions(versions, "").length === 0,
     cause: ({ admissionReviewVersions: versions }, path) =>
-      unknownVersions(`${path}.admissionReviewVersions`, versions),
+      unknownVersionsError(`${path}.admissionReviewVersions`, versions),
   },
 ];
 
-/** Validates what only new configurations must obey; `current` are the webhooks before an update. */
+/** Applies the rules that `v1` added, except those that `current`, the webhooks before the update, already break. */
 export function validateNewWebhooks(next: readonly AnyWebhook[] = [], current: readonly AnyWebhook[] = []): Cause[] {
   const binding = newerRules.filter(({ holds }) => current.every(holds));
   return next.flatMap((webhook, index) =>

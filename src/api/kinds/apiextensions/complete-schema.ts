@@ -13,15 +13,15 @@ type SchemaNode = z.infer<typeof nodeSchema>;
 const anything = { "x-kubernetes-preserve-unknown-fields": true };
 
 /**
- * The schema with the types that follow from its keywords. `keepsUnknown`: objects keep fields that the schema does not
- * name. A complete schema stays as it is, to the order of its fields.
+ * Adds missing types, inferred from the schema's keywords. With `keepsUnknown`, objects preserve unknown fields. A
+ * complete schema is returned unchanged, including its field order.
  */
 export function completeSchema<Schema extends object>(schema: Schema, keepsUnknown: boolean): Schema {
   const parsed = nodeSchema.safeParse(schema);
-  // Validation says what is wrong with it.
+  // Leave a malformed schema unchanged: validation reports the error later.
   if (!parsed.success) return schema;
   const { properties, additionalProperties, items, ...node } = parsed.data;
-  const type = node.type ?? typeOf(parsed.data);
+  const type = node.type ?? inferType(parsed.data);
   const complete = (member: unknown) => (isObject(member) ? completeSchema(member, keepsUnknown) : member);
   const isMap = additionalProperties !== undefined;
   const isOpen = type === undefined ? node["x-kubernetes-int-or-string"] !== true : type === "object" && !isMap;
@@ -38,7 +38,7 @@ export function completeSchema<Schema extends object>(schema: Schema, keepsUnkno
   };
 }
 
-function typeOf({ properties, additionalProperties, items }: SchemaNode): string | undefined {
+function inferType({ properties, additionalProperties, items }: SchemaNode): string | undefined {
   if (properties !== undefined || additionalProperties !== undefined) return "object";
   return items === undefined ? undefined : "array";
 }

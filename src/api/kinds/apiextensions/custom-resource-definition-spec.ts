@@ -47,7 +47,7 @@ function withDerivedNames<N extends Names>(names: N): N {
   return { ...names, singular, listKind };
 }
 
-/** JSON Schema as far as Kubernetes takes it; kept as it was sent. */
+/** A JSON Schema, stored exactly as the client sent it. */
 const jsonSchemaSchema = annotate(mapOf(z.unknown()), {
   definition: `${prefix}.JSONSchemaProps`,
   description: "The shape of a value, as a JSON Schema.",
@@ -66,15 +66,15 @@ const webhookConversionSchema = define(
 );
 
 /**
- * Early releases stored any value as the webhook of the strategy None. Nobody reads it, and validation refuses a new one,
- * so that its type must not prevent changes of the rest.
+ * Empties `webhook` when the strategy is None. Early releases stored any value there, and a wrong type must not block
+ * updates of other fields. The value is unused, and validation refuses a new one.
  */
 function withEmptyIdleWebhook(conversion: unknown): unknown {
   const isIdle = isPlainObject(conversion) && conversion["strategy"] === "None" && conversion["webhook"] !== undefined;
   return isIdle ? { ...conversion, webhook: {} } : conversion;
 }
 
-/** Of a column of `kubectl get`, besides the path to its value, which has another name in `v1beta1`. */
+/** The fields of a printer column, except for the JSONPath, whose field name differs in `v1beta1`. */
 export const columnFields = {
   name: requiredText,
   type: requiredText,

@@ -24,7 +24,7 @@ export const customResourceDefinitionStatusSchema = define(
   {
     conditions: mapList(
       define(`${prefix}.CustomResourceDefinitionCondition`, "A fact about the definition.", {
-        // Kubernetes checks nothing here.
+        // Lenient, because Kubernetes does not validate these conditions.
         type: z.string().default(""),
         status: conditionStatusSchema.catch("Unknown"),
         lastTransitionTime: time,
@@ -83,7 +83,7 @@ const resource = defineResource<CustomResourceDefinition>({
   validateUpdate: validateCustomResourceDefinitionUpdate,
 });
 
-/** Early releases stored a webhook beside the strategy None. It goes with the next change, which would be refused. */
+/** Removes a webhook that an early release stored with the strategy None. Otherwise the update would be refused. */
 function withoutIdleWebhook(next: CustomResourceDefinition, current: CustomResourceDefinition) {
   const { strategy } = next.spec.conversion;
   const before = current.spec.conversion;
@@ -91,7 +91,7 @@ function withoutIdleWebhook(next: CustomResourceDefinition, current: CustomResou
   return { ...next, spec: { ...next.spec, conversion: { strategy } } };
 }
 
-/** Objects may be stored in the storage version from the same write on. */
+/** Adds the storage version to `status.storedVersions`, because objects may use it right after this write. */
 function withStorageVersion(definition: CustomResourceDefinition): CustomResourceDefinition {
   const { spec, status } = definition;
   const stored = spec.versions.filter(({ storage }) => storage).map(({ name }) => name);

@@ -1,6 +1,6 @@
 /**
- * CustomResourceDefinitions of `apiextensions.k8s.io/v1beta1`. What all versions of the kind share stands beside
- * them, and a schema is optional.
+ * CustomResourceDefinitions of `apiextensions.k8s.io/v1beta1`. Settings shared by all versions are at the top level of
+ * the spec, and the schema is optional.
  */
 import { z } from "zod";
 import { sameJson } from "../../../lib/same-json.ts";
@@ -60,27 +60,27 @@ const specSchema = define(`${prefix}.CustomResourceDefinitionSpec`, "What the ki
     conversionReviewVersions: textList,
   }).default({ strategy: "None" }),
   preserveUnknownFields: flag,
-}).overwrite((spec) => olderSpec(todaysSpec(spec)));
+}).overwrite((spec) => toV1beta1Spec(toV1Spec(spec)));
 type OlderSpec = z.infer<typeof specSchema>;
 
 type Conversion = CustomResourceDefinitionSpec["conversion"];
 type OlderVersion = NonNullable<OlderSpec["versions"]>[number];
 
-function todaysSpec(spec: OlderSpec): CustomResourceDefinitionSpec {
+function toV1Spec(spec: OlderSpec): CustomResourceDefinitionSpec {
   const { group, names, scope, conversion, version: name } = spec;
   const { versions = name === undefined ? [] : [{ name, served: true, storage: true }] } = spec;
   return {
     group,
     names,
     scope,
-    versions: versions.map((version: OlderVersion) => todaysVersion(version, spec)),
-    conversion: todaysConversion(conversion),
+    versions: versions.map((version: OlderVersion) => toV1Version(version, spec)),
+    conversion: toV1Conversion(conversion),
   };
 }
 
 type OlderConversion = OlderSpec["conversion"];
 
-function todaysConversion({ strategy, webhookClientConfig, conversionReviewVersions }: OlderConversion): Conversion {
+function toV1Conversion({ strategy, webhookClientConfig, conversionReviewVersions }: OlderConversion): Conversion {
   if (strategy !== "Webhook" && webhookClientConfig === undefined) return { strategy };
   return {
     strategy,
@@ -88,13 +88,13 @@ function todaysConversion({ strategy, webhookClientConfig, conversionReviewVersi
   };
 }
 
-function olderConversion({ strategy, webhook }: Conversion): OlderConversion {
+function toV1beta1Conversion({ strategy, webhook }: Conversion): OlderConversion {
   if (webhook === undefined) return { strategy };
   const { clientConfig: webhookClientConfig, conversionReviewVersions } = webhook;
   return { strategy, webhookClientConfig, conversionReviewVersions };
 }
 
-function todaysVersion(version: OlderVersion, shared: OlderSpec): CustomVersion {
+function toV1Version(version: OlderVersion, shared: OlderSpec): CustomVersion {
   const { schema = shared.validation, subresources = shared.subresources, ...rest } = version;
   const { additionalPrinterColumns: columns = shared.additionalPrinterColumns, ...own } = rest;
   const { openAPIV3Schema = {} } = schema ?? {};
@@ -109,8 +109,8 @@ function todaysVersion(version: OlderVersion, shared: OlderSpec): CustomVersion 
   };
 }
 
-/** The schemas say which unknown fields are kept, so `preserveUnknownFields` is false. */
-function olderSpec({ group, names, scope, versions, conversion }: CustomResourceDefinitionSpec): OlderSpec {
+/** Converts a spec to `v1beta1`. `preserveUnknownFields` is false, because the schemas control pruning. */
+function toV1beta1Spec({ group, names, scope, versions, conversion }: CustomResourceDefinitionSpec): OlderSpec {
   const older = versions.map(({ additionalPrinterColumns: columns, ...version }) => ({
     ...version,
     ...(columns && {
@@ -137,7 +137,7 @@ function olderSpec({ group, names, scope, versions, conversion }: CustomResource
       ...(subresources && { subresources: undefined }),
       ...(columns && { additionalPrinterColumns: undefined }),
     })),
-    conversion: olderConversion(conversion),
+    conversion: toV1beta1Conversion(conversion),
     preserveUnknownFields: false,
   };
 }
@@ -156,7 +156,7 @@ export const olderDefinitionResource: Resource = defineVersion<z.infer<typeof sc
     schema,
     deprecated: { since: 16, removed: 22 },
     isHidden: true,
-    toStored: ({ spec, ...same }) => ({ ...same, apiVersion: "apiextensions.k8s.io/v1", spec: todaysSpec(spec) }),
-    fromStored: ({ spec, ...same }) => ({ ...same, apiVersion, spec: olderSpec(spec) }),
+    toStored: ({ spec, ...same }) => ({ ...same, apiVersion: "apiextensions.k8s.io/v1", spec: toV1Spec(spec) }),
+    fromStored: ({ spec, ...same }) => ({ ...same, apiVersion, spec: toV1beta1Spec(spec) }),
   },
 );

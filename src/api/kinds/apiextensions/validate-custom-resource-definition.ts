@@ -101,14 +101,14 @@ function validateVersions(versions: readonly CustomVersion[]): Cause[] {
     if (wrong !== undefined) causes.push(invalid(`${path}.name`, version.name, wrong));
     if (names.has(version.name)) causes.push(duplicate(`${path}.name`, version.name));
     names.add(version.name);
-    causes.push(...validateShape(version, path), ...validateColumns(version, path));
+    causes.push(...validateVersionSchema(version, path), ...validateColumns(version, path));
   }
   if (versions.filter(({ storage }) => storage).length !== 1)
     causes.push(invalid("spec.versions", [...names], "must have exactly one version marked as storage version"));
   return causes;
 }
 
-function validateShape({ schema, deprecated, deprecationWarning }: CustomVersion, path: string): Cause[] {
+function validateVersionSchema({ schema, deprecated, deprecationWarning }: CustomVersion, path: string): Cause[] {
   const causes: Cause[] = [];
   const at = `${path}.schema.openAPIV3Schema`;
   const shape = schema?.openAPIV3Schema;
@@ -124,7 +124,7 @@ function validateShape({ schema, deprecated, deprecationWarning }: CustomVersion
   return causes;
 }
 
-/** Once objects of the kind exist, their paths stay. */
+/** Group and plural are immutable. Scope and kind become immutable once the definition is Established. */
 export function validateCustomResourceDefinitionUpdate(
   next: CustomResourceDefinition,
   current: CustomResourceDefinition,

@@ -83,7 +83,7 @@ export const apiServiceResource: Resource<ApiService> = defineResource<ApiServic
       description: "The Service that serves the API; Local for the API server itself.",
       cell: ({ spec: { service } }) => (service === undefined ? "Local" : `${service.namespace}/${service.name}`),
     },
-    { name: "Available", description: "Whether the API can be used.", cell: availability },
+    { name: "Available", description: "Whether the API can be used.", cell: formatAvailability },
     ageColumn,
   ],
   initialStatus: ({ metadata, spec }) =>
@@ -93,7 +93,7 @@ export const apiServiceResource: Resource<ApiService> = defineResource<ApiServic
   validate: validateApiService,
 });
 
-function availability({ status }: ApiService): string {
+function formatAvailability({ status }: ApiService): string {
   const { status: is = "Unknown", reason = "" } = findCondition(status.conditions, "Available") ?? {};
   return is === "True" || reason === "" ? is : `${is} (${reason})`;
 }

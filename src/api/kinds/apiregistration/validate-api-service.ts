@@ -1,4 +1,4 @@
-/** Kubernetes' rules for APIServices, in its words. */
+/** Validates APIServices, with the same rules and messages as Kubernetes. */
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { dns1035Label, dnsSubdomain } from "../../validation/names.ts";

@@ -51,7 +51,7 @@ export const controllerRevisionResource: Resource<ControllerRevision> = defineRe
   validateUpdate: (next, current) => immutable("data", next.data, current.data),
 });
 
-/** `daemonset.apps/web` */
+/** Formats the owning controller, for example as `daemonset.apps/web`. */
 function controllerText(revision: ControllerRevision): string {
   const owner = controllerOf(revision);
   if (owner === undefined) return "<none>";

@@ -1,4 +1,4 @@
-/** A DaemonSet's pods and how an update replaces them, and its status. */
+/** The schemas of a DaemonSet's spec, update strategy and status. */
 import { z } from "zod";
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";

@@ -5,10 +5,10 @@ import { define, definitionPrefix } from "../../meta/schema.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, labelsText, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
-import { rolloutWait } from "../../rules/daemon-set/boards-reached.ts";
+import { rolloutWaitMessage } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, invalid, required } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
-import { isZeroShare, validateNonnegative, validateShare } from "../../validation/share.ts";
+import { isZeroShare, validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
 import { daemonSetSpecSchema, daemonSetStatusSchema, type RollingUpdate } from "./daemon-set-spec.ts";
@@ -88,8 +88,8 @@ export const daemonSetResource: Resource<DaemonSet> = defineResource<DaemonSet>(
     desiredNumberScheduled: 0,
     numberReady: 0,
   }),
-  // `kubectl rollout status` shows figures alone, and these beside them.
-  readWarnings: (set) => [rolloutWait(set.status.conditions) ?? []].flat(),
+  // `kubectl rollout status` prints only counts and warnings, so a warning explains why the rollout waits.
+  readWarnings: (set) => [rolloutWaitMessage(set.status.conditions) ?? []].flat(),
   validate: validateDaemonSet,
   validateUpdate: validateDaemonSetUpdate,
 });
@@ -108,8 +108,8 @@ function validateRollingUpdate(rollingUpdate: RollingUpdate | undefined): Cause[
   const { maxUnavailable, maxSurge } = rollingUpdate;
   const path = "spec.updateStrategy.rollingUpdate";
   const causes = [
-    ...validateShare(maxUnavailable, `${path}.maxUnavailable`),
-    ...validateShare(maxSurge, `${path}.maxSurge`),
+    ...validateCountOrPercent(maxUnavailable, `${path}.maxUnavailable`),
+    ...validateCountOrPercent(maxSurge, `${path}.maxSurge`),
   ];
   if (isZeroShare(maxUnavailable) && isZeroShare(maxSurge))
     causes.push(required(`${path}.maxUnavailable`, "cannot be 0 when maxSurge is 0"));

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
-import { define, definitionPrefix, flag, int32, int32Value, patched } from "../../meta/schema.ts";
+import { define, definitionPrefix, flag, int32, int32Value, withPatchStrategy } from "../../meta/schema.ts";
 import { podTemplateSpecSchema } from "../pod-template.ts";
 
 const prefix = definitionPrefix.apps;
@@ -40,7 +40,7 @@ export const deploymentSpecSchema = define(
     replicas: int32Value.default(1),
     selector: labelSelectorSchema,
     template: podTemplateSpecSchema,
-    strategy: patched(strategySchema, "retainKeys").prefault({}),
+    strategy: withPatchStrategy(strategySchema, "retainKeys").prefault({}),
     minReadySeconds: int32,
     revisionHistoryLimit: int32Value.default(10),
     paused: flag,

@@ -10,7 +10,7 @@ import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { immutable } from "../../validation/object-meta.ts";
-import { isZeroShare, validateNonnegative, validateShare, validateSurplus } from "../../validation/share.ts";
+import { isZeroShare, validateCountOrPercent, validateNonnegative, validateSurge } from "../../validation/share.ts";
 import { containersColumn, imagesColumn, selectorColumn } from "../template-columns.ts";
 import { validateSelectedTemplate } from "../validate-selected-template.ts";
 import { type DeploymentSpec, deploymentSpecSchema } from "./deployment-spec.ts";
@@ -100,7 +100,7 @@ export const deploymentResource: Resource<Deployment> = defineResource<Deploymen
   schema: deploymentSchema,
   columns: deploymentColumns,
   scale: workloadScale<Deployment>(),
-  // Annotations are copied to ReplicaSets, so a change of theirs must be seen too.
+  // Annotations are copied to ReplicaSets, so changing them must also increment the generation.
   desired: ({ spec, metadata }) => ({ spec, annotations: metadata.annotations }),
   initialStatus: () => ({}),
   validate: validateDeployment,
@@ -132,8 +132,8 @@ function validateStrategy({ strategy: { type, rollingUpdate } }: DeploymentSpec)
   if (type === "Recreate") return [forbidden(path, "may not be specified when strategy `type` is 'Recreate'")];
   const { maxUnavailable, maxSurge } = rollingUpdate;
   const causes = [
-    ...validateShare(maxUnavailable, `${path}.maxUnavailable`),
-    ...validateSurplus(maxSurge, `${path}.maxSurge`),
+    ...validateCountOrPercent(maxUnavailable, `${path}.maxUnavailable`),
+    ...validateSurge(maxSurge, `${path}.maxSurge`),
   ];
   if (isZeroShare(maxUnavailable) && isZeroShare(maxSurge))
     causes.push(invalid(`${path}.maxUnavailable`, maxUnavailable, "may not be 0 when `maxSurge` is 0"));

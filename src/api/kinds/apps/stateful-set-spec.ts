@@ -10,7 +10,7 @@ import { podTemplateSpecSchema } from "../pod-template.ts";
 
 const prefix = definitionPrefix.apps;
 
-/** As the claims made from it, but for its name being a part of theirs. */
+/** A claim template has the schema of a claim. Its name becomes part of the names of the created claims. */
 const claimTemplateSchema = define(
   `${definitionPrefix.core}.PersistentVolumeClaim`,
   "A request for storage that pods can mount.",

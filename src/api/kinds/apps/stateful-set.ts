@@ -10,7 +10,7 @@ import { unreachedBoardsText } from "../../rules/daemon-set/boards-reached.ts";
 import { type Cause, forbidden, invalid } from "../../validation/cause.ts";
 import { validateEach, validateText } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";
-import { validateNonnegative, validateShare } from "../../validation/share.ts";
+import { validateCountOrPercent, validateNonnegative } from "../../validation/share.ts";
 import { validateClaimSources, validateClaimSpec } from "../claim-spec.ts";
 import type { PodTemplateSpec } from "../pod-template.ts";
 import { containersColumn, imagesColumn } from "../template-columns.ts";
@@ -104,13 +104,13 @@ function validateStatefulSet({ spec }: StatefulSet): Cause[] {
     ...validateNonnegative(rollingUpdate?.partition, `${path}.partition`),
   ];
   if (rollingUpdate?.maxUnavailable !== undefined)
-    causes.push(...validateShare(rollingUpdate.maxUnavailable, `${path}.maxUnavailable`));
+    causes.push(...validateCountOrPercent(rollingUpdate.maxUnavailable, `${path}.maxUnavailable`));
   if (type === "OnDelete" && rollingUpdate !== undefined)
     causes.push(invalid(path, rollingUpdate, "only allowed for updateStrategy 'RollingUpdate'"));
   return causes;
 }
 
-/** The template as pods are made from it: each claim is a volume of the same name, in place of one that it may have. */
+/** Adds a volume for each claim template to the pod template, replacing any volume of the same name. */
 function withClaims({ template, volumeClaimTemplates = [] }: StatefulSetSpec): PodTemplateSpec {
   const claims = volumeClaimTemplates.map(({ metadata: { name = "" } }) => ({
     name,

@@ -1,4 +1,4 @@
-/** Conditions of workloads: alike but for their names and what times they keep. */
+/** The condition schema that several workload kinds share, each under its own OpenAPI name. */
 import { conditionStatusSchema } from "../../meta/condition.ts";
 import { define, mergeList, requiredText, text } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";

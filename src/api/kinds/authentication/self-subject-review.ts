@@ -13,7 +13,7 @@ import { userInfoSchema } from "./user-info.ts";
 const group = "authentication.k8s.io";
 const plural = "selfsubjectreviews";
 
-function schemaOf(version: string) {
+function buildReviewSchema(version: string) {
   const prefix = `io.k8s.api.authentication.${version}`;
   return define(
     `${prefix}.SelfSubjectReview`,
@@ -28,10 +28,10 @@ function schemaOf(version: string) {
     { status: "The answer." },
   );
 }
-export type SelfSubjectReview = z.infer<ReturnType<typeof schemaOf>>;
+export type SelfSubjectReview = z.infer<ReturnType<typeof buildReviewSchema>>;
 
-function review(version: string): Resource<SelfSubjectReview> {
-  const schema = schemaOf(version);
+function defineReviewVersion(version: string): Resource<SelfSubjectReview> {
+  const schema = buildReviewSchema(version);
   return defineReview<SelfSubjectReview>({
     group,
     version,
@@ -42,12 +42,12 @@ function review(version: string): Resource<SelfSubjectReview> {
   });
 }
 
-export const selfSubjectReviewResource = review("v1");
-export const betaSelfSubjectReviewResource = review("v1beta1");
-export const alphaSelfSubjectReviewResource = review("v1alpha1");
+export const selfSubjectReviewResource = defineReviewVersion("v1");
+export const betaSelfSubjectReviewResource = defineReviewVersion("v1beta1");
+export const alphaSelfSubjectReviewResource = defineReviewVersion("v1alpha1");
 
-/** The one of the version; the newest where there is none such. */
-export function selfSubjectReviewIn(version: string): Resource<SelfSubjectReview> {
+/** Returns the SelfSubjectReview resource of the given version, or of `v1` if the version is unknown. */
+export function selfSubjectReviewForVersion(version: string): Resource<SelfSubjectReview> {
   const older = [betaSelfSubjectReviewResource, alphaSelfSubjectReviewResource];
   return older.find((resource) => resource.version === version) ?? selfSubjectReviewResource;
 }

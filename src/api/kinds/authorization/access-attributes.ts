@@ -5,7 +5,7 @@ import { define, definitionPrefix, text, textList } from "../../meta/schema.ts";
 const prefix = definitionPrefix.authorization;
 const machinery = definitionPrefix.machinery;
 
-function requirements(name: "Field" | "Label") {
+function selectorRequirementsSchema(name: "Field" | "Label") {
   return z
     .array(
       define(`${machinery}.${name}SelectorRequirement`, `One condition on a ${name.toLowerCase()}.`, {
@@ -30,11 +30,11 @@ export const resourceAttributesSchema = define(
     name: text,
     fieldSelector: define(`${prefix}.FieldSelectorAttributes`, "Conditions on fields.", {
       rawSelector: text,
-      requirements: requirements("Field"),
+      requirements: selectorRequirementsSchema("Field"),
     }).optional(),
     labelSelector: define(`${prefix}.LabelSelectorAttributes`, "Conditions on labels.", {
       rawSelector: text,
-      requirements: requirements("Label"),
+      requirements: selectorRequirementsSchema("Label"),
     }).optional(),
   },
   {

@@ -11,7 +11,7 @@ const rulesStatusSchema = define(
   `${prefix}.SubjectRulesReviewStatus`,
   "What is allowed.",
   {
-    // Clients send the status empty along with the question.
+    // The lists have defaults, because clients send an empty status in the request.
     resourceRules: z
       .array(
         define(`${prefix}.ResourceRule`, "Verbs on resources.", {

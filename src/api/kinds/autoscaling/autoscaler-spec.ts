@@ -18,7 +18,7 @@ import { scalingBehaviorSchema } from "./scaling-behavior.ts";
 
 const prefix = definitionPrefix.autoscaling;
 
-/** Percent. */
+/** The default CPU utilization target, in percent. */
 const utilizationDefault = 80;
 
 function withMetrics<S extends { metrics?: MetricSpec[] | undefined }>(spec: S): S {

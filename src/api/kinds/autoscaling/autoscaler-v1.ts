@@ -104,7 +104,7 @@ function fromV1({ metadata, spec, status, ...same }: AutoscalerV1): HorizontalPo
         ? { currentMetrics }
         : current === undefined
           ? {}
-          : { currentMetrics: [cpuUse(current)] }),
+          : { currentMetrics: [cpuMetricStatus(current)] }),
       ...(conditions === undefined ? {} : { conditions }),
     },
   };
@@ -113,9 +113,9 @@ function fromV1({ metadata, spec, status, ...same }: AutoscalerV1): HorizontalPo
 function toV1({ metadata, spec, status, ...same }: HorizontalPodAutoscaler): AutoscalerV1 {
   const { metrics = [], behavior, ...bounds } = spec;
   const { currentMetrics, conditions, ...figures } = status;
-  const target = utilizationOf(metrics[0]);
+  const target = targetCpuPercent(metrics[0]);
   const others = target === undefined ? metrics : metrics.slice(1);
-  const current = useOf(currentMetrics);
+  const current = currentCpuPercent(currentMetrics);
   const annotations = {
     ...(others.length === 0 ? {} : carried.metrics.entry(others)),
     ...(behavior === undefined ? {} : carried.behavior.entry(behavior)),
@@ -136,17 +136,17 @@ function cpuTarget(averageUtilization: number): MetricSpec {
   return { type: "Resource", resource: { name: "cpu", target: { type: "Utilization", averageUtilization } } };
 }
 
-function cpuUse(averageUtilization: number): MetricStatus {
+function cpuMetricStatus(averageUtilization: number): MetricStatus {
   return { type: "Resource", resource: { name: "cpu", current: { averageUtilization } } };
 }
 
-/** Of a metric that the first version can write as it is. */
-function utilizationOf(metric: MetricSpec | undefined): number | undefined {
+/** Returns the CPU target in percent, if `autoscaling/v1` can express the metric without loss. */
+function targetCpuPercent(metric: MetricSpec | undefined): number | undefined {
   const percent = metric?.resource?.target.averageUtilization;
   return percent !== undefined && sameJson(metric, cpuTarget(percent)) ? percent : undefined;
 }
 
-function useOf(metrics: readonly MetricStatus[] | undefined): number | undefined {
+function currentCpuPercent(metrics: readonly MetricStatus[] | undefined): number | undefined {
   const percent = metrics?.[0]?.resource?.current.averageUtilization;
-  return percent !== undefined && sameJson(metrics, [cpuUse(percent)]) ? percent : undefined;
+  return percent !== undefined && sameJson(metrics, [cpuMetricStatus(percent)]) ? percent : undefined;
 }

@@ -76,13 +76,13 @@ const olderAutoscalerSchema = define(
 );
 type OlderAutoscaler = z.infer<typeof olderAutoscalerSchema>;
 
-/** The type follows from the fields that are set. */
-function targetOf({ value, averageValue, averageUtilization }: Omit<MetricTarget, "type">): MetricTarget {
+/** Builds a metric target, and infers its type from the fields that are set. */
+function buildMetricTarget({ value, averageValue, averageUtilization }: Omit<MetricTarget, "type">): MetricTarget {
   const type = averageUtilization !== undefined ? "Utilization" : averageValue !== undefined ? "AverageValue" : "Value";
   return { type, value, averageValue, averageUtilization };
 }
 
-function todaysMetric({ type, resource, containerResource, pods, object, external }: OlderMetric): MetricSpec {
+function toV2Metric({ type, resource, containerResource, pods, object, external }: OlderMetric): MetricSpec {
   return {
     type,
     ...(resource && { resource: withTarget(resource) }),
@@ -90,20 +90,20 @@ function todaysMetric({ type, resource, containerResource, pods, object, externa
     ...(pods && {
       pods: {
         metric: { name: pods.metricName, selector: pods.selector },
-        target: targetOf({ averageValue: pods.targetAverageValue }),
+        target: buildMetricTarget({ averageValue: pods.targetAverageValue }),
       },
     }),
     ...(object && {
       object: {
         describedObject: object.target,
         metric: { name: object.metricName, selector: object.selector },
-        target: targetOf({ value: object.targetValue, averageValue: object.averageValue }),
+        target: buildMetricTarget({ value: object.targetValue, averageValue: object.averageValue }),
       },
     }),
     ...(external && {
       external: {
         metric: { name: external.metricName, selector: external.metricSelector },
-        target: targetOf({ value: external.targetValue, averageValue: external.targetAverageValue }),
+        target: buildMetricTarget({ value: external.targetValue, averageValue: external.targetAverageValue }),
       },
     }),
   };
@@ -117,7 +117,7 @@ interface ShareOrValue {
 function withTarget<S extends ShareOrValue>({ targetAverageUtilization, targetAverageValue, ...source }: S) {
   return {
     ...source,
-    target: targetOf({ averageUtilization: targetAverageUtilization, averageValue: targetAverageValue }),
+    target: buildMetricTarget({ averageUtilization: targetAverageUtilization, averageValue: targetAverageValue }),
   };
 }
 
@@ -129,8 +129,8 @@ function withoutTarget<S extends { target: MetricTarget }>({ target, ...source }
   };
 }
 
-/** May lose what this version has no field for. */
-function olderMetric({ type, resource, containerResource, pods, object, external }: MetricSpec): OlderMetric {
+/** Converts a metric to `v2beta1`. Values without a field in that version are lost. */
+function toV2beta1Metric({ type, resource, containerResource, pods, object, external }: MetricSpec): OlderMetric {
   return {
     type,
     ...(resource && { resource: withoutTarget(resource) }),
@@ -172,14 +172,14 @@ function toStored({ metadata, spec, ...same }: OlderAutoscaler): HorizontalPodAu
       carried === undefined
         ? metadata
         : { ...metadata, annotations: Object.keys(annotations).length > 0 ? annotations : undefined },
-    spec: { ...spec, metrics: carried ?? spec.metrics.map(todaysMetric) },
+    spec: { ...spec, metrics: carried ?? spec.metrics.map(toV2Metric) },
   };
 }
 
 function fromStored({ metadata, spec, ...same }: HorizontalPodAutoscaler): OlderAutoscaler {
   const { metrics: today = [] } = spec;
-  const metrics = today.map(olderMetric);
-  const isWhole = metrics.every((metric, index) => sameJson(todaysMetric(metric), today[index]));
+  const metrics = today.map(toV2beta1Metric);
+  const isWhole = metrics.every((metric, index) => sameJson(toV2Metric(metric), today[index]));
   return {
     ...same,
     apiVersion: "autoscaling/v2beta1",

@@ -39,7 +39,7 @@ const autoscalerColumns: readonly Column<HorizontalPodAutoscaler>[] = [
 
 const shownMax = 2;
 
-/** `cpu: 12%/80%`, and how many metrics there are besides. */
+/** Formats the first metrics like `cpu: 12%/80%`, followed by the number of remaining ones. */
 export function targetsText({
   spec: { metrics = [] },
   status: { currentMetrics = [] },
@@ -53,30 +53,30 @@ export function targetsText({
 function metricText(spec: MetricSpec, status: MetricStatus | undefined): string {
   switch (spec.type) {
     case "Resource":
-      return `${spec.resource?.name}: ${shareText(spec.resource?.target, status?.resource?.current)}`;
+      return `${spec.resource?.name}: ${formatUtilization(spec.resource?.target, status?.resource?.current)}`;
     case "ContainerResource":
-      return `${spec.containerResource?.name}: ${shareText(spec.containerResource?.target, status?.containerResource?.current)}`;
+      return `${spec.containerResource?.name}: ${formatUtilization(spec.containerResource?.target, status?.containerResource?.current)}`;
     case "Pods":
-      return amountText(spec.pods?.target, status?.pods?.current);
+      return formatMetricValue(spec.pods?.target, status?.pods?.current);
     case "Object":
-      return `${amountText(spec.object?.target, status?.object?.current)}${averageMark(spec.object?.target)}`;
+      return `${formatMetricValue(spec.object?.target, status?.object?.current)}${averageSuffix(spec.object?.target)}`;
     case "External":
-      return `${amountText(spec.external?.target, status?.external?.current)}${averageMark(spec.external?.target)}`;
+      return `${formatMetricValue(spec.external?.target, status?.external?.current)}${averageSuffix(spec.external?.target)}`;
   }
 }
 
-/** Of metrics that may be meant as a whole or for each pod. */
-function averageMark(target: MetricTarget | undefined): string {
+/** Returns " (avg)" if the target is an average per pod rather than a total. */
+function averageSuffix(target: MetricTarget | undefined): string {
   return target?.averageValue === undefined ? "" : " (avg)";
 }
 
-function shareText(target: MetricTarget | undefined, current: MetricValue | undefined): string {
-  if (target?.averageUtilization === undefined) return amountText(target, current);
+function formatUtilization(target: MetricTarget | undefined, current: MetricValue | undefined): string {
+  if (target?.averageUtilization === undefined) return formatMetricValue(target, current);
   const now = current?.averageUtilization;
   return `${now === undefined ? "<unknown>" : `${now}%`}/${target.averageUtilization}%`;
 }
 
-function amountText(target: MetricTarget | undefined, current: MetricValue | undefined): string {
+function formatMetricValue(target: MetricTarget | undefined, current: MetricValue | undefined): string {
   const isAverage = target?.averageValue !== undefined;
   const now = (isAverage ? current?.averageValue : current?.value) ?? "<unknown>";
   return `${now}/${isAverage ? target.averageValue : (target?.value ?? "<auto>")}`;

@@ -28,7 +28,7 @@ export const scaleSchema = define(
 );
 export type Scale = z.infer<typeof scaleSchema>;
 
-/** The scale of a workload. */
+/** Builds the Scale object of a workload. */
 export function scaleOf(access: ScaleAccess<ApiObject>, object: ApiObject): Scale {
   const { name, namespace, uid, resourceVersion, creationTimestamp } = object.metadata;
   return {

@@ -43,7 +43,7 @@ const downDefaults = {
 } satisfies ScalingRules;
 
 /** If any part of the behavior is set, all of it gets defaults. */
-function withRules<B extends { scaleUp?: ScalingRules | undefined; scaleDown?: ScalingRules | undefined }>(
+function withDefaultRules<B extends { scaleUp?: ScalingRules | undefined; scaleDown?: ScalingRules | undefined }>(
   behavior: B,
 ): B {
   const { scaleUp, scaleDown } = behavior;
@@ -55,12 +55,10 @@ export const scalingBehaviorSchema = define(
   "How fast pods may be added and removed.",
   { scaleUp: rulesSchema.optional(), scaleDown: rulesSchema.optional() },
   { scaleUp: "How fast pods may be added.", scaleDown: "How fast pods may be removed." },
-).overwrite(withRules);
+).overwrite(withDefaultRules);
 export type ScalingBehavior = z.infer<typeof scalingBehaviorSchema>;
 
-/** One hour. */
 const windowSecondsMax = 3600;
-/** Half an hour. */
 const periodSecondsMax = 1800;
 
 export function validateScalingBehavior(behavior: ScalingBehavior | undefined, path: string): Cause[] {

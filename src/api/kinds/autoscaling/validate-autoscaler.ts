@@ -1,7 +1,7 @@
 /** Validates HorizontalPodAutoscalers. */
 
 import { compareQuantities } from "../../meta/quantity.ts";
-import { type Cause, forbidden, invalid, required, tolerated } from "../../validation/cause.ts";
+import { type Cause, forbidden, invalid, markAsWarnings, required } from "../../validation/cause.ts";
 import { validateChoice, validateEach, validateText } from "../../validation/checks.ts";
 import { dnsLabel, pathSegment } from "../../validation/names.ts";
 import type { AutoscalerSpec } from "./autoscaler-spec.ts";
@@ -34,7 +34,7 @@ export function validateSubmittedAutoscaler({
     ? []
     : [invalid("spec.scaleTargetRef.apiVersion", apiVersion, "apiVersion must specify API group")];
   return [
-    ...(apiVersion === "" || apiVersion === "v1" ? tolerated(wrong) : wrong),
+    ...(apiVersion === "" || apiVersion === "v1" ? markAsWarnings(wrong) : wrong),
     ...validateEach(metrics, "spec.metrics", ({ containerResource: source }, path) => [
       ...validateText(source?.container, dnsLabel, `${path}.containerResource.container`),
       ...validateChoice(source?.name, ["cpu", "memory"], `${path}.containerResource.name`),

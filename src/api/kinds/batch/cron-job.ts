@@ -6,10 +6,10 @@ import { objectMetaSchema, templateMetaSchema } from "../../meta/object-meta.ts"
 import { define, definitionPrefix, int32Value, int64, pointerText, requiredText } from "../../meta/schema.ts";
 import { time } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
-import { age, ageColumn, nameColumn, orNone } from "../../printing.ts";
+import { ageColumn, formatAge, nameColumn, orNone } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { isTimeZone } from "../../rules/cron-job/time-zone.ts";
-import { type Cause, invalid, tolerated } from "../../validation/cause.ts";
+import { type Cause, invalid, markAsWarnings } from "../../validation/cause.ts";
 import { validateText } from "../../validation/checks.ts";
 import { validateLabelsAndAnnotations } from "../../validation/object-meta.ts";
 import { validateNonnegative } from "../../validation/share.ts";
@@ -91,7 +91,7 @@ const cronJobColumns: readonly Column<CronJob>[] = [
     name: "Last Schedule",
     description: "The time since the last Job was made.",
     cell: ({ status }, nowMs) =>
-      status.lastScheduleTime === undefined ? "<none>" : age(status.lastScheduleTime, nowMs),
+      status.lastScheduleTime === undefined ? "<none>" : formatAge(status.lastScheduleTime, nowMs),
   },
   ageColumn,
   containersColumn(({ spec }) => spec.jobTemplate.spec.template),
@@ -115,11 +115,11 @@ export const cronJobResource: Resource<CronJob> = defineResource<CronJob>({
   warnings: hostnameWarnings,
   validateSubmitted: ({ spec }) => [
     ...validateSubmittedJobSpec(spec.jobTemplate.spec, "spec.jobTemplate.spec"),
-    ...tolerated(validateText(spec.timeZone, zoneSpelling, "spec.timeZone")),
+    ...markAsWarnings(validateText(spec.timeZone, checkTimeZoneSpelling, "spec.timeZone")),
   ],
 });
 
-/** The Jobs' names add eleven characters, and theirs become labels. */
+/** A Job's name is 11 characters longer than its CronJob's, and must fit in a label value of 63. */
 const nameLengthMax = 52;
 
 function validateCronJob({ metadata, spec }: CronJob): Cause[] {
@@ -144,8 +144,8 @@ function validateCronJob({ metadata, spec }: CronJob): Cause[] {
   ];
 }
 
-/** Kubernetes looks for a file of that name, and the parts of such names begin with capitals. */
-function zoneSpelling(name: string): string | undefined {
+/** Checks the capitalization of a time zone, because Kubernetes looks up the name as a case-sensitive file name. */
+function checkTimeZoneSpelling(name: string): string | undefined {
   return /(^|\/)[a-z]/.test(name) ? "must be written as in the time zone database, such as Europe/Berlin" : undefined;
 }
 

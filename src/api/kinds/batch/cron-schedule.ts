@@ -3,7 +3,7 @@
  * or a step, or one word such as `@daily`. Linear in the length of the text.
  */
 
-/** The moments of a schedule; where both days are bounded, either may match, as in cron. */
+/** The parsed fields of a schedule. If both day and weekday are restricted, either may match, as in cron. */
 export interface CronFields {
   readonly minutes: ReadonlySet<number>;
   readonly hours: ReadonlySet<number>;
@@ -44,25 +44,25 @@ const words: ReadonlyMap<string, string> = new Map([
   ["@hourly", "0 * * * *"],
 ]);
 
-/** The schedule, or what is wrong with the text. */
+/** Parses a cron schedule. Returns an error message if the text is invalid. */
 export function parseCronSchedule(text: string): CronSchedule | string {
   if (text.length > lengthMax) return `must be no more than ${lengthMax} characters`;
   if (text.startsWith("TZ=") || text.startsWith("CRON_TZ="))
     return "cannot use TZ or CRON_TZ in schedule, use timeZone field instead";
-  if (text.startsWith("@every ")) return everyOf(text.slice("@every ".length));
+  if (text.startsWith("@every ")) return parseInterval(text.slice("@every ".length));
   if (text.startsWith("@") && !words.has(text)) return `unrecognized descriptor: ${text}`;
   const fields = (words.get(text) ?? text).split(/\s+/).filter((field) => field !== "");
   if (fields.length !== 5) return `expected exactly 5 fields, found ${fields.length}: [${fields.join(" ")}]`;
   const [minute = "", hour = "", day = "", month = "", weekday = ""] = fields;
   try {
     return {
-      minutes: valuesOf(minute, bounds.minute),
-      hours: valuesOf(hour, bounds.hour),
-      days: valuesOf(day, bounds.day),
-      months: valuesOf(month, bounds.month),
-      weekdays: valuesOf(weekday, bounds.weekday),
-      isAnyDay: isAny(day),
-      isAnyWeekday: isAny(weekday),
+      minutes: parseField(minute, bounds.minute),
+      hours: parseField(hour, bounds.hour),
+      days: parseField(day, bounds.day),
+      months: parseField(month, bounds.month),
+      weekdays: parseField(weekday, bounds.weekday),
+      isAnyDay: isWildcard(day),
+      isAnyWeekday: isWildcard(weekday),
     };
   } catch (error) {
     if (error instanceof ScheduleError) return error.message;
@@ -72,20 +72,20 @@ export function parseCronSchedule(text: string): CronSchedule | string {
 
 class ScheduleError extends Error {}
 
-function isAny(field: string): boolean {
+function isWildcard(field: string): boolean {
   return field.split(",").some((part) => /^[*?](\/1)?$/.test(part));
 }
 
-function valuesOf(field: string, within: Bounds): Set<number> {
-  return new Set(field.split(",").flatMap((part) => rangeOf(part, within)));
+function parseField(field: string, within: Bounds): Set<number> {
+  return new Set(field.split(",").flatMap((part) => expandRange(part, within)));
 }
 
-function rangeOf(part: string, within: Bounds): number[] {
+function expandRange(part: string, within: Bounds): number[] {
   const [range = "", stepText, ...rest] = part.split("/");
   if (rest.length > 0) throw new ScheduleError(`too many slashes: ${part}`);
-  const step = stepText === undefined ? 1 : numberOf(stepText, part);
+  const step = stepText === undefined ? 1 : parseNumber(stepText, part);
   if (step === 0) throw new ScheduleError(`step of range should be a positive number: ${part}`);
-  const [first, last] = endsOf(range, stepText !== undefined, within, part);
+  const [first, last] = parseRangeBounds(range, stepText !== undefined, within, part);
   if (first < within.first)
     throw new ScheduleError(`beginning of range (${first}) below minimum (${within.first}): ${part}`);
   if (last > within.last) throw new ScheduleError(`end of range (${last}) above maximum (${within.last}): ${part}`);
@@ -93,30 +93,30 @@ function rangeOf(part: string, within: Bounds): number[] {
   return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, index) => first + index * step);
 }
 
-function endsOf(range: string, hasStep: boolean, within: Bounds, part: string): [number, number] {
+function parseRangeBounds(range: string, hasStep: boolean, within: Bounds, part: string): [number, number] {
   if (range === "*" || range === "?") return [within.first, within.last];
   const [firstText = "", lastText, ...rest] = range.split("-");
   if (rest.length > 0) throw new ScheduleError(`too many hyphens: ${part}`);
-  const first = numberOrName(firstText, within, part);
-  if (lastText !== undefined) return [first, numberOrName(lastText, within, part)];
-  // `5/15` goes on to the end.
+  const first = parseNumberOrName(firstText, within, part);
+  if (lastText !== undefined) return [first, parseNumberOrName(lastText, within, part)];
+  // A start with a step, such as `5/15`, runs to the field's maximum.
   return [first, hasStep ? within.last : first];
 }
 
-function numberOrName(text: string, within: Bounds, part: string): number {
+function parseNumberOrName(text: string, within: Bounds, part: string): number {
   const index = within.names?.indexOf(text.toLowerCase()) ?? -1;
-  return index < 0 ? numberOf(text, part) : index + within.first;
+  return index < 0 ? parseNumber(text, part) : index + within.first;
 }
 
-function numberOf(text: string, part: string): number {
+function parseNumber(text: string, part: string): number {
   if (/^\d{1,9}$/.test(text)) return Number(text);
   throw new ScheduleError(`failed to parse int from ${text}: ${part}`);
 }
 
 const secondsOfUnits: Readonly<Record<string, number>> = { h: 3600, m: 60, s: 1 };
 
-/** `1h30m` */
-function everyOf(duration: string): CronSchedule | string {
+/** Parses the duration after `@every`, such as `1h30m`. */
+function parseInterval(duration: string): CronSchedule | string {
   const parts = [...duration.matchAll(/(\d{1,6})([hms])/g)];
   const seconds = parts.reduce((sum, [, amount, unit = ""]) => sum + Number(amount) * (secondsOfUnits[unit] ?? 0), 0);
   const isWhole = parts.map(([text]) => text).join("") === duration;

@@ -1,4 +1,4 @@
-/** The labels by which a Job finds its pods. Its uid is among them, so that no two Jobs take each other's pods. */
+/** The labels that a Job uses to select its pods. They include the Job's uid, so that Jobs never share pods. */
 import { ownValue } from "../../../lib/own-value.ts";
 import type { ObjectMeta } from "../../meta/object-meta.ts";
 import type { JobSpec } from "./job-spec.ts";
@@ -20,7 +20,7 @@ export function jobPodLabels({ uid = "", name }: ObjectMeta): Record<string, str
   };
 }
 
-/** Labels that are there already are another Job's, which validation finds. */
+/** Adds the generated selector and pod labels. A uid label copied from another Job is left for validation to refuse. */
 export function withSelector<J extends SelectingJob>(job: J): J {
   const { metadata, spec } = job;
   const { labels } = spec.template.metadata;

@@ -47,7 +47,7 @@ const successRuleSchema = define(
   { succeededIndexes: "Numbers of pods: `1,3-5`.", succeededCount: "How many of them." },
 );
 
-/** In a CronJob's template nothing is defaulted yet: that happens to the Jobs made from it. */
+/** The Job spec without defaults, for a CronJob's template. Defaults are applied to the Jobs created from it. */
 export const jobSpecSchema = define(
   `${prefix}.JobSpec`,
   "What a Job shall be.",
@@ -102,7 +102,7 @@ function withDefaults(spec: JobSpec): JobSpec {
     ...spec,
     parallelism: parallelism ?? 1,
     ...(isSingle ? { completions: 1 } : {}),
-    // With a limit for each number, those are what counts.
+    // With `backoffLimitPerIndex`, the overall limit defaults to unlimited.
     backoffLimit: spec.backoffLimit ?? (backoffLimitPerIndex === undefined ? failuresDefault : failuresMax),
     completionMode: spec.completionMode ?? "NonIndexed",
     suspend: spec.suspend ?? false,

@@ -109,7 +109,7 @@ function validateStatus(status: JobStatus): Cause[] {
   return causes;
 }
 
-/** Without a number of its own a Job is done once one of its pods is. */
+/** Formats the Completions column. Without `spec.completions`, one successful pod completes the Job. */
 function completionsText({ spec: { completions, parallelism = 0 }, status: { succeeded = 0 } }: Job): string {
   if (completions !== undefined) return `${succeeded}/${completions}`;
   return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;

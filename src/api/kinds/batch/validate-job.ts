@@ -16,7 +16,7 @@ import { controllerUidLabel, jobPodLabels } from "./job-selector.ts";
 import type { JobSpec } from "./job-spec.ts";
 import { validateJobPolicies } from "./validate-job-policies.ts";
 
-/** The kind's own file imports this one, so that its type cannot be used here. */
+/** A local copy of the Job type, because importing `job.ts` would be circular. */
 interface Job extends ApiObject {
   readonly spec: JobSpec;
   readonly status: { readonly startTime?: string | undefined };
@@ -37,7 +37,7 @@ export function validateJob(job: Job): Cause[] {
   return [...validateSelector(job), ...validateJobSpec(job.spec, "spec"), ...validateHostnames(job)];
 }
 
-/** Pods with a number have it in their host name. */
+/** Checks that `<name>-<index>`, the host name of an Indexed Job's pods, is a valid DNS label. */
 function validateHostnames({ metadata: { name }, spec: { completionMode, completions = 0 } }: Job): Cause[] {
   if (completionMode !== "Indexed" || completions < 1) return [];
   const last = `${name}-${completions - 1}`;
@@ -62,7 +62,7 @@ function validateSelector({ metadata, spec }: Job): Cause[] {
   return causes;
 }
 
-/** Of a Job, or of what a CronJob makes Jobs from. */
+/** Validates the spec of a Job, or of a CronJob's job template. */
 export function validateJobSpec(spec: JobSpec, path: string): Cause[] {
   const causes = nonnegative.flatMap((field) => validateNonnegative(spec[field], `${path}.${field}`));
   const { completions, parallelism = 0 } = spec;
@@ -134,19 +134,19 @@ const lasting = [
 
 export function validateJobUpdate(next: Job, current: Job): Cause[] {
   const causes = lasting.flatMap((field) => immutable(`spec.${field}`, next.spec[field], current.spec[field]));
-  if (!mayGrow(next.spec))
+  if (!mayChangeCompletions(next.spec))
     causes.push(...immutable("spec.completions", next.spec.completions, current.spec.completions));
   const isWaiting = current.spec.suspend === true && current.status.startTime === undefined;
   const seen = (template: PodTemplateSpec) => (isWaiting ? withoutPlacement(template) : template);
   return [...causes, ...immutable("spec.template", seen(next.spec.template), seen(current.spec.template))];
 }
 
-/** A Job that numbers its pods may be given more or fewer of them, as long as all run at once. */
-function mayGrow({ completionMode, completions, parallelism }: JobSpec): boolean {
+/** Whether `completions` may change: only in an Indexed Job where it equals `parallelism`. */
+function mayChangeCompletions({ completionMode, completions, parallelism }: JobSpec): boolean {
   return completionMode === "Indexed" && completions === parallelism;
 }
 
-/** A queue for Jobs chooses their nodes before the first pod is created. */
+/** Omits the scheduling fields, labels and annotations, which a job queue may change before the first pod exists. */
 function withoutPlacement({ metadata, spec }: PodTemplateSpec): object {
   const { affinity, nodeSelector: _, tolerations: __, schedulingGates: ___, ...rest } = spec;
   const { labels: ____, annotations: _____, ...meta } = metadata;

@@ -144,7 +144,7 @@ export const certificateSigningRequestResource: Resource<CertificateSigningReque
     validateUpdate: validateSigningRequestUpdate,
   });
 
-/** `Approved,Issued` */
+/** Formats the Condition column, such as `Approved,Issued`. */
 function conditionText({ status: { conditions = [], certificate } }: CertificateSigningRequest): string {
   const types = new Set(conditions.map(({ type }) => type));
   const words = ["Approved", "Denied"].filter((type) => types.has(type));
@@ -157,7 +157,7 @@ function conditionText({ status: { conditions = [], certificate } }: Certificate
 }
 
 const secondsMin = 600;
-/** As many bytes as become whole letters of base64. */
+/** The start of the PEM header in base64. 33 bytes are a multiple of 3, so they encode without padding. */
 const heading = base64OfText("-----BEGIN CERTIFICATE REQUEST-----".slice(0, 33));
 
 function validateSigningRequest({ spec, status }: CertificateSigningRequest): Cause[] {
@@ -183,7 +183,7 @@ function validateSigningRequest({ spec, status }: CertificateSigningRequest): Ca
   return [...causes, ...validateConditions(status)];
 }
 
-/** `example.com/serving`: a domain and a path. */
+/** Checks that the signer name is a domain and a path, such as `example.com/serving`. */
 function validateSigner(name: string): Cause[] {
   const slash = name.indexOf("/");
   const domain = name.slice(0, slash);
@@ -215,11 +215,11 @@ function validateSigningRequestUpdate(next: CertificateSigningRequest, current: 
   if (certificate !== undefined && !sameJson(next.status.certificate, certificate))
     causes.push(invalid("status.certificate", "…", "updates may not remove or change the certificate"));
   for (const type of ["Approved", "Denied"])
-    if (has(current, type) && !has(next, type))
+    if (hasCondition(current, type) && !hasCondition(next, type))
       causes.push(invalid("status.conditions", [type], `updates may not remove a condition of type "${type}"`));
   return causes;
 }
 
-function has({ status }: CertificateSigningRequest, type: string): boolean {
+function hasCondition({ status }: CertificateSigningRequest, type: string): boolean {
   return status.conditions?.some((condition) => condition.type === type) === true;
 }

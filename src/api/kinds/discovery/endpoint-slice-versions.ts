@@ -1,4 +1,4 @@
-/** EndpointSlices as clients before 1.21 ask for them. */
+/** EndpointSlices in `v1beta1`, for clients older than Kubernetes 1.21. */
 import { z } from "zod";
 import { defineVersion } from "../../define-version.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";

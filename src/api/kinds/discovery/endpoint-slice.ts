@@ -52,18 +52,18 @@ export const endpointSliceResource: Resource<EndpointSlice> = defineResource<End
 
 const shownMax = 3;
 
-function firstOf(texts: readonly string[]): string {
+function formatShortList(texts: readonly string[]): string {
   if (texts.length === 0) return "<unset>";
   const shown = texts.slice(0, shownMax).join(",");
   return texts.length > shownMax ? `${shown} + ${texts.length - shownMax} more...` : shown;
 }
 
 function portsText({ ports }: EndpointSlice): string {
-  return firstOf(ports.map(({ name, port }) => (port === undefined ? (name === "" ? "*" : name) : `${port}`)));
+  return formatShortList(ports.map(({ name, port }) => (port === undefined ? (name === "" ? "*" : name) : `${port}`)));
 }
 
 function endpointsText({ endpoints }: EndpointSlice): string {
-  return firstOf(endpoints.flatMap(({ addresses }) => addresses));
+  return formatShortList(endpoints.flatMap(({ addresses }) => addresses));
 }
 
 const endpointsMax = 1000;

@@ -1,4 +1,4 @@
-/** The places behind a service, in both versions of EndpointSlices. */
+/** The schemas of a Service's endpoints, for both versions of EndpointSlice. */
 import { z } from "zod";
 import {
   atomic,
@@ -16,7 +16,7 @@ import { objectReferenceSchema } from "../references.ts";
 
 const prefix = definitionPrefix.discovery;
 
-const places = (name: string, description: string) =>
+const hintListSchema = (name: string, description: string) =>
   z.array(define(`${prefix}.${name}`, description, { name: z.string().default("") })).optional();
 
 const shared = {
@@ -30,8 +30,8 @@ const shared = {
   targetRef: objectReferenceSchema.optional(),
   nodeName: pointerText,
   hints: define(`${prefix}.EndpointHints`, "Who should use it.", {
-    forZones: places("ForZone", "A zone."),
-    forNodes: places("ForNode", "A board."),
+    forZones: hintListSchema("ForZone", "A zone."),
+    forNodes: hintListSchema("ForNode", "A board."),
   }).optional(),
 };
 const description = "One place behind a service.";
@@ -48,7 +48,7 @@ export const endpointSchema = define(
 );
 export type Endpoint = z.infer<typeof endpointSchema>;
 
-/** As clients before 1.21 know it: the zone is a label among others. */
+/** An endpoint in `v1beta1` (clients before 1.21), where the zone is one of the `topology` labels. */
 export const endpointV1beta1Schema = define(
   "io.k8s.api.discovery.v1beta1.Endpoint",
   description,

@@ -112,7 +112,7 @@ export const newerEventResource: Resource<NewerEvent> = defineVersion<NewerEvent
   ],
 });
 
-/** Events that were reported in `v1` are seen here too, and lack what this version demands of its own. */
+/** Checks the required fields, except in events created through core `v1`, which do not have them. */
 function validateNewerEvent(event: NewerEvent): Cause[] {
   if (event.deprecatedFirstTimestamp !== undefined) return [];
   const demanded = ["eventTime", "reportingController", "reportingInstance", "action", "reason", "type"] as const;

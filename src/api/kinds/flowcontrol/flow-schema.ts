@@ -14,13 +14,13 @@ import { dnsSubdomain } from "../../validation/names.ts";
 const prefix = definitionPrefix.flowcontrol;
 const precedenceMax = 10_000;
 const names = setOf(z.string()).default([]);
-const named = (definition: string, description: string) =>
+const nameReferenceSchema = (definition: string, description: string) =>
   define(`${prefix}.${definition}`, description, { name: requiredText });
 
 const subjectSchema = define(`${prefix}.Subject`, "A user, a group or a ServiceAccount.", {
   kind: z.enum(["User", "Group", "ServiceAccount"]),
-  user: named("UserSubject", "A user by name; `*` for all.").optional(),
-  group: named("GroupSubject", "A group by name; `*` for all.").optional(),
+  user: nameReferenceSchema("UserSubject", "A user by name; `*` for all.").optional(),
+  group: nameReferenceSchema("GroupSubject", "A group by name; `*` for all.").optional(),
   serviceAccount: define(
     `${prefix}.ServiceAccountSubject`,
     "A ServiceAccount; the name `*` for all of the namespace.",
@@ -55,7 +55,7 @@ const specSchema = define(
   `${prefix}.FlowSchemaSpec`,
   "Which requests belong to a priority level.",
   {
-    priorityLevelConfiguration: named("PriorityLevelConfigurationReference", "A priority level by name."),
+    priorityLevelConfiguration: nameReferenceSchema("PriorityLevelConfigurationReference", "A priority level by name."),
     matchingPrecedence: int32Value.default(1000),
     distinguisherMethod: define(`${prefix}.FlowDistinguisherMethod`, "What tells flows apart.", {
       type: z.enum(["ByUser", "ByNamespace"]),
@@ -65,8 +65,8 @@ const specSchema = define(
   { matchingPrecedence: "Of several schemas that match a request, the one with the lowest number counts." },
 );
 
-/** The status of both kinds of the group; each has a definition of its own for its conditions. */
-export function conditionsOf(kind: string) {
+/** Builds the status schema for FlowSchema or PriorityLevelConfiguration, each with its own OpenAPI names. */
+export function flowControlStatusSchema(kind: string) {
   const condition = define(`${prefix}.${kind}Condition`, "A fact about the object.", {
     type: requiredText,
     status: conditionStatusSchema,
@@ -86,7 +86,7 @@ const flowSchemaSchema = define(
     ...typeMeta("flowcontrol.apiserver.k8s.io/v1", "FlowSchema"),
     metadata: objectMetaSchema,
     spec: specSchema,
-    status: conditionsOf("FlowSchema"),
+    status: flowControlStatusSchema("FlowSchema"),
   },
   { spec: "Desired state.", status: "Current state." },
 );

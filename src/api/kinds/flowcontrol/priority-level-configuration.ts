@@ -6,7 +6,7 @@ import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
 import type { Resource } from "../../resource.ts";
 import { type Cause, forbidden, required } from "../../validation/cause.ts";
-import { conditionsOf } from "./flow-schema.ts";
+import { flowControlStatusSchema } from "./flow-schema.ts";
 
 const prefix = definitionPrefix.flowcontrol;
 
@@ -51,7 +51,7 @@ const priorityLevelSchema = define(
     ...typeMeta("flowcontrol.apiserver.k8s.io/v1", "PriorityLevelConfiguration"),
     metadata: objectMetaSchema,
     spec: specSchema,
-    status: conditionsOf("PriorityLevelConfiguration"),
+    status: flowControlStatusSchema("PriorityLevelConfiguration"),
   },
   { spec: "Desired state.", status: "Current state." },
 );

@@ -7,7 +7,7 @@ import { quantitySchema } from "../../meta/quantity.ts";
 export const metricValuesSchema = z.object({
   items: z.array(
     z.object({
-      /** The pod or other object, of custom metrics. */
+      /** For custom metrics: the pod or other object that was measured. */
       describedObject: z.object({ name: z.string().optional() }).optional(),
       timestamp: z.string().optional(),
       value: quantitySchema,

@@ -13,17 +13,17 @@ interface Measured extends ApiObject {
   readonly window?: string | undefined;
 }
 
-/** `partsOf` gives what is added up. */
+/** Builds the usage columns. `partsOf` returns the usages to add up, such as those of a pod's containers. */
 export function usageColumns<T extends Measured>(partsOf: (object: T) => readonly Usage[]): readonly Column<T>[] {
   return [
     nameColumn,
-    { name: "cpu", description: "Processors in use.", cell: (object) => sumOf(partsOf(object), "cpu") },
-    { name: "memory", description: "Memory in use.", cell: (object) => sumOf(partsOf(object), "memory") },
+    { name: "cpu", description: "Processors in use.", cell: (object) => sumUsage(partsOf(object), "cpu") },
+    { name: "memory", description: "Memory in use.", cell: (object) => sumUsage(partsOf(object), "memory") },
     { name: "Window", description: "Over how long it was measured.", cell: ({ window }) => window ?? "" },
   ];
 }
 
-function sumOf(parts: readonly Usage[], name: string): string {
+function sumUsage(parts: readonly Usage[], name: string): string {
   const amounts = parts.map((usage) => parseQuantity(ownValue(usage, name) ?? "0"));
   const [first, ...rest] = amounts.flatMap((amount) => (amount === undefined ? [] : [amount]));
   return first === undefined ? "0" : formatQuantity(rest.reduce(addQuantities, first));

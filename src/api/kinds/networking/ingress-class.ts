@@ -61,7 +61,7 @@ export const ingressClassResource: Resource<IngressClass> = defineResource<Ingre
   validateUpdate: (next, current) => immutable("spec.controller", next.spec.controller, current.spec.controller),
 });
 
-/** `Kind.group/name` */
+/** Formats the parameters reference as `Kind.group/name`. */
 function parametersText({ spec: { parameters } }: IngressClass): string {
   if (parameters === undefined) return "<none>";
   const { apiGroup = "", kind, name } = parameters;

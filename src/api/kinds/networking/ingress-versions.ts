@@ -30,7 +30,7 @@ const backendSchema = define(`${prefix}.IngressBackend`, "Where requests go: to 
   servicePort: intOrStringSchema.optional(),
   service: ingressBackendSchema.shape.service,
   resource: ingressBackendSchema.shape.resource,
-}).overwrite((backend: OlderBackend) => olderBackend(todaysBackend(backend)));
+}).overwrite((backend: OlderBackend) => toV1beta1Backend(toV1Backend(backend)));
 
 const pathSchema = define(`${prefix}.HTTPIngressPath`, "Where requests for one path go.", {
   path: text,
@@ -57,21 +57,20 @@ interface Rule<Backend> {
   http?: { paths: { path?: string | undefined; pathType: IngressPath["pathType"]; backend: Backend }[] } | undefined;
 }
 
-/** The same rules with every backend converted. */
-function rulesWith<From, To>(rules: readonly Rule<From>[], convert: (backend: From) => To): Rule<To>[] {
+function convertRuleBackends<From, To>(rules: readonly Rule<From>[], convert: (backend: From) => To): Rule<To>[] {
   return rules.map(({ http, ...rule }) => {
     if (http === undefined) return rule;
     return { ...rule, http: { paths: http.paths.map((path) => ({ ...path, backend: convert(path.backend) })) } };
   });
 }
 
-function todaysBackend({ serviceName, servicePort, ...backend }: OlderBackend): IngressBackend {
+function toV1Backend({ serviceName, servicePort, ...backend }: OlderBackend): IngressBackend {
   if (serviceName === undefined) return backend;
   const port = typeof servicePort === "number" ? { number: servicePort } : servicePort && { name: servicePort };
   return { ...backend, service: { name: serviceName, port: port || {} } };
 }
 
-function olderBackend({ service, ...backend }: IngressBackend): OlderBackend {
+function toV1beta1Backend({ service, ...backend }: IngressBackend): OlderBackend {
   if (service === undefined) return backend;
   const { name, number } = service.port;
   if (name !== undefined && number !== undefined) return { ...backend, service };
@@ -105,8 +104,8 @@ function ingressVersion(
       apiVersion: "networking.k8s.io/v1",
       spec: {
         ...spec,
-        ...(backend && { defaultBackend: todaysBackend(backend) }),
-        ...(rules && { rules: rulesWith(rules, todaysBackend) }),
+        ...(backend && { defaultBackend: toV1Backend(backend) }),
+        ...(rules && { rules: convertRuleBackends(rules, toV1Backend) }),
       },
     }),
     fromStored: ({ spec: { defaultBackend, rules, ...spec }, ...same }) => ({
@@ -114,8 +113,8 @@ function ingressVersion(
       apiVersion,
       spec: {
         ...spec,
-        ...(defaultBackend && { backend: olderBackend(defaultBackend) }),
-        ...(rules && { rules: rulesWith(rules, olderBackend) }),
+        ...(defaultBackend && { backend: toV1beta1Backend(defaultBackend) }),
+        ...(rules && { rules: convertRuleBackends(rules, toV1beta1Backend) }),
       },
     }),
   });

@@ -37,7 +37,7 @@ export const ipAddressResource: Resource<IpAddress> = defineResource<IpAddress>(
   validateUpdate: (next, current) => immutable("spec.parentRef", next.spec.parentRef, current.spec.parentRef),
 });
 
-/** `services/default/web` */
+/** Formats the parent reference, such as `services/default/web`. */
 function parentText({ spec }: IpAddress): string {
   const { group, resource, namespace, name } = spec.parentRef;
   return [

@@ -49,8 +49,8 @@ interface Directions {
   policyTypes?: ("Ingress" | "Egress")[] | undefined;
 }
 
-/** The default policy types follow from the rules; Ingress is always one. */
-function withTypes<S extends Directions>(spec: S): S {
+/** Defaults `policyTypes` to Ingress, plus Egress if there are egress rules. */
+function withDefaultPolicyTypes<S extends Directions>(spec: S): S {
   if (spec.policyTypes !== undefined && spec.policyTypes.length > 0) return spec;
   return { ...spec, policyTypes: (spec.egress ?? []).length > 0 ? ["Ingress", "Egress"] : ["Ingress"] };
 }
@@ -72,7 +72,7 @@ const specSchema = define(
     egress: "What may go out; nothing where empty.",
     policyTypes: "Which ways the policy bounds: Ingress, Egress.",
   },
-).overwrite(withTypes);
+).overwrite(withDefaultPolicyTypes);
 export type NetworkPolicySpec = z.infer<typeof specSchema>;
 
 const networkPolicySchema = define(
@@ -161,15 +161,15 @@ function validatePeer({ podSelector, namespaceSelector, ipBlock }: NetworkPolicy
   for (const [index, range] of (ipBlock.except ?? []).entries()) {
     const at = `${path}.ipBlock.except[${index}]`;
     const wrong = validateCidr(range, at);
-    if (wrong.length === 0 && !isWithin(range, ipBlock.cidr))
+    if (wrong.length === 0 && !isStrictSubnet(range, ipBlock.cidr))
       wrong.push(invalid(at, range, "must be a strict subset of `cidr`"));
     causes.push(...wrong);
   }
   return causes;
 }
 
-/** Of the pod network's family; ranges of the other one are never met there. */
-function isWithin(range: string, block: string): boolean {
+/** Whether `range` is a strict subset of `block`. IPv6 ranges always pass, because the pod network is IPv4 only. */
+function isStrictSubnet(range: string, block: string): boolean {
   const inner = parseNetwork(range);
   const outer = parseNetwork(block);
   return inner === undefined || outer === undefined || (contains(outer, inner) && inner.bits > outer.bits);

@@ -25,7 +25,7 @@ export function validateIngress({ spec }: { readonly spec: IngressSpec }): Cause
   return causes;
 }
 
-/** A host, or all hosts of a domain. */
+/** Validates a host name, which may start with the wildcard `*.`. */
 const hostRule: TextRule = (host) => dnsSubdomain(host.startsWith("*.") ? host.slice(2) : host);
 
 type Rule = NonNullable<IngressSpec["rules"]>[number];

@@ -40,17 +40,21 @@ export const olderPodDisruptionBudgetResource: Resource<OlderBudget> = defineVer
     version: "v1beta1",
     schema: olderBudgetSchema,
     deprecated: { since: 21, removed: 25 },
-    toStored: (budget) => ({ ...budget, apiVersion: "policy/v1", spec: converted(budget.spec, noPods, allPods) }),
+    toStored: (budget) => ({
+      ...budget,
+      apiVersion: "policy/v1",
+      spec: convertEmptySelector(budget.spec, noPods, allPods),
+    }),
     fromStored: (budget) => ({
       ...budget,
       apiVersion: "policy/v1beta1",
-      spec: converted(budget.spec, allPods, noPods),
+      spec: convertEmptySelector(budget.spec, allPods, noPods),
     }),
   },
 );
 
 /** An empty selector becomes `forEmpty`, and `asEmpty` becomes the empty one. */
-function converted<S extends { selector?: LabelSelector | undefined }>(
+function convertEmptySelector<S extends { selector?: LabelSelector | undefined }>(
   spec: S,
   forEmpty: LabelSelector,
   asEmpty: LabelSelector,

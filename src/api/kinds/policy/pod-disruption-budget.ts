@@ -4,7 +4,7 @@ import { conditionSchema } from "../../meta/condition.ts";
 import { type IntOrString, intOrStringSchema } from "../../meta/int-or-string.ts";
 import { labelSelectorSchema } from "../../meta/label-selector.ts";
 import { objectMetaSchema } from "../../meta/object-meta.ts";
-import { count, define, definitionPrefix, int64, mapOf, mergeList, patched } from "../../meta/schema.ts";
+import { count, define, definitionPrefix, int64, mapOf, mergeList, withPatchStrategy } from "../../meta/schema.ts";
 import { timeValue } from "../../meta/time.ts";
 import { typeMeta } from "../../meta/type-meta.ts";
 import { ageColumn, nameColumn } from "../../printing.ts";
@@ -12,7 +12,7 @@ import type { Resource } from "../../resource.ts";
 import { type Cause, invalid } from "../../validation/cause.ts";
 import { validateLabelSelector } from "../../validation/label-selector.ts";
 import { pathSegment } from "../../validation/names.ts";
-import { validateShare } from "../../validation/share.ts";
+import { validateCountOrPercent } from "../../validation/share.ts";
 
 const prefix = definitionPrefix.policy;
 
@@ -21,7 +21,7 @@ export const disruptionBudgetSpecSchema = define(
   "How many pods may be missing because somebody wants it.",
   {
     minAvailable: intOrStringSchema.optional(),
-    selector: patched(labelSelectorSchema, "replace").optional(),
+    selector: withPatchStrategy(labelSelectorSchema, "replace").optional(),
     maxUnavailable: intOrStringSchema.optional(),
     unhealthyPodEvictionPolicy: z.enum(["IfHealthyBudget", "AlwaysAllow"]).optional(),
   },
@@ -75,12 +75,12 @@ export const podDisruptionBudgetResource: Resource<PodDisruptionBudget> = define
     {
       name: "Min Available",
       description: "How many pods must stay.",
-      cell: ({ spec }) => shareText(spec.minAvailable),
+      cell: ({ spec }) => formatCountOrPercent(spec.minAvailable),
     },
     {
       name: "Max Unavailable",
       description: "How many pods may be missing.",
-      cell: ({ spec }) => shareText(spec.maxUnavailable),
+      cell: ({ spec }) => formatCountOrPercent(spec.maxUnavailable),
     },
     {
       name: "Allowed Disruptions",
@@ -95,7 +95,7 @@ export const podDisruptionBudgetResource: Resource<PodDisruptionBudget> = define
   validate: validateDisruptionBudget,
 });
 
-function shareText(share: IntOrString | undefined): string {
+function formatCountOrPercent(share: IntOrString | undefined): string {
   return share === undefined ? "N/A" : `${share}`;
 }
 
@@ -104,7 +104,7 @@ function validateDisruptionBudget({ spec }: PodDisruptionBudget): Cause[] {
   const causes = validateLabelSelector(spec.selector, "spec.selector");
   if (minAvailable !== undefined && maxUnavailable !== undefined)
     causes.push(invalid("spec", spec, "minAvailable and maxUnavailable cannot be both set"));
-  if (minAvailable !== undefined) causes.push(...validateShare(minAvailable, "spec.minAvailable"));
-  if (maxUnavailable !== undefined) causes.push(...validateShare(maxUnavailable, "spec.maxUnavailable"));
+  if (minAvailable !== undefined) causes.push(...validateCountOrPercent(minAvailable, "spec.minAvailable"));
+  if (maxUnavailable !== undefined) causes.push(...validateCountOrPercent(maxUnavailable, "spec.maxUnavailable"));
   return causes;
 }

@@ -9,7 +9,7 @@ interface Binding extends ApiObject {
   readonly subjects?: readonly Subject[] | undefined;
 }
 
-function namesOf({ subjects = [] }: Binding, kind: string): string {
+function formatSubjectNames({ subjects = [] }: Binding, kind: string): string {
   const names = subjects
     .filter((subject) => subject.kind === kind)
     .map(({ name, namespace }) => (kind === "ServiceAccount" ? `${namespace ?? ""}/${name}` : name));
@@ -20,12 +20,22 @@ export const roleBindingColumns: readonly Column<Binding>[] = [
   nameColumn,
   { name: "Role", description: "The role that is granted.", cell: ({ roleRef }) => `${roleRef.kind}/${roleRef.name}` },
   ageColumn,
-  { name: "Users", description: "Users that have it.", wide: true, cell: (binding) => namesOf(binding, "User") },
-  { name: "Groups", description: "Groups that have it.", wide: true, cell: (binding) => namesOf(binding, "Group") },
+  {
+    name: "Users",
+    description: "Users that have it.",
+    wide: true,
+    cell: (binding) => formatSubjectNames(binding, "User"),
+  },
+  {
+    name: "Groups",
+    description: "Groups that have it.",
+    wide: true,
+    cell: (binding) => formatSubjectNames(binding, "Group"),
+  },
   {
     name: "ServiceAccounts",
     description: "Service accounts that have it.",
     wide: true,
-    cell: (binding) => namesOf(binding, "ServiceAccount"),
+    cell: (binding) => formatSubjectNames(binding, "ServiceAccount"),
   },
 ];

@@ -1,4 +1,4 @@
-/** Whom bindings grant a role to, and the role itself. */
+/** The subjects and the role reference of RoleBindings and ClusterRoleBindings. */
 import { z } from "zod";
 import { atomic, define, definitionPrefix, requiredText, text } from "../../meta/schema.ts";
 import { type Cause, invalid, notSupported, required } from "../../validation/cause.ts";
@@ -7,7 +7,7 @@ import { dnsSubdomain, pathSegment } from "../../validation/names.ts";
 const prefix = definitionPrefix.rbac;
 export const rbacGroup = "rbac.authorization.k8s.io";
 
-/** Users and groups are of the group, service accounts of the core group. */
+/** Defaults `apiGroup` to the RBAC group for users and groups. Service accounts stay in the core group. */
 function withApiGroup<S extends { kind: string; apiGroup?: string | undefined }>(subject: S): S {
   if (subject.apiGroup !== undefined || (subject.kind !== "User" && subject.kind !== "Group")) return subject;
   return { ...subject, apiGroup: rbacGroup };
@@ -43,7 +43,7 @@ export function validateRoleRef({ apiGroup, kind, name }: RoleRef, kinds: readon
   return causes;
 }
 
-/** `isNamespaced`: of a RoleBinding, whose own namespace is that of a service account without one. */
+/** Validates a binding's subjects. In a RoleBinding (`isNamespaced`), service accounts may omit their namespace. */
 export function validateSubjects(list: readonly Subject[] | undefined, isNamespaced: boolean): Cause[] {
   return (list ?? []).flatMap((subject, index) => validateSubject(subject, isNamespaced, `subjects[${index}]`));
 }
@@ -67,7 +67,7 @@ function validateSubject(subject: Subject, isNamespaced: boolean, path: string):
   }
 }
 
-/** A binding stays one of its role: who may bind a role need not be allowed to bind another. */
+/** `roleRef` is immutable, because permission to bind one role does not include other roles. */
 export function validateRoleRefUpdate(next: RoleRef, current: RoleRef): Cause[] {
   const isSame = next.kind === current.kind && next.name === current.name && next.apiGroup === current.apiGroup;
   return isSame ? [] : [invalid("roleRef", next, "cannot change roleRef")];

@@ -33,7 +33,7 @@ const systemClasses: ReadonlyMap<string, number> = new Map([
   ["system-cluster-critical", 2_000_000_000],
   ["system-node-critical", 2_000_001_000],
 ]);
-/** Everything above is the system's. */
+/** The highest priority for user classes. Higher values are reserved for the system. */
 const valueMax = 1_000_000_000;
 
 export const priorityClassResource: Resource<PriorityClass> = defineResource<PriorityClass>({

@@ -3,7 +3,7 @@
 import { ownValue } from "../../../lib/own-value.ts";
 import { parseQuantity } from "../../meta/quantity.ts";
 import type { Cause } from "../../validation/cause.ts";
-import { forbidden, invalid, notFound, required, tolerated } from "../../validation/cause.ts";
+import { forbidden, invalid, markAsWarnings, notFound, required } from "../../validation/cause.ts";
 import { validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { dnsLabel, dnsSubdomain } from "../../validation/names.ts";
 import type { Container } from "../container.ts";
@@ -12,7 +12,7 @@ import type { ResourceRequirements } from "../resource-requirements.ts";
 import { validateResources } from "../validate-container.ts";
 
 const nanoPerUnit = 1_000_000_000n;
-const nanoOf = (amount: string) => parseQuantity(amount)?.nano ?? 0n;
+const parseNanoUnits = (amount: string) => parseQuantity(amount)?.nano ?? 0n;
 const isHugePages = (name: string) => name.startsWith("hugepages-");
 const isExtended = (name: string) => name.includes("/") && !name.includes("kubernetes.io/");
 
@@ -40,16 +40,22 @@ function validateNoOvercommit({ limits = {}, requests = {} }: ResourceRequiremen
   const causes: Cause[] = [];
   for (const [list, amounts] of Object.entries({ limits, requests }))
     for (const [name, amount] of Object.entries(amounts)) {
-      const unit = isHugePages(name) ? nanoOf(name.slice("hugepages-".length)) : isExtended(name) ? nanoPerUnit : 1n;
-      if (unit <= 0n || nanoOf(amount) % unit !== 0n)
+      const unit = isHugePages(name)
+        ? parseNanoUnits(name.slice("hugepages-".length))
+        : isExtended(name)
+          ? nanoPerUnit
+          : 1n;
+      if (unit <= 0n || parseNanoUnits(amount) % unit !== 0n)
         causes.push(invalid(`${path}.${list}[${name}]`, amount, `must be a whole number of ${name}`));
     }
   for (const [name, request] of Object.entries(requests)) {
     if (!isHugePages(name) && !isExtended(name)) continue;
     const limit = ownValue(limits, name);
     if (limit === undefined)
-      causes.push(...tolerated([required(`${path}.limits`, "Limit must be set for non overcommitable resources")]));
-    else if (nanoOf(request) < nanoOf(limit))
+      causes.push(
+        ...markAsWarnings([required(`${path}.limits`, "Limit must be set for non overcommitable resources")]),
+      );
+    else if (parseNanoUnits(request) < parseNanoUnits(limit))
       causes.push(invalid(`${path}.requests`, request, `must be equal to ${name} limit of ${limit}`));
   }
   const names = [...Object.keys(limits), ...Object.keys(requests)];

@@ -7,10 +7,10 @@ import type { Container } from "../container.ts";
 /** Refuses stray characters from editors and web pages. Other invalid names only warn: Kubernetes accepts them. */
 export function validateImage({ image = "" }: Container, path: string): Cause[] {
   const [odd] = /[^ -~]|["'`]/u.exec(image.trim()) ?? [];
-  return odd === undefined ? [] : [invalid(`${path}.image`, image, characterMistake(odd))];
+  return odd === undefined ? [] : [invalid(`${path}.image`, image, describeBadCharacter(odd))];
 }
 
-function characterMistake(character: string): string {
+function describeBadCharacter(character: string): string {
   if (/[\u2018-\u201F\u00AB\u00BB]/.test(character)) return "curly quotes do not quote: remove them, or use \" or '";
   if (/["'`]/.test(character)) return "must not contain quotes: remove them";
   const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");

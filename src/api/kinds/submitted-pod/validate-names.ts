@@ -7,7 +7,7 @@ import { dnsSubdomain } from "../../validation/names.ts";
 import { validateIpAddress } from "../../validation/network.ts";
 import type { PodSpec } from "../pod-spec.ts";
 
-/** Kubernetes' limits, which are those of the C libraries. */
+/** Kubernetes' limits for DNS settings, which come from the C libraries' resolvers. */
 const nameserversMax = 3;
 const searchesMax = 32;
 const searchCharactersMax = 2048;
@@ -31,7 +31,7 @@ function validateDnsConfig({ dnsConfig }: PodSpec, path: string): Cause[] {
     causes.push(invalid(`${path}.searches`, searches, detail));
   }
   for (const [index, search] of searches.entries()) {
-    const wrong = searchMistake(search);
+    const wrong = findSearchDomainProblem(search);
     if (wrong !== undefined) causes.push(invalid(`${path}.searches[${index}]`, search, wrong));
   }
   for (const [index, { name = "", value = "" }] of options.entries()) {
@@ -45,7 +45,7 @@ function validateDnsConfig({ dnsConfig }: PodSpec, path: string): Cause[] {
 }
 
 /** As Kubernetes, this allows the root `.`, a final dot, and underscores except at the end of a label. */
-function searchMistake(search: string): string | undefined {
+function findSearchDomainProblem(search: string): string | undefined {
   if (search === ".") return undefined;
   return dnsSubdomain(search.replace(/\.$/, "").replaceAll(/_(?=[^.])/g, "a"));
 }

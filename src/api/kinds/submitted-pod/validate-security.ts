@@ -1,7 +1,7 @@
 /** Validates the privileges and identities of a pod and its containers. */
 
 import type { Cause } from "../../validation/cause.ts";
-import { invalid, required, tolerated } from "../../validation/cause.ts";
+import { invalid, markAsWarnings, required } from "../../validation/cause.ts";
 import { validateChoice, validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { innerPath } from "../../validation/names.ts";
 import type { Container } from "../container.ts";
@@ -36,7 +36,7 @@ export function validateContainerSecurity({ securityContext }: Container, { host
   ];
   if (procMount !== "Unmasked" || hostUsers === false) return causes;
   const detail = "`hostUsers` must be false to use `Unmasked`: the container sees all of the board's /proc";
-  return [...causes, ...tolerated([invalid(`${path}.procMount`, procMount, detail)])];
+  return [...causes, ...markAsWarnings([invalid(`${path}.procMount`, procMount, detail)])];
 }
 
 function validateProfiles(context: SecurityContext | PodSecurityContext, path: string): Cause[] {

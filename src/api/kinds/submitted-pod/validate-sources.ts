@@ -1,7 +1,7 @@
 /** Validates where a pod's variables and files get their values from. */
 
 import type { Cause } from "../../validation/cause.ts";
-import { invalid, notSupported, required, tolerated } from "../../validation/cause.ts";
+import { invalid, markAsWarnings, notSupported, required } from "../../validation/cause.ts";
 import { validateEach, validateText } from "../../validation/checks.ts";
 import { configKey, dnsSubdomain } from "../../validation/names.ts";
 import type { Container, EnvVar } from "../container.ts";
@@ -68,5 +68,5 @@ export function validateDownwardFile(file: DownwardApiFile, path: string): Cause
   if (fieldRef === undefined || fileField.test(fieldRef.fieldPath)) return causes;
   const supported = ["annotations", "labels", "name", "namespace", "uid"].map((name) => `metadata.${name}`);
   const wrong = [notSupported(`${path}.fieldRef.fieldPath`, fieldRef.fieldPath, supported)];
-  return [...causes, ...(variableField.test(fieldRef.fieldPath) ? tolerated(wrong) : wrong)];
+  return [...causes, ...(variableField.test(fieldRef.fieldPath) ? markAsWarnings(wrong) : wrong)];
 }

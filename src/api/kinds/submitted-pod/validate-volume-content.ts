@@ -2,7 +2,7 @@
 
 import { compareQuantities } from "../../meta/quantity.ts";
 import type { Cause } from "../../validation/cause.ts";
-import { forbidden, invalid, required, tolerated } from "../../validation/cause.ts";
+import { forbidden, invalid, markAsWarnings, required } from "../../validation/cause.ts";
 import { validateChoice, validateEach, validateText, validateUnique } from "../../validation/checks.ts";
 import { dnsSubdomain, driverName, innerPath } from "../../validation/names.ts";
 import { validateLabelsAndAnnotations } from "../../validation/object-meta.ts";
@@ -73,7 +73,7 @@ export function validateMountOptions({ volumeMounts, securityContext }: Containe
     ];
     if (mountPropagation === "Bidirectional" && securityContext?.privileged !== true) {
       const detail = "Bidirectional mount propagation is available only to privileged containers";
-      causes.push(...tolerated([forbidden(`${at}.mountPropagation`, detail)]));
+      causes.push(...markAsWarnings([forbidden(`${at}.mountPropagation`, detail)]));
     }
     if (recursiveReadOnly !== "Disabled" && (!readOnly || mountPropagation !== "None"))
       causes.push(

@@ -15,7 +15,7 @@ const cronJobSchema = z.object({
 /** The CronJob's controller counts a Job with this annotation in its history, but not as a scheduled run. */
 const manualAnnotations = { "cronjob.kubernetes.io/instantiate": "manual" };
 
-/** `cronJob` is an object of the API. `name` goes into the Job's metadata. */
+/** Builds a Job from a CronJob's template, with the given `name` or `generateName`. */
 export function manualJob(
   cronJob: unknown,
   name: { readonly name: string } | { readonly generateName: string },

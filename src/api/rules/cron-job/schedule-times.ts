@@ -10,7 +10,7 @@ type CronMoments = Exclude<CronSchedule, { readonly everySeconds: number }>;
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const dayMs = 24 * hourMs;
-/** A schedule without a time in this period never has one. */
+/** How far ahead to search. A schedule with no match in this period never matches. */
 const horizonMs = 5 * 366 * dayMs;
 
 /** The first time after `afterMs`; undefined if there is none, as for 30 February. */
@@ -18,14 +18,14 @@ export function nextTime(schedule: CronSchedule, timeZone: TimeZone, afterMs: nu
   if ("everySeconds" in schedule) return Math.floor(afterMs / 1000) * 1000 + schedule.everySeconds * 1000;
   let atMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (atMs < afterMs + horizonMs) {
-    // Its UTC fields are those of the zone.
+    // Shifted by the zone's offset, so that the UTC getters return local time.
     const local = new Date(atMs + timeZone(atMs));
     const year = local.getUTCFullYear();
     const month = local.getUTCMonth();
     const day = local.getUTCDate();
     const minute = local.getUTCMinutes();
     if (!schedule.months.has(month + 1)) atMs = startOfDay(timeZone, Date.UTC(year, month + 1, 1), atMs);
-    else if (!isDay(schedule, local)) atMs = startOfDay(timeZone, Date.UTC(year, month, day + 1), atMs);
+    else if (!matchesDay(schedule, local)) atMs = startOfDay(timeZone, Date.UTC(year, month, day + 1), atMs);
     else if (!schedule.hours.has(local.getUTCHours())) atMs += (60 - minute) * minuteMs;
     else if (!schedule.minutes.has(minute)) atMs += minuteMs;
     else return atMs;
@@ -33,13 +33,13 @@ export function nextTime(schedule: CronSchedule, timeZone: TimeZone, afterMs: nu
   return undefined;
 }
 
-function isDay({ days, weekdays, isAnyDay, isAnyWeekday }: CronMoments, local: Date): boolean {
+function matchesDay({ days, weekdays, isAnyDay, isAnyWeekday }: CronMoments, local: Date): boolean {
   const byDay = days.has(local.getUTCDate());
   const byWeekday = weekdays.has(local.getUTCDay());
   return isAnyDay || isAnyWeekday ? byDay && byWeekday : byDay || byWeekday;
 }
 
-/** A time after `atMs` and not after the local midnight in `localMs`, whose UTC fields are those of the time zone. */
+/** Skips from `atMs` toward the local midnight `localMs` (local time expressed as UTC), but never past it. */
 function startOfDay(timeZone: TimeZone, localMs: number, atMs: number): number {
   const offsets = [localMs - dayMs, localMs + dayMs].map((near) => timeZone(near));
   const startMs = localMs - Math.max(...offsets);
@@ -55,7 +55,7 @@ export interface PassedTimes {
 
 const passedMax = 100;
 
-/** The times after `sinceMs` and up to `nowMs`. */
+/** Finds the latest scheduled time after `sinceMs` and up to `nowMs`, and whether many times have passed. */
 export function passedTimes(schedule: CronSchedule, timeZone: TimeZone, sinceMs: number, nowMs: number): PassedTimes {
   let latestMs: number | undefined;
   let atMs = nextTime(schedule, timeZone, sinceMs);
@@ -67,7 +67,7 @@ export function passedTimes(schedule: CronSchedule, timeZone: TimeZone, sinceMs:
   return { latestMs, areMany: false };
 }
 
-/** Searches longer and longer periods before now, so that it need not go through all times. */
+/** Finds the latest scheduled time. Searches growing periods before now, to avoid iterating over all times. */
 function latestTime(schedule: CronSchedule, timeZone: TimeZone, sinceMs: number, nowMs: number): number | undefined {
   if ("everySeconds" in schedule) {
     const everyMs = schedule.everySeconds * 1000;

@@ -7,7 +7,7 @@ export type TimeZone = (atMs: number) => number;
 /** Finds a zone by its name, `Europe/Berlin`. */
 export type TimeZones = (name: string) => TimeZone;
 
-const formatOf = remembered(makeFormat, { keptMax: 100 });
+const cachedDateFormat = remembered(makeFormat, { keptMax: 100 });
 
 /** The returned function throws a `RangeError` if the name is unknown. */
 export function runtimeTimeZone(name: string): TimeZone {
@@ -17,7 +17,7 @@ export function runtimeTimeZone(name: string): TimeZone {
 export function isTimeZone(name: string): boolean {
   if (name === "" || name.toLowerCase() === "local") return false;
   try {
-    return formatOf(name) !== undefined;
+    return cachedDateFormat(name) !== undefined;
   } catch {
     return false;
   }
@@ -26,7 +26,7 @@ export function isTimeZone(name: string): boolean {
 function zoneOffsetMs(timeZone: string, atMs: number): number {
   if (timeZone === "UTC") return 0;
   const parts = new Map(
-    formatOf(timeZone)
+    cachedDateFormat(timeZone)
       .formatToParts(atMs)
       .map(({ type, value }) => [type, Number(value)]),
   );

@@ -6,22 +6,22 @@ const headerBytes = 44;
 const magic = 0x545a6966;
 const typeBytes = 6;
 
-/** Undefined for a file that is damaged or of another format. */
+/** Parses a TZif file. Returns undefined if the file is damaged or has another format. */
 export function parseZoneFile(bytes: Uint8Array): TimeZone | undefined {
   try {
-    return parse(bytes);
+    return parseTzif(bytes);
   } catch (error) {
-    // A read beyond the end of the file.
+    // A RangeError means that the file is truncated.
     if (error instanceof RangeError) return undefined;
     throw error;
   }
 }
 
-function parse(bytes: Uint8Array): TimeZone | undefined {
+function parseTzif(bytes: Uint8Array): TimeZone | undefined {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   // The first block has times of 32 bits, for old readers.
-  const old = blockAt(view, 0, 4);
-  const block = old && blockAt(view, old.end, 8);
+  const old = readBlockHeader(view, 0, 4);
+  const block = old && readBlockHeader(view, old.end, 8);
   if (block === undefined) return undefined;
   const { start, timeCount, end } = block;
   const indexes = start + timeCount * 8;
@@ -42,7 +42,7 @@ function parse(bytes: Uint8Array): TimeZone | undefined {
 }
 
 /** Returns the start and end of the data that follows the header at `at`. */
-function blockAt(view: DataView, at: number, timeBytes: number) {
+function readBlockHeader(view: DataView, at: number, timeBytes: number) {
   if (view.getUint32(at) !== magic) return undefined;
   const [utFlags = 0, standardFlags = 0, leaps = 0, timeCount = 0, types = 0, letters = 0] = [0, 1, 2, 3, 4, 5].map(
     (index) => view.getUint32(at + 20 + index * 4),

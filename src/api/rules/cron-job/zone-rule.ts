@@ -13,13 +13,13 @@ const rule = new RegExp(`^${name}${time}(?:${name}${time}?${change}${change})?$`
 export function parseZoneRule(text: string): TimeZone | undefined {
   const [, standard, summer, startDay, startTime = "2", endDay, endTime = "2"] = rule.exec(text) ?? [];
   if (standard === undefined) return undefined;
-  // The rule counts hours west of Greenwich.
-  const standardMs = 0 - durationMs(standard);
+  // Negate the offset, because the rule counts hours west of Greenwich as positive.
+  const standardMs = 0 - parseOffsetMs(standard);
   if (startDay === undefined || endDay === undefined) return () => standardMs;
-  const summerMs = summer === undefined ? standardMs + hourMs : 0 - durationMs(summer);
+  const summerMs = summer === undefined ? standardMs + hourMs : 0 - parseOffsetMs(summer);
   const changesOf = (year: number) => [
-    { atMs: midnightMs(startDay, year) + durationMs(startTime) - standardMs, offsetMs: summerMs },
-    { atMs: midnightMs(endDay, year) + durationMs(endTime) - summerMs, offsetMs: standardMs },
+    { atMs: midnightMs(startDay, year) + parseOffsetMs(startTime) - standardMs, offsetMs: summerMs },
+    { atMs: midnightMs(endDay, year) + parseOffsetMs(endTime) - summerMs, offsetMs: standardMs },
   ];
   return (atMs) => {
     const year = new Date(atMs).getUTCFullYear();
@@ -29,8 +29,8 @@ export function parseZoneRule(text: string): TimeZone | undefined {
   };
 }
 
-/** `-3:30` */
-function durationMs(text: string): number {
+/** Parses a signed time such as `-3:30` into milliseconds. */
+function parseOffsetMs(text: string): number {
   const [hours = 0, minutes = 0, seconds = 0] = text.replace(/^[+-]/, "").split(":").map(Number);
   return (text.startsWith("-") ? -1000 : 1000) * (hours * 3600 + minutes * 60 + seconds);
 }

@@ -10,12 +10,12 @@ interface Condition {
   readonly message?: string | undefined;
 }
 
-/** Which boards the rollout waits for, in a sentence; undefined while it waits for none. */
-export function rolloutWait(conditions: readonly Condition[] | undefined): string | undefined {
+/** Returns the message that names the boards a rollout waits for, or undefined if there are none. */
+export function rolloutWaitMessage(conditions: readonly Condition[] | undefined): string | undefined {
   return conditions?.find(({ reason }) => reason === waitsForBoards)?.message;
 }
 
-/** Which boards an update has not reached, in a sentence; undefined if it has reached all of them. */
+/** Returns the message that names the boards an update has not reached, or undefined if there are none. */
 export function unreachedBoardsText(conditions: readonly Condition[] | undefined): string | undefined {
   return conditions?.find(({ type, status }) => type === allBoardsReached && status === "False")?.message;
 }

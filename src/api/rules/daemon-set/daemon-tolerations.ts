@@ -12,7 +12,7 @@ import {
 
 const exists = "Exists" as const;
 
-/** Daemons stay and start on boards that would send other pods away. */
+/** Tolerations that let DaemonSet pods start and stay on boards whose taints exclude other pods. */
 const daemonTolerations: readonly Toleration[] = [
   { key: notReadyTaint, operator: exists, effect: "NoExecute" },
   { key: unreachableTaint, operator: exists, effect: "NoExecute" },

@@ -11,8 +11,8 @@ export function versionOfPod({ metadata }: Pick<ApiObject, "metadata">): string 
 }
 
 /**
- * Names the template as a label's value: pods with this hash were made from it. A template that writes out defaults of
- * pods makes the same pods as one that leaves them away, and earlier releases stored them in templates.
+ * Hashes a pod template for the label of its pods. Pod defaults are applied first, so the hash is the same whether or
+ * not the template contains them, as templates stored by earlier releases do.
  */
 export function templateHash({
   spec: { template },

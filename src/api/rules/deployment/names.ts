@@ -1,9 +1,9 @@
-/** Labels and annotations by which ReplicaSets and pods are known as a Deployment's; `kubectl rollout` reads them. */
+/** Labels and annotations that link ReplicaSets and pods to a Deployment. `kubectl rollout` reads them. */
 
-/** On a ReplicaSet, in its selector and on its pods: which template they were made from. */
+/** The label with the pod template's hash, set on a ReplicaSet, in its selector and on its pods. */
 export const templateHashLabel = "pod-template-hash";
 
-/** Counts the templates that were rolled out; on the Deployment, the current one. */
+/** The annotation with a ReplicaSet's revision number. On the Deployment, it holds the current revision. */
 export const revisionKey = "deployment.kubernetes.io/revision";
 
 /** The description of a change, shown by `kubectl rollout history`. */

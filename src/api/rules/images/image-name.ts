@@ -20,9 +20,9 @@ export function shortImageName(reference: string): string {
 }
 
 export interface ImageName {
-  /** `docker.io`, `registry.home:5000` */
+  /** The registry host, such as `docker.io` or `registry.home:5000`. */
   readonly registry: string;
-  /** `library/nginx` */
+  /** The repository path, such as `library/nginx`. */
   readonly path: string;
   /** A tag, or a digest. */
   readonly version: string;
@@ -33,7 +33,7 @@ export function splitImageName(reference: string): ImageName {
   return { registry, path, version };
 }
 
-/** `registry.home:5000/shop` for `registry.home:5000/shop:1`. */
+/** Removes the tag or digest: `registry.home:5000/shop:1` becomes `registry.home:5000/shop`. */
 export function repositoryOf(reference: string): string {
   const { registry, path } = splitImageName(reference);
   return `${registry}/${path}`;
@@ -57,12 +57,12 @@ export function isImageName(reference: string): boolean {
 export const imageOrigins = ["pulled", "loaded"] as const;
 export type ImageOrigin = (typeof imageOrigins)[number];
 
-/** The classic image store cannot give a digest to an image that it has not pulled itself, so a tag records it. */
+/** Returns a tag that encodes the digest, because Docker's classic store has digests only for images that it pulled. */
 export function buildTag(reference: string, origin: ImageOrigin, digest: string): string {
   return `${shortImageName(repositoryOf(reference))}:bramble-${origin}-${digest.slice("sha256:".length)}`;
 }
 
-/** Returns undefined if the name is not a `buildTag`. */
+/** Parses a tag made by `buildTag`. Returns undefined for any other name. */
 export function readBuildTag(name: string): { readonly origin: ImageOrigin; readonly digest: string } | undefined {
   const [, word, hex] = /:bramble-([a-z]+)-([0-9a-f]{64})$/.exec(name) ?? [];
   const origin = imageOrigins.find((each) => each === word);
@@ -76,7 +76,7 @@ export function isUnfinished(name: string): boolean {
   return name.split(/[:@]/)[0] === unfinishedRepository;
 }
 
-/** `nginx@sha256:…` */
+/** Replaces the tag with a digest, as in `nginx@sha256:…`. */
 export function withDigest(reference: string, digest: string): string {
   return `${shortImageName(repositoryOf(reference))}@${digest}`;
 }

@@ -23,7 +23,7 @@ export function imageUsesOf(pod: Pick<Pod, "spec">): readonly ImageUse[] {
 
 /** The name of the LoadedImage for `image`: `myapp-1-3fa4…`. */
 export function loadedImageName(image: string): string {
-  return objectName(image, []);
+  return buildImageObjectName(image, []);
 }
 
 /**
@@ -32,21 +32,21 @@ export function loadedImageName(image: string): string {
  */
 export function imagePinName(pod: Pod, use: ImageUse, origin: ImageOrigin): string {
   const isOfRollout = origin === "loaded" || use.policy === "Always";
-  return isOfRollout ? objectName(use.image, [origin, rolloutOf(pod)]) : namespacePinName(use.image);
+  return isOfRollout ? buildImageObjectName(use.image, [origin, rolloutKeyOf(pod)]) : namespacePinName(use.image);
 }
 
 export function namespacePinName(image: string): string {
-  return objectName(image, ["pulled"]);
+  return buildImageObjectName(image, ["pulled"]);
 }
 
 /** Returns the same key for all pods that one controller creates from one template. */
-function rolloutOf(pod: Pod): string {
+function rolloutKeyOf(pod: Pod): string {
   const owner = controllerOf(pod);
   if (owner === undefined || owner.kind === "Node") return pod.metadata.uid ?? "";
   return `${owner.uid} ${pod.metadata.labels?.["controller-revision-hash"] ?? ""}`;
 }
 
-function objectName(image: string, more: readonly string[]): string {
+function buildImageObjectName(image: string, more: readonly string[]): string {
   const full = fullImageName(image);
   const words = shortImageName(full).toLowerCase().replace(/@.*/, "").split("/").at(-1) ?? "";
   const readable = words.slice(0, 40).match(/[a-z0-9]+/g) ?? [];

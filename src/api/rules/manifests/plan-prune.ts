@@ -8,7 +8,7 @@ export const templateAnnotation = "bramble.io/source-template";
 /** With the value `false`, the object is never pruned. */
 const pruneAnnotation = "bramble.io/prune";
 
-/** Deleting one of these deletes data, or other objects. */
+/** Kinds that are never pruned, because deleting them also deletes data or other objects. */
 const neverPruned = new Set([
   "Namespace",
   "Node",
@@ -17,7 +17,7 @@ const neverPruned = new Set([
   "CustomResourceDefinition",
 ]);
 
-/** Each kind needs those before it. Other kinds, such as ConfigMaps, come between the two lists. */
+/** The kinds that are applied first and last, in dependency order. Others, such as ConfigMaps, come in between. */
 const firstKinds = [
   ...["Namespace", "CustomResourceDefinition", "ServiceAccount"],
   ...["ClusterRole", "Role", "ClusterRoleBinding", "RoleBinding"],
@@ -25,7 +25,7 @@ const firstKinds = [
 const lastKinds = ["DaemonSet", "Deployment", "StatefulSet", "ReplicaSet", "CronJob", "Job", "Pod"];
 
 /** Lower ranks are applied first, and pruned last. */
-export function rankOf({ kind }: { readonly kind: string }): number {
+export function applyOrderOf({ kind }: { readonly kind: string }): number {
   if (firstKinds.includes(kind)) return firstKinds.indexOf(kind);
   return firstKinds.length + (lastKinds.includes(kind) ? 1 : 0);
 }
@@ -38,8 +38,8 @@ export interface PrunePlan<T> {
 }
 
 /**
- * `earlier`: live objects that came from these manifests. `present`: the uids of those that the manifests still have. Uids
- * are compared because one object may be served under several groups and versions.
+ * Plans which of the `earlier` objects to delete because their uid is no longer `present` in the manifests. Uids are
+ * compared because one object may be served under several groups and versions.
  */
 export function planPrune<T extends { readonly live: PlainObject }>(
   earlier: readonly T[],
@@ -47,7 +47,7 @@ export function planPrune<T extends { readonly live: PlainObject }>(
 ): PrunePlan<T> {
   const left = [...new Map(earlier.map((each) => [each.live.metadata.uid, each])).values()]
     .filter(({ live: { metadata } }) => !present.has(metadata.uid) && metadata.deletionTimestamp === undefined)
-    .sort((one, other) => rankOf(other.live) - rankOf(one.live));
+    .sort((one, other) => applyOrderOf(other.live) - applyOrderOf(one.live));
   const isSpared = ({ live: { kind, metadata } }: T) =>
     neverPruned.has(kind) ||
     metadata.annotations?.[pruneAnnotation]?.toLowerCase() === "false" ||

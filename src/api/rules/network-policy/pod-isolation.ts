@@ -1,4 +1,4 @@
-/** What a pod may exchange with whom, by all NetworkPolicies that select it. */
+/** Computes the traffic that a pod is allowed by all NetworkPolicies that select it. */
 import { formatPrefix, parseNetwork } from "../../../lib/ipv4.ts";
 import type { Protocol } from "../../kinds/container.ts";
 import { namedPort } from "../../kinds/named-port.ts";
@@ -9,19 +9,19 @@ import { peerGroupId } from "./policy-peers.ts";
 
 /** Connections that one rule allows. */
 export interface AllowedTraffic {
-  /** Undefined for everybody. */
+  /** The allowed peers. Undefined allows all peers. */
   readonly peers: AllowedPeers | undefined;
-  /** Undefined for all ports of all protocols. */
+  /** The allowed ports. Undefined allows all ports and protocols. */
   readonly ports: readonly AllowedPort[] | undefined;
 }
 
 export interface AllowedPeers {
-  /** See `peerGroupId`. */
+  /** The ids of the allowed peer groups, from `peerGroupId`. */
   readonly groups: readonly string[];
   readonly blocks: readonly AddressBlock[];
 }
 
-/** IPv4 prefixes: `10.0.0.0/8`. */
+/** An IPv4 CIDR such as `10.0.0.0/8`, with the CIDRs that are excluded from it. */
 export interface AddressBlock {
   readonly cidr: string;
   readonly except: readonly string[];
@@ -29,30 +29,30 @@ export interface AddressBlock {
 
 export type AllowedPort =
   | { readonly protocol: Protocol; readonly first: number; readonly last: number }
-  /** The port that the receiving pod has by this name. Only for packets that leave the pod. */
+  /** A named port, resolved on the receiving pod. Used only for egress. */
   | { readonly protocol: Protocol; readonly name: string };
 
-/** A direction that no policy restricts is undefined. */
+/** The allowed traffic of a pod. A direction is undefined if no policy restricts it. */
 export interface PodIsolation {
   readonly ingress: readonly AllowedTraffic[] | undefined;
   readonly egress: readonly AllowedTraffic[] | undefined;
 }
 
-/** Undefined if no policy selects the pod. Policies add up: each allows something more. */
+/** Combines the rules of all policies that select the pod. Returns undefined if there are none. */
 export function podIsolation(pod: Pod, policies: readonly NetworkPolicy[]): PodIsolation | undefined {
-  const selecting = policies.filter((policy) => selectsPod(policy, pod)).map(allowedBy);
+  const selecting = policies.filter((policy) => selectsPod(policy, pod)).map(trafficAllowedBy);
   if (selecting.length === 0) return undefined;
   const together = (lists: readonly (readonly AllowedTraffic[] | undefined)[]) => {
     const restricting = lists.filter((list) => list !== undefined);
     return restricting.length === 0 ? undefined : restricting.flat();
   };
   return {
-    ingress: together(selecting.map(({ ingress }) => ingress))?.map((traffic) => withNumbers(traffic, pod)),
+    ingress: together(selecting.map(({ ingress }) => ingress))?.map((traffic) => resolveNamedPorts(traffic, pod)),
     egress: together(selecting.map(({ egress }) => egress)),
   };
 }
 
-/** Pods on the board's own network are never selected. */
+/** Whether the policy applies to the pod. Policies never apply to `hostNetwork` pods. */
 export function selectsPod({ metadata, spec }: NetworkPolicy, pod: Pick<Pod, "metadata" | "spec">): boolean {
   return (
     pod.spec.hostNetwork !== true &&
@@ -61,11 +61,11 @@ export function selectsPod({ metadata, spec }: NetworkPolicy, pod: Pick<Pod, "me
   );
 }
 
-/** Policies are never changed, and a board's pods often share them. */
+/** Caches the result for each policy object. Objects are immutable, and a board's pods often share policies. */
 const known = new WeakMap<NetworkPolicy, PodIsolation>();
 
-/** What one policy allows. Ports of both directions may have names. */
-function allowedBy(policy: NetworkPolicy): PodIsolation {
+/** Returns the traffic that one policy allows. Named ports are not resolved yet. */
+function trafficAllowedBy(policy: NetworkPolicy): PodIsolation {
   const before = known.get(policy);
   if (before !== undefined) return before;
   const { metadata, spec } = policy;
@@ -83,7 +83,7 @@ function allowedBy(policy: NetworkPolicy): PodIsolation {
   return allowed;
 }
 
-/** Blocks of IPv6 match nothing here. */
+/** Converts the peers of a rule. IPv6 blocks are dropped, so they match nothing. */
 function allowedPeers(namespace: string, peers: readonly NetworkPolicyPeer[]): AllowedPeers {
   const prefixes = (texts: readonly string[]) => texts.flatMap((text) => parseNetwork(text) ?? []).map(formatPrefix);
   return {
@@ -102,8 +102,8 @@ function allowedPort({ protocol, port, endPort }: NetworkPolicyPort): AllowedPor
   return { protocol, first: port ?? 0, last: port === undefined ? 65_535 : (endPort ?? port) };
 }
 
-/** The pod's own ports in place of their names. A name that it does not have allows nothing. */
-function withNumbers(traffic: AllowedTraffic, pod: Pod): AllowedTraffic {
+/** Replaces port names with the pod's port numbers. A name that the pod does not have allows nothing. */
+function resolveNamedPorts(traffic: AllowedTraffic, pod: Pod): AllowedTraffic {
   if (traffic.ports?.some((port) => "name" in port) !== true) return traffic;
   const ports = traffic.ports.flatMap((port): readonly AllowedPort[] => {
     if (!("name" in port)) return [port];

@@ -11,11 +11,11 @@ import { type Labels, matchesLabelSelector } from "../../selectors/label-selecto
 
 /** A pod that some policy names as a peer. */
 export interface PolicyPeer {
-  /** IPv4. */
+  /** The pod's IPv4 address. */
   readonly address: string;
-  /** The ids of its groups, sorted. */
+  /** The sorted ids of the peer groups that contain the pod. */
   readonly groups: readonly string[];
-  /** The numbers of its ports that egress rules name, by `namedPortId`. */
+  /** The numbers of the pod's named ports that egress rules refer to, keyed by `namedPortId`. */
   readonly ports: Readonly<Record<string, number>>;
 }
 
@@ -24,33 +24,33 @@ interface PeerGroup {
   readonly peer: NetworkPolicyPeer;
 }
 
-/** Everything that policies ask about pods in order to name them as peers. */
+/** All peer selectors and named ports that a set of policies refers to. */
 export interface NamedPeers {
   readonly groups: ReadonlyMap<string, PeerGroup>;
   readonly ports: ReadonlyMap<string, { readonly name: string; readonly protocol: Protocol }>;
 }
 
 /**
- * The same for equal selectors in policies of one namespace. The namespace is part of it, so that nobody can make up
- * selectors whose hash is that of another namespace's group.
+ * Returns an id that is the same for equal selectors within a namespace. The id includes the namespace, so that a
+ * crafted hash collision cannot match a group of another namespace.
  */
 export function peerGroupId(namespace: string, { podSelector, namespaceSelector }: NetworkPolicyPeer): string {
   return `${namespace}.${contentVersion({ podSelector, namespaceSelector })}`;
 }
 
-/** `tcp.http` */
+/** Returns the id of a named port, such as `tcp.http`. */
 export function namedPortId(protocol: string, name: string): string {
   return `${protocol.toLowerCase()}.${name}`;
 }
 
-/** Policies are never changed, and each is asked again whenever another one changes. */
+/** Caches the result for each policy object. Objects are immutable, and all are read again when one policy changes. */
 const known = new WeakMap<NetworkPolicy, NamedPeers>();
 
 export function namedPeers(policies: Iterable<NetworkPolicy>): NamedPeers {
   const groups = new Map<string, PeerGroup>();
   const ports = new Map<string, { readonly name: string; readonly protocol: Protocol }>();
   for (const policy of policies) {
-    const named = known.get(policy) ?? namedBy(policy);
+    const named = known.get(policy) ?? collectPolicyPeers(policy);
     known.set(policy, named);
     for (const [id, group] of named.groups) groups.set(id, group);
     for (const [id, port] of named.ports) ports.set(id, port);
@@ -58,7 +58,7 @@ export function namedPeers(policies: Iterable<NetworkPolicy>): NamedPeers {
   return { groups, ports };
 }
 
-function namedBy({ metadata: { namespace = "" }, spec }: NetworkPolicy): NamedPeers {
+function collectPolicyPeers({ metadata: { namespace = "" }, spec }: NetworkPolicy): NamedPeers {
   const ingress = spec.policyTypes?.includes("Ingress") === true ? (spec.ingress ?? []) : [];
   const egress = spec.policyTypes?.includes("Egress") === true ? (spec.egress ?? []) : [];
   const peers = [...ingress.flatMap(({ from = [] }) => from), ...egress.flatMap(({ to = [] }) => to)];
@@ -101,7 +101,7 @@ export function policyPeer(
   return groups.length === 0 && Object.keys(ports).length === 0 ? undefined : { groups, ports };
 }
 
-/** Without `namespaceSelector` pods of the policy's own namespace are meant; without `podSelector` all of a namespace. */
+/** Whether a peer selects the pod. The defaults are the policy's own namespace, and all pods in it. */
 function isInGroup(
   { namespace, peer: { podSelector, namespaceSelector } }: PeerGroup,
   { metadata }: Pick<Pod, "metadata">,

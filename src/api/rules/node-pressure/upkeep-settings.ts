@@ -1,7 +1,7 @@
 /** How a board keeps memory and disk space free: settings of a kubelet, with defaults for a card of 16 GB and 512 MB of memory. */
 import { parseQuantity, quantityValue } from "../../meta/quantity.ts";
 
-/** In the order in which a board relieves them. */
+/** The eviction signals, in the order in which a board handles them. */
 export const evictionSignals = [
   "memory.available",
   "nodefs.available",
@@ -12,14 +12,14 @@ export const evictionSignals = [
 ] as const;
 export type EvictionSignal = (typeof evictionSignals)[number];
 
-/** `50Mi`, or `5%` of what the board has; `0` for never. */
+/** A threshold for each signal: an amount (`50Mi`), a share of the total (`5%`), or `0` to disable eviction. */
 export type EvictionThresholds = Readonly<Record<EvictionSignal, string>>;
 
 export interface UpkeepSettings {
   readonly evictionHard: EvictionThresholds;
   /** Unused images are removed when the disk is used to more than `high` percent, until it is used to `low` percent. */
   readonly imageGc: { readonly highPercent: number; readonly lowPercent: number };
-  /** What pods cannot request, because the board's own programs need it. */
+  /** Resources reserved for the board's own programs. Pods cannot request them. */
   readonly systemReserved: { readonly memoryBytes: number; readonly storageBytes: number };
   /** Each container keeps two files of this size. */
   readonly containerLog: { readonly fileBytesMax: number };
@@ -39,14 +39,14 @@ export const defaultUpkeep: UpkeepSettings = {
     "pid.available": "10%",
   },
   imageGc: { highPercent: 85, lowPercent: 80 },
-  // With the threshold of an eviction, 128Mi: as much as before there were evictions, so that pods still fit.
+  // 78Mi plus the eviction threshold is 128Mi, the reserve of earlier releases, so existing pods still fit.
   systemReserved: { memoryBytes: 78 * mebibyte, storageBytes: 512 * mebibyte },
   containerLog: { fileBytesMax: 5_000_000 },
   keptLogs: { bytesMax: 100_000_000, ageMsMax: 7 * 24 * 60 * 60_000 },
 };
 
-/** The amount that must be left of `total`. */
-export function thresholdOf(text: string, total: number): number {
+/** Converts a threshold, either a quantity or a percentage of `total`, to a number. */
+export function resolveThreshold(text: string, total: number): number {
   return text.endsWith("%") ? (total * Number(text.slice(0, -1))) / 100 : quantityValue(text);
 }
 

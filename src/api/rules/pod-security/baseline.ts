@@ -1,7 +1,15 @@
-/** The baseline level of the Pod Security Standards: what is known to lift a pod above its board. */
+/** The baseline level of the Pod Security Standards, which prevents known privilege escalations. */
 import { appArmorAnnotation } from "../../kinds/security-context.ts";
 import { allowedCapabilities, allowedSeLinuxTypes, allowedSysctls } from "./allowed-values.ts";
-import { allContainers, type Check, containersText, mustNotSet, namesOf, quoted, violation } from "./check.ts";
+import {
+  allContainers,
+  type Check,
+  containersText,
+  formatMustNotSet,
+  formatQuotedList,
+  matchingContainerNames,
+  violation,
+} from "./check.ts";
 
 const appArmor: Check = {
   id: "appArmorProfile",
@@ -11,7 +19,7 @@ const appArmor: Check = {
       .filter(([key, value]) => key.startsWith(appArmorAnnotation) && !isConfined(value))
       .map(([key, value]) => `annotation ${JSON.stringify(`${key}=${value}`)}`);
     const isOpen = (type: string | undefined) => type === "Unconfined";
-    const names = namesOf(pod, ({ securityContext }) => isOpen(securityContext?.appArmorProfile?.type));
+    const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.appArmorProfile?.type));
     const ofPod = isOpen(pod.spec.securityContext.appArmorProfile?.type);
     return violation("forbidden AppArmor profile", [
       ofPod ? `pod must not set AppArmor profile type to "Unconfined"` : undefined,
@@ -36,7 +44,7 @@ const capabilities: Check = {
     const names = [...new Set(offenders.flatMap(added))].sort();
     const who = containersText(offenders.map(({ name }) => name));
     return violation("non-default capabilities", [
-      `${who} must not include ${quoted(names)} in securityContext.capabilities.add`,
+      `${who} must not include ${formatQuotedList(names)} in securityContext.capabilities.add`,
     ]);
   },
 };
@@ -57,7 +65,7 @@ const hostPathVolumes: Check = {
   find({ spec }) {
     const names = (spec.volumes ?? []).filter(({ hostPath }) => hostPath !== undefined).map(({ name }) => name);
     const word = names.length === 1 ? "volume" : "volumes";
-    return violation("hostPath volumes", [names.length > 0 ? `${word} ${quoted(names)}` : undefined]);
+    return violation("hostPath volumes", [names.length > 0 ? `${word} ${formatQuotedList(names)}` : undefined]);
   },
 };
 
@@ -81,16 +89,16 @@ const hostProbes: Check = {
   id: "hostProbesAndHostLifecycle",
   since: 34,
   find(pod) {
-    const names = namesOf(pod, ({ livenessProbe, readinessProbe, startupProbe, lifecycle }) =>
+    const names = matchingContainerNames(pod, ({ livenessProbe, readinessProbe, startupProbe, lifecycle }) =>
       [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop].some(
-        (action) => isElsewhere(action?.httpGet?.host) || isElsewhere(action?.tcpSocket?.host),
+        (action) => isHostSet(action?.httpGet?.host) || isHostSet(action?.tcpSocket?.host),
       ),
     );
-    return violation("probe or lifecycle host", [mustNotSet(names, "host in a probe or a lifecycle hook")]);
+    return violation("probe or lifecycle host", [formatMustNotSet(names, "host in a probe or a lifecycle hook")]);
   },
 };
 
-function isElsewhere(host: string | undefined): boolean {
+function isHostSet(host: string | undefined): boolean {
   return host !== undefined && host !== "";
 }
 
@@ -98,10 +106,10 @@ const hostProcess: Check = {
   id: "windowsHostProcess",
   since: 0,
   find(pod) {
-    const names = namesOf(pod, ({ securityContext }) => securityContext?.windowsOptions?.hostProcess);
+    const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.windowsOptions?.hostProcess);
     const ofPod = pod.spec.securityContext.windowsOptions?.hostProcess === true;
     const what = "securityContext.windowsOptions.hostProcess=true";
-    return violation("hostProcess", [ofPod ? `pod must not set ${what}` : undefined, mustNotSet(names, what)]);
+    return violation("hostProcess", [ofPod ? `pod must not set ${what}` : undefined, formatMustNotSet(names, what)]);
   },
 };
 
@@ -109,8 +117,8 @@ const privileged: Check = {
   id: "privileged",
   since: 0,
   find(pod) {
-    const names = namesOf(pod, ({ securityContext }) => securityContext?.privileged);
-    return violation("privileged", [mustNotSet(names, "securityContext.privileged=true")]);
+    const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.privileged);
+    return violation("privileged", [formatMustNotSet(names, "securityContext.privileged=true")]);
   },
 };
 
@@ -119,8 +127,8 @@ const procMount: Check = {
   since: 0,
   find(pod) {
     const isOpen = (type: string | undefined) => type !== undefined && type !== "" && type !== "Default";
-    const names = namesOf(pod, ({ securityContext }) => isOpen(securityContext?.procMount));
-    return violation("procMount", [mustNotSet(names, 'securityContext.procMount to anything but "Default"')]);
+    const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.procMount));
+    return violation("procMount", [formatMustNotSet(names, 'securityContext.procMount to anything but "Default"')]);
   },
 };
 
@@ -131,7 +139,7 @@ const seLinux: Check = {
     const isOdd = (options: (typeof pod.spec.securityContext)["seLinuxOptions"]) =>
       options !== undefined &&
       (!allowedSeLinuxTypes.has(options.type ?? "") || (options.user ?? "") !== "" || (options.role ?? "") !== "");
-    const names = namesOf(pod, ({ securityContext }) => isOdd(securityContext?.seLinuxOptions));
+    const names = matchingContainerNames(pod, ({ securityContext }) => isOdd(securityContext?.seLinuxOptions));
     const set = "set forbidden securityContext.seLinuxOptions: type, user or role";
     return violation("seLinuxOptions", [
       isOdd(pod.spec.securityContext.seLinuxOptions) ? `pod ${set}` : undefined,
@@ -145,10 +153,10 @@ const seccomp: Check = {
   since: 19,
   find(pod) {
     const isOpen = (type: string | undefined) => type === "Unconfined";
-    const names = namesOf(pod, ({ securityContext }) => isOpen(securityContext?.seccompProfile?.type));
+    const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.seccompProfile?.type));
     const what = 'securityContext.seccompProfile.type to "Unconfined"';
     const ofPod = isOpen(pod.spec.securityContext.seccompProfile?.type);
-    return violation("seccompProfile", [ofPod ? `pod must not set ${what}` : undefined, mustNotSet(names, what)]);
+    return violation("seccompProfile", [ofPod ? `pod must not set ${what}` : undefined, formatMustNotSet(names, what)]);
   },
 };
 
@@ -163,7 +171,7 @@ const sysctls: Check = {
   },
 };
 
-/** In the order of the findings. */
+/** The baseline checks, in the order in which violations are reported. */
 export const baselineChecks: readonly Check[] = [
   appArmor,
   capabilities,

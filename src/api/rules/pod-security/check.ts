@@ -1,4 +1,4 @@
-/** The form of a check of the Pod Security Standards, and of its findings in Kubernetes' words. */
+/** Types and message helpers for the checks of the Pod Security Standards. */
 import type { Container } from "../../kinds/container.ts";
 import type { PodSpec } from "../../kinds/pod-spec.ts";
 
@@ -9,17 +9,17 @@ export interface CheckedPod {
 }
 
 export interface Violation {
-  /** `host namespaces` */
+  /** A short summary, such as `host namespaces`. */
   readonly reason: string;
-  /** `hostPID=true` */
+  /** The offending settings, such as `hostPID=true`. */
   readonly detail: string;
 }
 
 export interface Check {
   readonly id: string;
-  /** The minor version of Kubernetes that brought it. */
+  /** The Kubernetes minor version that introduced the check. */
   readonly since: number;
-  /** Weaker checks that this one takes the place of. */
+  /** The ids of weaker checks that this check replaces. */
   readonly overrides?: readonly string[];
   find(pod: CheckedPod): Violation | undefined;
 }
@@ -29,32 +29,35 @@ type AnyContainer = Pick<
   "name" | "securityContext" | "ports" | "livenessProbe" | "readinessProbe" | "startupProbe" | "lifecycle"
 >;
 
-/** Of every kind: what a check forbids the pod's containers, it forbids those that prepare or debug it. */
+/** Returns init, regular and ephemeral containers, because the checks apply to all of them. */
 export function allContainers({ spec }: CheckedPod): readonly AnyContainer[] {
   return [...(spec.initContainers ?? []), ...spec.containers, ...(spec.ephemeralContainers ?? [])];
 }
 
-export function namesOf(pod: CheckedPod, isMeant: (container: AnyContainer) => boolean | undefined): readonly string[] {
+export function matchingContainerNames(
+  pod: CheckedPod,
+  isMeant: (container: AnyContainer) => boolean | undefined,
+): readonly string[] {
   return allContainers(pod)
     .filter(isMeant)
     .map(({ name }) => name);
 }
 
-/** `container "a"`, `containers "a", "b"` */
+/** Formats container names as `container "a"` or `containers "a", "b"`. */
 export function containersText(names: readonly string[]): string {
-  return `${names.length === 1 ? "container" : "containers"} ${quoted(names)}`;
+  return `${names.length === 1 ? "container" : "containers"} ${formatQuotedList(names)}`;
 }
 
-export function quoted(texts: readonly string[]): string {
+export function formatQuotedList(texts: readonly string[]): string {
   return texts.map((text) => JSON.stringify(text)).join(", ");
 }
 
-/** `reason (one and two)`; undefined where nothing was found. */
+/** Builds a violation, joining the details with "and". Returns undefined if there are no details. */
 export function violation(reason: string, found: readonly (string | undefined)[]): Violation | undefined {
   const details = found.filter((detail) => detail !== undefined);
   return details.length === 0 ? undefined : { reason, detail: details.join(" and ") };
 }
 
-export function mustNotSet(names: readonly string[], what: string): string | undefined {
+export function formatMustNotSet(names: readonly string[], what: string): string | undefined {
   return names.length === 0 ? undefined : `${containersText(names)} must not set ${what}`;
 }

@@ -11,22 +11,21 @@ export interface PodSecurityPolicy {
   readonly version: number | "latest";
 }
 
-/** `restricted:latest`, `baseline:v1.28` */
+/** Formats a policy, such as `restricted:latest` or `baseline:v1.28`. */
 export function policyText({ level, version }: PodSecurityPolicy): string {
   return `${level}:${version === "latest" ? version : `v1.${version}`}`;
 }
 
-/** All that the pod violates. */
 export function podSecurityViolations(pod: CheckedPod, policy: PodSecurityPolicy): readonly Violation[] {
-  return checksOf(policy).flatMap((check) => check.find(pod) ?? []);
+  return selectChecks(policy).flatMap((check) => check.find(pod) ?? []);
 }
 
-/** In Kubernetes' words: `host namespaces (hostPID=true), privileged (…)`. */
+/** Formats violations as Kubernetes does: `host namespaces (hostPID=true), privileged (…)`. */
 export function violationsText(violations: readonly Violation[]): string {
   return violations.map(({ reason, detail }) => `${reason} (${detail})`).join(", ");
 }
 
-function checksOf({ level, version }: PodSecurityPolicy): readonly Check[] {
+function selectChecks({ level, version }: PodSecurityPolicy): readonly Check[] {
   if (level === "privileged") return [];
   const isKnown = ({ since }: Check) => version === "latest" || since <= version;
   const restricted = level === "restricted" ? restrictedChecks.filter(isKnown) : [];

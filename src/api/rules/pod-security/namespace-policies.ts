@@ -11,16 +11,15 @@ const versionShape = /^v1\.(0|[1-9]\d{0,3})$/;
 
 type Labels = Readonly<Record<string, string>> | undefined;
 
-/** Unreadable labels forbid everything: a typing error must not open a namespace. */
-export function policyOf(labels: Labels, mode: PodSecurityMode): PodSecurityPolicy {
+/** Reads the policy from namespace labels. An unknown level means `restricted`, so a typo cannot remove protection. */
+export function readPodSecurityPolicy(labels: Labels, mode: PodSecurityMode): PodSecurityPolicy {
   const text = ownValue(labels, `${prefix}${mode}`);
   if (text === undefined) return { level: "privileged", version: "latest" };
   const level = podSecurityLevels.find((known) => known === text) ?? "restricted";
   return { level, version: parseVersion(ownValue(labels, `${prefix}${mode}-version`)) ?? "latest" };
 }
 
-/** Validates those labels. */
-export function podSecurityLabelCauses(labels: Labels): Cause[] {
+export function validatePodSecurityLabels(labels: Labels): Cause[] {
   return podSecurityModes.flatMap((mode) => {
     const level = ownValue(labels, `${prefix}${mode}`);
     const version = ownValue(labels, `${prefix}${mode}-version`);

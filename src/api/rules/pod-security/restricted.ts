@@ -1,13 +1,13 @@
-/** The restricted level of the Pod Security Standards: a pod that has shed what it does not need. */
+/** The restricted level of the Pod Security Standards, which requires pods to drop unneeded privileges. */
 import { allowedVolumes } from "./allowed-values.ts";
 import {
   allContainers,
   type Check,
   type CheckedPod,
   containersText,
-  mustNotSet,
-  namesOf,
-  quoted,
+  formatMustNotSet,
+  formatQuotedList,
+  matchingContainerNames,
   violation,
 } from "./check.ts";
 
@@ -16,7 +16,10 @@ const escalation: Check = {
   since: 8,
   find(pod) {
     if (isForWindows(pod)) return undefined;
-    const names = namesOf(pod, ({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false);
+    const names = matchingContainerNames(
+      pod,
+      ({ securityContext }) => securityContext?.allowPrivilegeEscalation !== false,
+    );
     const detail = `${containersText(names)} must set securityContext.allowPrivilegeEscalation=false`;
     return violation("allowPrivilegeEscalation != false", [names.length > 0 ? detail : undefined]);
   },
@@ -28,7 +31,10 @@ const capabilities: Check = {
   overrides: ["capabilities_baseline"],
   find(pod) {
     if (isForWindows(pod)) return undefined;
-    const keeping = namesOf(pod, ({ securityContext }) => !securityContext?.capabilities?.drop?.includes("ALL"));
+    const keeping = matchingContainerNames(
+      pod,
+      ({ securityContext }) => !securityContext?.capabilities?.drop?.includes("ALL"),
+    );
     const added = (one: ReturnType<typeof allContainers>[number]) =>
       (one.securityContext?.capabilities?.add ?? []).filter((name) => name !== "NET_BIND_SERVICE");
     const adding = allContainers(pod).filter((container) => added(container).length > 0);
@@ -36,7 +42,7 @@ const capabilities: Check = {
     const found = [
       keeping.length > 0 ? `${containersText(keeping)} must set securityContext.capabilities.drop=["ALL"]` : undefined,
       adding.length > 0
-        ? `${containersText(adding.map(({ name }) => name))} must not include ${quoted(names)} in securityContext.capabilities.add`
+        ? `${containersText(adding.map(({ name }) => name))} must not include ${formatQuotedList(names)} in securityContext.capabilities.add`
         : undefined,
     ].filter((detail) => detail !== undefined);
     return found.length === 0 ? undefined : { reason: "unrestricted capabilities", detail: found.join("; ") };
@@ -58,8 +64,10 @@ const volumes: Check = {
     const sources = [...new Set(offenders.map(({ source }) => source))].sort();
     const [word, uses] = offenders.length === 1 ? ["volume", "uses"] : ["volumes", "use"];
     const types = sources.length === 1 ? "type" : "types";
-    const who = `${word} ${quoted(offenders.map(({ name }) => name))}`;
-    return violation("restricted volume types", [`${who} ${uses} restricted volume ${types} ${quoted(sources)}`]);
+    const who = `${word} ${formatQuotedList(offenders.map(({ name }) => name))}`;
+    return violation("restricted volume types", [
+      `${who} ${uses} restricted volume ${types} ${formatQuotedList(sources)}`,
+    ]);
   },
 };
 
@@ -68,11 +76,11 @@ const nonRoot: Check = {
   since: 0,
   find(pod) {
     const desired = pod.spec.securityContext.runAsNonRoot;
-    const rebels = namesOf(pod, ({ securityContext }) => securityContext?.runAsNonRoot === false);
-    const silent = namesOf(pod, ({ securityContext }) => securityContext?.runAsNonRoot === undefined);
+    const rebels = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsNonRoot === false);
+    const silent = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsNonRoot === undefined);
     return violation("runAsNonRoot != true", [
       desired === false && silent.length > 0 ? "pod must not set securityContext.runAsNonRoot=false" : undefined,
-      mustNotSet(rebels, "securityContext.runAsNonRoot=false"),
+      formatMustNotSet(rebels, "securityContext.runAsNonRoot=false"),
       desired === undefined && silent.length > 0
         ? `pod or ${containersText(silent)} must set securityContext.runAsNonRoot=true`
         : undefined,
@@ -84,11 +92,11 @@ const notRoot: Check = {
   id: "runAsUser",
   since: 23,
   find(pod) {
-    const names = namesOf(pod, ({ securityContext }) => securityContext?.runAsUser === 0);
+    const names = matchingContainerNames(pod, ({ securityContext }) => securityContext?.runAsUser === 0);
     const ofPod = pod.spec.securityContext.runAsUser === 0;
     return violation("runAsUser=0", [
       ofPod ? "pod must not set runAsUser=0" : undefined,
-      mustNotSet(names, "runAsUser=0"),
+      formatMustNotSet(names, "runAsUser=0"),
     ]);
   },
 };
@@ -101,12 +109,15 @@ const seccomp: Check = {
     if (isForWindows(pod)) return undefined;
     const isOpen = (type: string | undefined) => type === "Unconfined";
     const type = pod.spec.securityContext.seccompProfile?.type;
-    const rebels = namesOf(pod, ({ securityContext }) => isOpen(securityContext?.seccompProfile?.type));
-    const silent = namesOf(pod, ({ securityContext }) => securityContext?.seccompProfile?.type === undefined);
+    const rebels = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.seccompProfile?.type));
+    const silent = matchingContainerNames(
+      pod,
+      ({ securityContext }) => securityContext?.seccompProfile?.type === undefined,
+    );
     const what = "securityContext.seccompProfile.type to";
     return violation("seccompProfile", [
       isOpen(type) ? `pod must not set ${what} "Unconfined"` : undefined,
-      mustNotSet(rebels, `${what} "Unconfined"`),
+      formatMustNotSet(rebels, `${what} "Unconfined"`),
       type === undefined && silent.length > 0
         ? `pod or ${containersText(silent)} must set ${what} "RuntimeDefault" or "Localhost"`
         : undefined,
@@ -118,5 +129,5 @@ function isForWindows({ spec }: CheckedPod): boolean {
   return spec.os?.name === "windows";
 }
 
-/** In the order of the findings, after those of the baseline. */
+/** The restricted checks, in the order in which violations are reported, after the baseline checks. */
 export const restrictedChecks: readonly Check[] = [escalation, capabilities, volumes, nonRoot, notRoot, seccomp];

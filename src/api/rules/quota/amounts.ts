@@ -6,12 +6,12 @@ export type Amounts = ReadonlyMap<string, Quantity>;
 
 export const noAmounts: Amounts = new Map();
 
-export function count(value: number): Quantity {
+export function countAsQuantity(value: number): Quantity {
   return { nano: BigInt(value) * 1_000_000_000n, format: "decimal" };
 }
 
-/** Text that is no quantity counts as nothing. */
-export function amountsOf(list: ResourceList | undefined): Amounts {
+/** Parses a resource list. Skips values that are not valid quantities. */
+export function parseAmounts(list: ResourceList | undefined): Amounts {
   const amounts = new Map<string, Quantity>();
   for (const [name, text] of Object.entries(list ?? {})) {
     const quantity = parseQuantity(text);
@@ -20,8 +20,8 @@ export function amountsOf(list: ResourceList | undefined): Amounts {
   return amounts;
 }
 
-/** Whatever is in either. */
-export function sum(one: Amounts, other: Amounts): Amounts {
+/** Adds the amounts for each resource. A resource in only one of the maps is kept. */
+export function addAmounts(one: Amounts, other: Amounts): Amounts {
   const total = new Map(one);
   for (const [name, quantity] of other) {
     const known = total.get(name);
@@ -30,7 +30,7 @@ export function sum(one: Amounts, other: Amounts): Amounts {
   return total;
 }
 
-export function larger(one: Amounts, other: Amounts): Amounts {
+export function maxAmounts(one: Amounts, other: Amounts): Amounts {
   const largest = new Map(one);
   for (const [name, quantity] of other) {
     const known = largest.get(name);
@@ -40,7 +40,7 @@ export function larger(one: Amounts, other: Amounts): Amounts {
 }
 
 /** The differences between `next` and `before`, positive or negative. */
-export function difference(next: Amounts, before: Amounts): Amounts {
+export function subtractAmounts(next: Amounts, before: Amounts): Amounts {
   const changed = new Map<string, Quantity>();
   for (const name of new Set([...next.keys(), ...before.keys()])) {
     const to = next.get(name) ?? { nano: 0n, format: before.get(name)?.format ?? "decimal" };
@@ -50,12 +50,12 @@ export function difference(next: Amounts, before: Amounts): Amounts {
   return changed;
 }
 
-export function only(amounts: Amounts, names: ReadonlySet<string>): Amounts {
+export function pickAmounts(amounts: Amounts, names: ReadonlySet<string>): Amounts {
   return new Map([...amounts].filter(([name]) => names.has(name)));
 }
 
-/** Sorted by name, so that the same amounts are the same text. */
-export function resourceListOf(amounts: Amounts): ResourceList {
+/** Formats amounts as a resource list, sorted by name so that equal amounts serialize identically. */
+export function toResourceList(amounts: Amounts): ResourceList {
   const sorted = [...amounts].sort(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(sorted.map(([name, quantity]) => [name, formatQuantity(quantity)]));
 }

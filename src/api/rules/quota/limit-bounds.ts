@@ -3,33 +3,33 @@ import type { LimitRangeItem } from "../../kinds/limit-range.ts";
 import type { PersistentVolumeClaim } from "../../kinds/persistent-volume-claim.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { compareQuantities, formatQuantity, parseQuantity, type Quantity } from "../../meta/quantity.ts";
-import { type Amounts, amountsOf, noAmounts } from "./amounts.ts";
+import { type Amounts, noAmounts, parseAmounts } from "./amounts.ts";
 import { podLimits, podRequests } from "./pod-amounts.ts";
 
-/** Empty where the pod keeps within all bounds. */
+/** Returns a message for each LimitRange bound that the pod violates. */
 export function podLimitViolations({ spec }: Pod, items: readonly LimitRangeItem[]): string[] {
   return items.flatMap((item) => {
     switch (item.type) {
       case "Container":
         return [...spec.containers, ...(spec.initContainers ?? [])].flatMap(({ resources }) =>
-          violations(item, amountsOf(resources.requests), amountsOf(resources.limits)),
+          checkBounds(item, parseAmounts(resources.requests), parseAmounts(resources.limits)),
         );
       case "Pod":
-        return violations(item, podRequests({ spec }), podLimits({ spec }));
+        return checkBounds(item, podRequests({ spec }), podLimits({ spec }));
       default:
         return [];
     }
   });
 }
 
-/** A claim has requests alone. */
+/** Returns a message for each LimitRange bound that the claim violates. Only requests are checked. */
 export function claimLimitViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRangeItem[]): string[] {
-  const requests = amountsOf(spec.resources?.requests);
+  const requests = parseAmounts(spec.resources?.requests);
   return items
     .filter(({ type }) => type === "PersistentVolumeClaim")
     .flatMap((item) => [
-      ...entries(item.min).flatMap(([name, min]) => tooLittle(item.type, name, min, requests, noAmounts)),
-      ...entries(item.max).flatMap(([name, max]) => {
+      ...sortedEntries(item.min).flatMap(([name, min]) => checkMinimum(item.type, name, min, requests, noAmounts)),
+      ...sortedEntries(item.max).flatMap(([name, max]) => {
         const words = `maximum ${name} usage per ${item.type} is ${max}`;
         const request = requests.get(name);
         if (request === undefined) return [`${words}.  No request is specified`];
@@ -38,16 +38,18 @@ export function claimLimitViolations({ spec }: PersistentVolumeClaim, items: rea
     ]);
 }
 
-function violations(item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] {
+function checkBounds(item: LimitRangeItem, requests: Amounts, limits: Amounts): string[] {
   const { type } = item;
   return [
-    ...entries(item.min).flatMap(([name, min]) => tooLittle(type, name, min, requests, limits)),
-    ...entries(item.max).flatMap(([name, max]) => tooMuch(type, name, max, requests, limits)),
-    ...entries(item.maxLimitRequestRatio).flatMap(([name, ratio]) => tooSteep(type, name, ratio, requests, limits)),
+    ...sortedEntries(item.min).flatMap(([name, min]) => checkMinimum(type, name, min, requests, limits)),
+    ...sortedEntries(item.max).flatMap(([name, max]) => checkMaximum(type, name, max, requests, limits)),
+    ...sortedEntries(item.maxLimitRequestRatio).flatMap(([name, ratio]) =>
+      checkRatio(type, name, ratio, requests, limits),
+    ),
   ];
 }
 
-function tooLittle(type: string, name: string, min: string, requests: Amounts, limits: Amounts): string[] {
+function checkMinimum(type: string, name: string, min: string, requests: Amounts, limits: Amounts): string[] {
   const words = `minimum ${name} usage per ${type} is ${min}`;
   const request = requests.get(name);
   const limit = limits.get(name);
@@ -57,7 +59,7 @@ function tooLittle(type: string, name: string, min: string, requests: Amounts, l
   return [];
 }
 
-function tooMuch(type: string, name: string, max: string, requests: Amounts, limits: Amounts): string[] {
+function checkMaximum(type: string, name: string, max: string, requests: Amounts, limits: Amounts): string[] {
   const words = `maximum ${name} usage per ${type} is ${max}`;
   const request = requests.get(name);
   const limit = limits.get(name);
@@ -67,7 +69,7 @@ function tooMuch(type: string, name: string, max: string, requests: Amounts, lim
   return [];
 }
 
-function tooSteep(type: string, name: string, ratio: string, requests: Amounts, limits: Amounts): string[] {
+function checkRatio(type: string, name: string, ratio: string, requests: Amounts, limits: Amounts): string[] {
   const words = `${name} max limit to request ratio per ${type} is ${ratio}`;
   const request = requests.get(name);
   const limit = limits.get(name);
@@ -78,7 +80,7 @@ function tooSteep(type: string, name: string, ratio: string, requests: Amounts, 
   return isSteep ? [`${words}, but provided ratio is ${provided.toFixed(6)}`] : [];
 }
 
-function entries(list: Readonly<Record<string, string>> | undefined): [string, string][] {
+function sortedEntries(list: Readonly<Record<string, string>> | undefined): [string, string][] {
   return Object.entries(list ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 

@@ -7,7 +7,7 @@ import type { ResourceList } from "../../kinds/resource-requirements.ts";
 
 const annotation = "kubernetes.io/limit-ranger";
 
-/** The pod with what it was given, and a note of that in its annotations, as Kubernetes leaves it. */
+/** Applies the default requests and limits to a pod, and records them in an annotation, as Kubernetes does. */
 export function withLimitDefaults(pod: Pod, ranges: readonly LimitRange[]): Pod {
   const items = ranges.flatMap(({ spec }) => spec.limits).filter(({ type }) => type === "Container");
   const limits: ResourceList = Object.assign({}, ...items.map((item) => item.default));

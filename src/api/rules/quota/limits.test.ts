@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { limitRangeResource } from "../../kinds/limit-range.ts";
 import { persistentVolumeClaimResource } from "../../kinds/persistent-volume-claim.ts";
 import { podSchema } from "../../kinds/pod.ts";
-import { resourceListOf } from "./amounts.ts";
+import { toResourceList } from "./amounts.ts";
 import { claimLimitViolations, podLimitViolations } from "./limit-bounds.ts";
 import { withLimitDefaults } from "./limit-defaults.ts";
 import { podLimits, podRequests } from "./pod-amounts.ts";
@@ -26,8 +26,8 @@ describe("what a pod asks for", () => {
       [{ requests: { cpu: "1" }, limits: { memory: "1Gi" } }, { requests: { cpu: "500m" } }],
       [{ resources: { requests: { cpu: "1" } }, restartPolicy: "Always" }, { resources: { requests: { cpu: "2" } } }],
     );
-    expect(resourceListOf(podRequests(pod))).toEqual({ cpu: "3", memory: "1Gi" });
-    expect(resourceListOf(podLimits(pod))).toEqual({ memory: "1Gi" });
+    expect(toResourceList(podRequests(pod))).toEqual({ cpu: "3", memory: "1Gi" });
+    expect(toResourceList(podLimits(pod))).toEqual({ memory: "1Gi" });
   });
 });
 

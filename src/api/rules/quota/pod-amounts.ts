@@ -5,34 +5,34 @@
 import type { Container } from "../../kinds/container.ts";
 import type { Pod } from "../../kinds/pod.ts";
 import { isSidecar } from "../../kinds/pod-state.ts";
-import { type Amounts, amountsOf, larger, noAmounts, sum } from "./amounts.ts";
+import { type Amounts, addAmounts, maxAmounts, noAmounts, parseAmounts } from "./amounts.ts";
 
 /** The fields that determine a pod's requests and limits. */
 export type ResourceSpec = Pick<Pod["spec"], "initContainers" | "containers" | "resources" | "overhead">;
 
 export function podRequests({ spec }: { readonly spec: ResourceSpec }): Amounts {
-  const ofContainers = inAll(spec, ({ resources }) => amountsOf(resources.requests));
-  const requests = new Map([...ofContainers, ...amountsOf(spec.resources?.requests)]);
-  return sum(requests, amountsOf(spec.overhead));
+  const ofContainers = peakAmounts(spec, ({ resources }) => parseAmounts(resources.requests));
+  const requests = new Map([...ofContainers, ...parseAmounts(spec.resources?.requests)]);
+  return addAmounts(requests, parseAmounts(spec.overhead));
 }
 
-/** Only of the resources that are limited somewhere. */
+/** Returns the limits of a whole pod. Resources without any limit are omitted. */
 export function podLimits({ spec }: Pick<Pod, "spec">): Amounts {
-  const ofContainers = inAll(spec, ({ resources }) => amountsOf(resources.limits));
-  const limits = new Map([...ofContainers, ...amountsOf(spec.resources?.limits)]);
-  const overhead = [...amountsOf(spec.overhead)].filter(([name]) => limits.has(name));
-  return sum(limits, new Map(overhead));
+  const ofContainers = peakAmounts(spec, ({ resources }) => parseAmounts(resources.limits));
+  const limits = new Map([...ofContainers, ...parseAmounts(spec.resources?.limits)]);
+  const overhead = [...parseAmounts(spec.overhead)].filter(([name]) => limits.has(name));
+  return addAmounts(limits, new Map(overhead));
 }
 
-/** Sidecars stay beside what comes after them; other init containers run alone with the sidecars before them. */
-function inAll(spec: ResourceSpec, of: (container: Container) => Amounts): Amounts {
+/** Returns the peak total over a pod's life. Each init container runs together with the sidecars started before it. */
+function peakAmounts(spec: ResourceSpec, of: (container: Container) => Amounts): Amounts {
   let sidecars = noAmounts;
   let atOnce = noAmounts;
   for (const container of spec.initContainers ?? []) {
     if (isSidecar(container)) {
-      sidecars = sum(sidecars, of(container));
-      atOnce = larger(atOnce, sidecars);
-    } else atOnce = larger(atOnce, sum(sidecars, of(container)));
+      sidecars = addAmounts(sidecars, of(container));
+      atOnce = maxAmounts(atOnce, sidecars);
+    } else atOnce = maxAmounts(atOnce, addAmounts(sidecars, of(container)));
   }
-  return larger(atOnce, spec.containers.map(of).reduce(sum, sidecars));
+  return maxAmounts(atOnce, spec.containers.map(of).reduce(addAmounts, sidecars));
 }

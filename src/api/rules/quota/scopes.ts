@@ -7,7 +7,7 @@ import type { ApiObject } from "../../meta/object-meta.ts";
 
 type Requirement = NonNullable<NonNullable<ResourceQuota["spec"]["scopeSelector"]>["matchExpressions"]>[number];
 
-/** A quota with scopes counts pods alone. */
+/** Whether the quota applies to the object. A quota with scopes applies only to pods. */
 export function isInScope({ spec }: Pick<ResourceQuota, "spec">, object: ApiObject): boolean {
   const { scopes = [], scopeSelector } = spec;
   const requirements: readonly Requirement[] = [
@@ -15,10 +15,10 @@ export function isInScope({ spec }: Pick<ResourceQuota, "spec">, object: ApiObje
     ...(scopeSelector?.matchExpressions ?? []),
   ];
   if (requirements.length === 0) return true;
-  return isPod(object) && requirements.every((requirement) => isMet(requirement, object));
+  return isPod(object) && requirements.every((requirement) => matchesScope(requirement, object));
 }
 
-function isMet({ scopeName, operator, values = [] }: Requirement, pod: Pod): boolean {
+function matchesScope({ scopeName, operator, values = [] }: Requirement, pod: Pod): boolean {
   switch (scopeName) {
     case "Terminating":
       return pod.spec.activeDeadlineSeconds !== undefined && pod.spec.activeDeadlineSeconds >= 0;
@@ -31,13 +31,13 @@ function isMet({ scopeName, operator, values = [] }: Requirement, pod: Pod): boo
     case "CrossNamespacePodAffinity":
       return reachesOtherNamespaces(pod);
     case "PriorityClass":
-      return meets(operator, values, pod.spec.priorityClassName);
+      return matchesPriorityClass(operator, values, pod.spec.priorityClassName);
     default:
       return false;
   }
 }
 
-function meets(operator: Requirement["operator"], values: readonly string[], name = ""): boolean {
+function matchesPriorityClass(operator: Requirement["operator"], values: readonly string[], name = ""): boolean {
   switch (operator) {
     case "Exists":
       return name !== "";

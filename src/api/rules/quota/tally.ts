@@ -2,9 +2,17 @@
 import type { ResourceQuota } from "../../kinds/resource-quota.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import type { AnyResource } from "../../resource.ts";
-import { type Amounts, amountsOf, count, noAmounts, only, resourceListOf, sum } from "./amounts.ts";
+import {
+  type Amounts,
+  addAmounts,
+  countAsQuantity,
+  noAmounts,
+  parseAmounts,
+  pickAmounts,
+  toResourceList,
+} from "./amounts.ts";
 import { isInScope } from "./scopes.ts";
-import { mayUse, usageOf } from "./usage.ts";
+import { mayUse, quotaUsageOf } from "./usage.ts";
 
 /** The kinds whose objects may use something that the quota bounds. */
 export function countedKinds({ spec }: Pick<ResourceQuota, "spec">, kinds: readonly AnyResource[]): AnyResource[] {
@@ -19,13 +27,15 @@ export interface KindContent {
   readonly objects: readonly ApiObject[];
 }
 
-/** All bounded names are listed, also unused ones: only then may objects be admitted against the quota. */
+/** Computes a quota's status. Unused resources are listed as 0, because admission refuses those with unknown usage. */
 export function tallyQuota(quota: ResourceQuota, content: readonly KindContent[]): ResourceQuota["status"] {
-  const hard = amountsOf(quota.spec.hard);
-  let used: Amounts = new Map([...hard].map(([name, { format }]) => [name, { ...count(0), format }]));
+  const hard = parseAmounts(quota.spec.hard);
+  let used: Amounts = new Map([...hard].map(([name, { format }]) => [name, { ...countAsQuantity(0), format }]));
   for (const { resource, objects } of content) {
-    const counted = objects.filter((object) => isInScope(quota, object)).map((object) => usageOf(resource, object));
-    used = sum(used, counted.reduce(sum, noAmounts));
+    const counted = objects
+      .filter((object) => isInScope(quota, object))
+      .map((object) => quotaUsageOf(resource, object));
+    used = addAmounts(used, counted.reduce(addAmounts, noAmounts));
   }
-  return { hard: resourceListOf(hard), used: resourceListOf(only(used, new Set(hard.keys()))) };
+  return { hard: toResourceList(hard), used: toResourceList(pickAmounts(used, new Set(hard.keys()))) };
 }

@@ -7,10 +7,10 @@ import type { Service } from "../../kinds/service.ts";
 import type { ApiObject } from "../../meta/object-meta.ts";
 import { parseQuantity, type Quantity } from "../../meta/quantity.ts";
 import { type AnyResource, qualifiedPlural } from "../../resource.ts";
-import { type Amounts, count } from "./amounts.ts";
+import { type Amounts, countAsQuantity } from "./amounts.ts";
 import { podLimits, podRequests } from "./pod-amounts.ts";
 
-/** Kinds that quotas also count under their bare names. */
+/** Resources that quotas also count without the `count/` prefix. */
 const plainlyCounted: ReadonlySet<string> = new Set([
   "configmaps",
   "persistentvolumeclaims",
@@ -23,13 +23,13 @@ const plainlyCounted: ReadonlySet<string> = new Set([
 const classSuffix = ".storageclass.storage.k8s.io/";
 const computeNames: ReadonlySet<string> = new Set(["cpu", "memory", "ephemeral-storage"]);
 
-/** An object of `resource`, parsed by its schema. */
-export function usageOf(resource: AnyResource, object: ApiObject): Amounts {
-  const usage = new Map<string, Quantity>([[`count/${qualifiedPlural(resource)}`, count(1)]]);
-  if (resource.group === "" && plainlyCounted.has(resource.plural)) usage.set(resource.plural, count(1));
+/** Returns the quota usage of one object, which must already be parsed by the schema of `resource`. */
+export function quotaUsageOf(resource: AnyResource, object: ApiObject): Amounts {
+  const usage = new Map<string, Quantity>([[`count/${qualifiedPlural(resource)}`, countAsQuantity(1)]]);
+  if (resource.group === "" && plainlyCounted.has(resource.plural)) usage.set(resource.plural, countAsQuantity(1));
   if (isPod(object)) return podUsage(usage, object);
-  if (isService(object)) addService(usage, object);
-  if (isClaim(object)) addClaim(usage, object);
+  if (isService(object)) addServiceUsage(usage, object);
+  if (isClaim(object)) addClaimUsage(usage, object);
   return usage;
 }
 
@@ -47,32 +47,30 @@ function podUsage(usage: Map<string, Quantity>, pod: Pod): Amounts {
   return usage;
 }
 
-function addService(usage: Map<string, Quantity>, { spec }: Service): void {
+function addServiceUsage(usage: Map<string, Quantity>, { spec }: Service): void {
   const { ports = [], type } = spec;
-  if (type === "LoadBalancer") usage.set("services.loadbalancers", count(1));
+  if (type === "LoadBalancer") usage.set("services.loadbalancers", countAsQuantity(1));
   const nodePorts = type === "NodePort" ? ports.length : ports.filter(({ nodePort = 0 }) => nodePort !== 0).length;
-  if (nodePorts > 0) usage.set("services.nodeports", count(nodePorts));
+  if (nodePorts > 0) usage.set("services.nodeports", countAsQuantity(nodePorts));
 }
 
-function addClaim(usage: Map<string, Quantity>, { spec }: PersistentVolumeClaim): void {
+function addClaimUsage(usage: Map<string, Quantity>, { spec }: PersistentVolumeClaim): void {
   const { storageClassName } = spec;
   const storage = parseQuantity(spec.resources?.requests?.["storage"] ?? "");
   if (storage !== undefined) usage.set("requests.storage", storage);
   if (storageClassName === undefined || storageClassName === "") return;
-  usage.set(`${storageClassName}${classSuffix}persistentvolumeclaims`, count(1));
+  usage.set(`${storageClassName}${classSuffix}persistentvolumeclaims`, countAsQuantity(1));
   if (storage !== undefined) usage.set(`${storageClassName}${classSuffix}requests.storage`, storage);
 }
 
-/**
- * Whether an object of `resource` may use what a quota bounds as `name`: also where this one uses none of it.
- */
+/** Whether objects of `resource` can ever count against the quota entry `name`. */
 export function mayUse(resource: AnyResource, name: string): boolean {
   if (name === `count/${qualifiedPlural(resource)}`) return true;
   if (resource.group !== "") return false;
   if (name === resource.plural) return plainlyCounted.has(name);
   switch (resource.plural) {
     case "pods":
-      return isCompute(name);
+      return isComputeResource(name);
     case "services":
       return name === "services.loadbalancers" || name === "services.nodeports";
     case "persistentvolumeclaims":
@@ -82,8 +80,8 @@ export function mayUse(resource: AnyResource, name: string): boolean {
   }
 }
 
-/** The names of requests and limits of containers. */
-function isCompute(name: string): boolean {
+/** Whether a quota entry refers to container requests or limits. */
+function isComputeResource(name: string): boolean {
   if (name === "requests.storage" || name.includes(classSuffix)) return false;
   return computeNames.has(name) || /^(requests\.|limits\.|hugepages-)/.test(name);
 }

@@ -18,7 +18,7 @@ export const pidPressureTaint = "node.kubernetes.io/pid-pressure";
 export const networkUnavailable = "NetworkUnavailable";
 export const networkUnavailableTaint = "node.kubernetes.io/network-unavailable";
 
-/** The reason of that condition while the fleet has no pod addresses left for the board. */
+/** The reason of the NetworkUnavailable condition when the fleet has no pod addresses left for the board. */
 export const noPodAddresses = "CIDRNotAvailable";
 
 /** Checks the taint, not the condition: a fault that all boards share causes no taint. */
@@ -26,7 +26,7 @@ export function lacksNetwork({ spec }: { readonly spec: { readonly taints?: read
   return spec.taints?.some(({ key }) => key === networkUnavailableTaint) === true;
 }
 
-/** Kubernetes waits for five minutes. A board is known to be lost after seconds, and most come back within one minute. */
+/** The default toleration time. Kubernetes uses 300 s, but loss is detected in seconds and most boards return within 60. */
 const defaultSeconds = 60;
 
 /** The pod's tolerations after admission. The same list if the pod itself tolerates both taints. */

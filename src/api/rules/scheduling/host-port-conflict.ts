@@ -3,16 +3,16 @@ import { memoize } from "../../../lib/memoize.ts";
 import { type HostPort, hostPortsOf } from "../../kinds/host-ports.ts";
 import type { Pod } from "../../kinds/pod.ts";
 
-/** The scheduler asks for those of one pod once for each board. */
+/** Memoized, because the scheduler needs a pod's host ports once for each board. */
 const portsOf = memoize(hostPortsOf);
 
 /** Whether one of the other pods has a host port that the pod asks for. */
 export function hasHostPortConflict(pod: Pod, others: readonly Pod[]): boolean {
   const wanted = portsOf(pod);
-  return wanted.length > 0 && others.flatMap(portsOf).some((held) => wanted.some((port) => clash(port, held)));
+  return wanted.length > 0 && others.flatMap(portsOf).some((held) => wanted.some((port) => portsConflict(port, held)));
 }
 
-function clash(a: HostPort, b: HostPort): boolean {
+function portsConflict(a: HostPort, b: HostPort): boolean {
   if (a.port !== b.port || a.protocol !== b.protocol) return false;
   return a.address === b.address || a.address === undefined || b.address === undefined;
 }

@@ -1,4 +1,4 @@
-/** Which nodes a selector over labels and fields chooses. */
+/** Matches node selectors against the labels and fields of a node. */
 import { ownValue } from "../../../lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { NodeSelector, NodeSelectorRequirement, NodeSelectorTerm } from "../../kinds/node-selector.ts";

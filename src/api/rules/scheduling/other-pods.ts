@@ -8,18 +8,18 @@ import { type Labels, matchesLabelSelector } from "../../selectors/label-selecto
 /** Labels of a namespace by its name; undefined where there is none. */
 export type NamespaceLabels = (namespace: string) => Labels | undefined;
 
-/** Whether `term`, which stands in the spec of `owner`, means `other`. */
+/** Whether an affinity term of the pod `owner` selects the pod `other`. */
 export function matchesPodTerm(term: PodAffinityTerm, owner: Pod, other: Pod, labelsOf: NamespaceLabels): boolean {
   return (
-    meansNamespace(term, owner, other.metadata.namespace ?? "", labelsOf) &&
+    selectsNamespace(term, owner, other.metadata.namespace ?? "", labelsOf) &&
     matchesLabelSelector(term.labelSelector, other.metadata.labels) &&
     sharesLabels(term.matchLabelKeys, owner, other) &&
-    !ownLabelsOf(term.mismatchLabelKeys, owner).some((key) => hasSameLabel(key, owner, other))
+    !presentLabelKeys(term.mismatchLabelKeys, owner).some((key) => hasSameLabel(key, owner, other))
   );
 }
 
-/** Whether `other` is one of the pods among which `owner` wants to be spread: of its namespace, and not ending. */
-export function isSpreadAmong(
+/** Whether a spread constraint of `owner` counts `other`: a matching pod in its namespace that is not terminating. */
+export function countsForSpread(
   constraint: { readonly labelSelector?: LabelSelector | undefined; readonly matchLabelKeys?: string[] | undefined },
   owner: Pod,
   other: Pod,
@@ -32,14 +32,14 @@ export function isSpreadAmong(
   );
 }
 
-/** Whether a rule of `pod` that must hold is about `other`, or keeps the two apart from the other side. */
+/** Whether required affinity or spread rules of `pod` select `other`, or `other`'s anti-affinity selects `pod`. */
 export function areRelated(pod: Pod, other: Pod, labelsOf: NamespaceLabels): boolean {
   const { affinity, topologySpreadConstraints = [] } = pod.spec;
   const own = [...requiredTerms(affinity?.podAffinity), ...requiredTerms(affinity?.podAntiAffinity)];
   return (
     own.some((term) => matchesPodTerm(term, pod, other, labelsOf)) ||
     requiredTerms(other.spec.affinity?.podAntiAffinity).some((term) => matchesPodTerm(term, other, pod, labelsOf)) ||
-    topologySpreadConstraints.some((constraint) => isSpreadAmong(constraint, pod, other))
+    topologySpreadConstraints.some((constraint) => countsForSpread(constraint, pod, other))
   );
 }
 
@@ -47,8 +47,8 @@ function requiredTerms(rules: Affinity["podAffinity"]): readonly PodAffinityTerm
   return rules?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
 }
 
-/** Without a word of namespaces the owner's own is meant. */
-function meansNamespace(
+/** Whether a term selects the namespace. A term that specifies no namespaces selects the owner's namespace. */
+function selectsNamespace(
   { namespaces = [], namespaceSelector }: PodAffinityTerm,
   owner: Pod,
   namespace: string,
@@ -59,11 +59,11 @@ function meansNamespace(
 }
 
 function sharesLabels(keys: readonly string[] | undefined, owner: Pod, other: Pod): boolean {
-  return ownLabelsOf(keys, owner).every((key) => hasSameLabel(key, owner, other));
+  return presentLabelKeys(keys, owner).every((key) => hasSameLabel(key, owner, other));
 }
 
-/** Keys that the owner has no label for mean nothing, as in Kubernetes. */
-function ownLabelsOf(keys: readonly string[] | undefined, { metadata }: Pod): readonly string[] {
+/** Returns the keys that the owner has as labels. Other keys are ignored, as in Kubernetes. */
+function presentLabelKeys(keys: readonly string[] | undefined, { metadata }: Pod): readonly string[] {
   return (keys ?? []).filter((key) => ownValue(metadata.labels, key) !== undefined);
 }
 

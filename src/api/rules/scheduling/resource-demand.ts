@@ -3,7 +3,7 @@ import { memoize } from "../../../lib/memoize.ts";
 import { ownValue } from "../../../lib/own-value.ts";
 import type { Node } from "../../kinds/node.ts";
 import type { Pod } from "../../kinds/pod.ts";
-import { quantityMilliValue, quantityValue, thousandths, wholeUnits } from "../../meta/quantity.ts";
+import { nanoToMilli, nanoToWholeUnits, quantityMilliValue, quantityValue } from "../../meta/quantity.ts";
 import { podRequests, type ResourceSpec } from "../quota/pod-amounts.ts";
 
 export interface Demand {
@@ -23,7 +23,7 @@ export interface Demand {
  */
 export function podDemand({ spec }: Pick<Pod, "spec">): Demand {
   const { initContainers, resources, overhead, containers } = spec;
-  // A pod that is assumed on a board has a spec of its own, but the same containers.
+  // Cache by containers if possible: when the scheduler assumes a binding, it copies the spec but not the containers.
   const hasOnlyContainers = initContainers === undefined && resources === undefined && overhead === undefined;
   return hasOnlyContainers ? demandOfContainers(containers) : demandOfSpec(spec);
 }
@@ -36,10 +36,10 @@ function computeDemand(spec: ResourceSpec): Demand {
   const requests = podRequests({ spec });
   const others = Array.from(requests).filter(([name]) => name !== "cpu" && name !== "memory");
   return {
-    cpuMilli: thousandths(requests.get("cpu")?.nano ?? 0n),
-    memoryBytes: wholeUnits(requests.get("memory")?.nano ?? 0n),
+    cpuMilli: nanoToMilli(requests.get("cpu")?.nano ?? 0n),
+    memoryBytes: nanoToWholeUnits(requests.get("memory")?.nano ?? 0n),
     pods: 1,
-    others: others.length === 0 ? noOthers : new Map(others.map(([name, { nano }]) => [name, wholeUnits(nano)])),
+    others: others.length === 0 ? noOthers : new Map(others.map(([name, { nano }]) => [name, nanoToWholeUnits(nano)])),
   };
 }
 
@@ -72,7 +72,7 @@ export function otherAllocatable(node: Node, name: string): number {
   return quantityValue(allocatableText(node, name));
 }
 
-/** People advertise devices only in `capacity`; the board reserves none of them for itself. */
+/** Falls back to `capacity`, because users advertise devices only there and the board reserves none. */
 function allocatableText({ status }: Node, name: string): string {
   return ownValue(status.allocatable, name) ?? ownValue(status.capacity, name) ?? "0";
 }

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { makeNode, makePod } from "../../../client/testing/objects.ts";
-import { hasSpace, shortages } from "./shortages.ts";
+import { findShortages, hasSpace } from "./shortages.ts";
 
 const camera = "example.com/camera";
 const node = makeNode("b1", { status: { allocatable: { cpu: "1", memory: "1Gi", pods: "2", [camera]: "1" } } });
@@ -18,6 +18,6 @@ it.each([
   ["one pod too many", asking("a", {}), [half, half], ["pods"]],
   ["nothing that is overcommitted", asking("a", { memory: "1Mi" }), [greedy], []],
 ])("the quick check and the list of shortages agree about %s", (_, pod, others, short) => {
-  expect(shortages(pod, node, others).map(({ name }) => name)).toEqual(short);
+  expect(findShortages(pod, node, others).map(({ name }) => name)).toEqual(short);
   expect(hasSpace(pod, node, others)).toBe(short.length === 0);
 });

@@ -4,44 +4,44 @@ import type { Pod } from "../../kinds/pod.ts";
 import { demandOfAll, nodeAllocatable, otherAllocatable, podDemand } from "./resource-demand.ts";
 
 export interface Shortage {
-  /** `cpu`, `memory`, `pods`, `example.com/camera` */
+  /** The resource name, such as `cpu`, `memory`, `pods` or `example.com/camera`. */
   readonly name: string;
-  /** The amounts are in whole units, those of `cpu` in thousandths. */
+  /** The pod's request. All amounts here are in whole units, except `cpu`, which is in millicores. */
   readonly requested: number;
-  /** What the pods on the node request. */
+  /** The sum of the requests of the pods already on the node. */
   readonly used: number;
   readonly capacity: number;
 }
 
-/** Whether there are no `shortages`. It allocates nothing, because the scheduler asks it for every board. */
+/** Whether the pod fits on the node. Avoids the allocations of a full list, because it runs for every board. */
 export function hasSpace(pod: Pod, node: Node, others: readonly Pod[]): boolean {
   const allocatable = nodeAllocatable(node);
   const used = demandOfAll(others);
   const wanted = podDemand(pod);
   return (
-    fits(wanted.pods, used.pods, allocatable.pods) &&
-    fits(wanted.cpuMilli, used.cpuMilli, allocatable.cpuMilli) &&
-    fits(wanted.memoryBytes, used.memoryBytes, allocatable.memoryBytes) &&
+    requestFits(wanted.pods, used.pods, allocatable.pods) &&
+    requestFits(wanted.cpuMilli, used.cpuMilli, allocatable.cpuMilli) &&
+    requestFits(wanted.memoryBytes, used.memoryBytes, allocatable.memoryBytes) &&
     (wanted.others.size === 0 ||
       wanted.others
         .entries()
-        .every(([name, asked]) => fits(asked, used.others.get(name) ?? 0, otherAllocatable(node, name))))
+        .every(([name, asked]) => requestFits(asked, used.others.get(name) ?? 0, otherAllocatable(node, name))))
   );
 }
 
-/** Resources that the pod does not request may be overcommitted already. */
-function fits(requested: number, used: number, capacity: number): boolean {
+/** Whether a request fits. A request of zero always fits, even if the resource is overcommitted. */
+function requestFits(requested: number, used: number, capacity: number): boolean {
   return requested <= 0 || used + requested <= capacity;
 }
 
-/** `others` are the pods that the node runs already. */
-export function shortages(pod: Pod, node: Node, others: readonly Pod[]): readonly Shortage[] {
+/** Lists the resources that the node lacks for the pod. `others` are the pods already on the node. */
+export function findShortages(pod: Pod, node: Node, others: readonly Pod[]): readonly Shortage[] {
   const allocatable = nodeAllocatable(node);
   const used = demandOfAll(others);
   const wanted = podDemand(pod);
   const short: Shortage[] = [];
   const compare = (name: string, requested: number, promised: number, capacity: number) => {
-    if (!fits(requested, promised, capacity)) short.push({ name, requested, used: promised, capacity });
+    if (!requestFits(requested, promised, capacity)) short.push({ name, requested, used: promised, capacity });
   };
   compare("pods", wanted.pods, used.pods, allocatable.pods);
   compare("cpu", wanted.cpuMilli, used.cpuMilli, allocatable.cpuMilli);

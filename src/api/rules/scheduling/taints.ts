@@ -1,8 +1,8 @@
-/** Which taints of a node a pod bears. */
+/** Matches a pod's tolerations against a node's taints. */
 import type { TaintEffect, Toleration } from "../../kinds/affinity.ts";
 import type { Taint } from "../../kinds/taint.ts";
 
-/** Whether the toleration bears the taint. Absent keys and effects match every one. */
+/** Whether the toleration matches the taint. A missing key or effect matches any value. */
 export function toleratesTaint(toleration: Toleration, taint: Taint): boolean {
   if (toleration.effect !== undefined && toleration.effect !== taint.effect) return false;
   if (toleration.key !== undefined && toleration.key !== taint.key) return false;
@@ -10,7 +10,6 @@ export function toleratesTaint(toleration: Toleration, taint: Taint): boolean {
   return toleration.key !== undefined && (toleration.value ?? "") === (taint.value ?? "");
 }
 
-/** The taints that no toleration bears. */
 export function untoleratedTaints(
   tolerations: readonly Toleration[] | undefined,
   taints: readonly Taint[] | undefined,
@@ -18,7 +17,7 @@ export function untoleratedTaints(
   return (taints ?? []).filter((taint) => !(tolerations ?? []).some((toleration) => toleratesTaint(toleration, taint)));
 }
 
-/** Whether every taint with one of the effects is borne. */
+/** Whether all taints with one of the given effects are tolerated. */
 export function toleratesTaints(
   tolerations: readonly Toleration[] | undefined,
   taints: readonly Taint[] | undefined,

@@ -6,14 +6,14 @@ import { needsAddress, usesNodePorts } from "../../kinds/service-needs.ts";
 export interface Numbers {
   /** IPv4 addresses as numbers. */
   readonly addresses: ReadonlySet<number>;
-  /** Ports of the boards, whichever protocol they are for. */
+  /** Node ports, regardless of protocol. */
   readonly ports: ReadonlySet<number>;
 }
 
 export const noNumbers: Numbers = { addresses: new Set(), ports: new Set() };
 
-/** The numbers that one Service has. */
-export function numbersOf({ spec }: Service): Numbers {
+/** Returns the cluster IPs and node ports that a Service uses. */
+export function usedAddressesAndPorts({ spec }: Service): Numbers {
   const addresses = needsAddress(spec) ? (spec.clusterIPs ?? []).map(parseAddress) : [];
   const ports = usesNodePorts(spec)
     ? [...(spec.ports ?? []).map(({ nodePort }) => nodePort), spec.healthCheckNodePort]
@@ -32,28 +32,28 @@ export interface NumbersInUse {
 }
 
 /**
- * The numbers that many Services have. Two Services may have the same one if they were written before addresses were
- * allocated: it is free when the last of them drops it.
+ * Counts the users of each cluster IP and node port. Services written before allocation existed may share one, which
+ * becomes free when the last of them releases it.
  */
 export class HeldNumbers implements NumbersInUse {
   readonly #byService = new Map<string, Numbers>();
   readonly #addresses = new Map<number, number>();
   readonly #ports = new Map<number, number>();
 
-  /** `key` names the Service; its earlier numbers are dropped. */
+  /** Records the addresses and ports of the Service `key`, replacing its earlier ones. */
   put(key: string, service: Service): void {
     this.delete(key);
-    const numbers = numbersOf(service);
+    const numbers = usedAddressesAndPorts(service);
     this.#byService.set(key, numbers);
-    for (const address of numbers.addresses) add(this.#addresses, address, 1);
-    for (const port of numbers.ports) add(this.#ports, port, 1);
+    for (const address of numbers.addresses) adjustCount(this.#addresses, address, 1);
+    for (const port of numbers.ports) adjustCount(this.#ports, port, 1);
   }
 
   delete(key: string): void {
     const { addresses, ports } = this.#byService.get(key) ?? noNumbers;
     this.#byService.delete(key);
-    for (const address of addresses) add(this.#addresses, address, -1);
-    for (const port of ports) add(this.#ports, port, -1);
+    for (const address of addresses) adjustCount(this.#addresses, address, -1);
+    for (const port of ports) adjustCount(this.#ports, port, -1);
   }
 
   hasAddress(address: number): boolean {
@@ -65,7 +65,7 @@ export class HeldNumbers implements NumbersInUse {
   }
 }
 
-function add(holders: Map<number, number>, number: number, change: number): void {
+function adjustCount(holders: Map<number, number>, number: number, change: number): void {
   const count = (holders.get(number) ?? 0) + change;
   if (count > 0) holders.set(number, count);
   else holders.delete(number);

@@ -1,4 +1,4 @@
-/** Which families of addresses a Service has on a fleet whose pod network is IPv4 alone. */
+/** Defaults and validates the IP families of a Service. The pod network supports only IPv4. */
 import { ApiError } from "../../api-error.ts";
 import { type Service, serviceResource } from "../../kinds/service.ts";
 import { isHeadless } from "../../kinds/service-needs.ts";
@@ -10,30 +10,30 @@ type Family = NonNullable<ServiceSpec["ipFamilies"]>[number];
 
 const ownFamily: Family = "IPv4";
 
-/** With the families and the policy that it left to the fleet. Throws `ApiError` (422) for what the fleet has not. */
+/** Fills in `ipFamilies` and `ipFamilyPolicy`. Throws `ApiError` (422) for settings that the fleet does not support. */
 export function withFamilies(service: Service): Service {
   const { spec } = service;
   if (spec.type === "ExternalName") return service;
   // A Service without a selector has no pods of its own: both families are fine, as in Kubernetes.
   const isElsewhere = isHeadless(spec) && Object.keys(spec.selector ?? {}).length === 0;
   const policy = spec.ipFamilyPolicy ?? (isElsewhere ? "RequireDualStack" : "SingleStack");
-  const families = familiesOf(spec);
-  const unfit = [...tooManyFor(spec, policy), ...foreignAddresses(spec)];
-  if (unfit.length === 0 && !isElsewhere) unfit.push(...unknownHere(policy, families));
+  const families = requestedFamilies(spec);
+  const unfit = [...validateSingleStack(spec, policy), ...validateAddressFamilies(spec)];
+  if (unfit.length === 0 && !isElsewhere) unfit.push(...validateSupportedFamilies(policy, families));
   if (unfit.length > 0) throw ApiError.invalid(serviceResource, service.metadata.name, unfit);
   const isOneOfTwo = isElsewhere && policy !== "SingleStack" && families.length === 1;
   const ipFamilies: Family[] = isOneOfTwo ? [...families, families[0] === "IPv4" ? "IPv6" : "IPv4"] : families;
   return { ...service, spec: { ...spec, ipFamilies, ipFamilyPolicy: policy } };
 }
 
-/** Those that are named, then those of addresses that are named. */
-function familiesOf({ ipFamilies = [], clusterIPs = [] }: ServiceSpec): Family[] {
+/** Returns the listed `ipFamilies`, followed by the families of any further cluster IPs. Defaults to IPv4. */
+function requestedFamilies({ ipFamilies = [], clusterIPs = [] }: ServiceSpec): Family[] {
   const more = clusterIPs.slice(ipFamilies.length).filter((ip) => ip !== "None");
   const families = [...ipFamilies, ...more.map(familyOf)];
   return families.length === 0 ? [ownFamily] : families;
 }
 
-function tooManyFor({ clusterIPs = [], ipFamilies = [] }: ServiceSpec, policy: string): Cause[] {
+function validateSingleStack({ clusterIPs = [], ipFamilies = [] }: ServiceSpec, policy: string): Cause[] {
   if (policy !== "SingleStack") return [];
   const refusal = (what: string) =>
     invalid(
@@ -47,7 +47,7 @@ function tooManyFor({ clusterIPs = [], ipFamilies = [] }: ServiceSpec, policy: s
   ];
 }
 
-function foreignAddresses({ clusterIPs = [], ipFamilies = [] }: ServiceSpec): Cause[] {
+function validateAddressFamilies({ clusterIPs = [], ipFamilies = [] }: ServiceSpec): Cause[] {
   return clusterIPs.flatMap((ip, index) =>
     index >= ipFamilies.length && familyOf(ip) !== ownFamily
       ? [invalid(`spec.clusterIPs[${index}]`, clusterIPs, `${familyOf(ip)} is not configured on this cluster`)]
@@ -55,7 +55,7 @@ function foreignAddresses({ clusterIPs = [], ipFamilies = [] }: ServiceSpec): Ca
   );
 }
 
-function unknownHere(policy: string, families: readonly Family[]): Cause[] {
+function validateSupportedFamilies(policy: string, families: readonly Family[]): Cause[] {
   return [
     ...(policy === "RequireDualStack"
       ? [invalid("spec.ipFamilyPolicy", policy, "this cluster is not configured for dual-stack services")]

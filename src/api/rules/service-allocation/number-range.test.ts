@@ -2,7 +2,7 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { formatAddress } from "../../../lib/ipv4.ts";
 import { seededRandom } from "../../../lib/random.ts";
-import { chooseFree, isWithin, type NumberRange, staticBand } from "./number-range.ts";
+import { chooseFree, isInRange, type NumberRange, staticBandSize } from "./number-range.ts";
 import { nodePorts, serviceAddresses } from "./ranges.ts";
 
 describe("the band that is left to whoever names a number", () => {
@@ -22,7 +22,7 @@ describe("the band that is left to whoever names a number", () => {
     [64, ports, 16],
     [16, ports, 0],
   ])("of %i numbers by %j is %i", (size, rule, expected) => {
-    expect(staticBand(size, rule)).toBe(expected);
+    expect(staticBandSize(size, rule)).toBe(expected);
   });
 
   it("is the first 256 addresses and the first 86 ports", () => {
@@ -66,7 +66,7 @@ describe("a number that is chosen", () => {
         const chosen = chooseFree(drawnRange, (number) => taken.has(number), seededRandom(seed));
         const all = Array.from({ length: size }, (_, at) => 5 + at);
         if (chosen === undefined) expect(all.every((number) => taken.has(number))).toBe(true);
-        else expect([isWithin(drawnRange, chosen), taken.has(chosen)]).toEqual([true, false]);
+        else expect([isInRange(drawnRange, chosen), taken.has(chosen)]).toEqual([true, false]);
       }),
     );
   });

@@ -3,33 +3,33 @@ import type { Random } from "../../../lib/random.ts";
 
 export interface NumberRange {
   readonly first: number;
-  /** Within the range. */
+  /** The last number, inclusive. */
   readonly last: number;
   /** The size of the lower band, from which numbers are allocated only when all others are in use. */
   readonly staticCount: number;
 }
 
 export interface BandRule {
-  /** The band is this part of the range… */
+  /** The size of the band is the size of the range divided by this number. */
   readonly divisor: number;
-  /** …but never less than this, nor more than `most`. A range that is no larger than `least` has no band. */
+  /** The band's minimum size; `most` is its maximum. A range that is no larger than `least` has no band. */
   readonly least: number;
   readonly most: number;
 }
 
 /** The size of the static band in a range of `size` numbers, as Kubernetes computes it. */
-export function staticBand(size: number, { divisor, least, most }: BandRule): number {
+export function staticBandSize(size: number, { divisor, least, most }: BandRule): number {
   if (size <= least) return 0;
   return Math.min(Math.max(least, Math.floor(size / divisor)), most);
 }
 
-export function isWithin({ first, last }: NumberRange, number: number): boolean {
+export function isInRange({ first, last }: NumberRange, number: number): boolean {
   return number >= first && number <= last;
 }
 
 /**
- * A number that is not taken, undefined where the range is full. It is drawn, so that voters that choose at once seldom
- * choose the same, and so that what was given back is not given to the next one at once.
+ * Picks a free number, or undefined if the range is full. The choice is random, so that concurrent voters rarely pick
+ * the same number and a released number is not reused immediately.
  */
 export function chooseFree(
   { first, last, staticCount }: NumberRange,

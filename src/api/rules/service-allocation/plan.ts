@@ -3,13 +3,13 @@ import { formatAddress, parseAddress } from "../../../lib/ipv4.ts";
 import type { Random } from "../../../lib/random.ts";
 import { ApiError } from "../../api-error.ts";
 import { type Service, serviceResource } from "../../kinds/service.ts";
-import { allocatesNodePorts, checksHealth, needsAddress, usesNodePorts } from "../../kinds/service-needs.ts";
+import { allocatesNodePorts, needsAddress, needsHealthCheckPort, usesNodePorts } from "../../kinds/service-needs.ts";
 import type { ServicePort, ServiceSpec } from "../../kinds/service-spec.ts";
 import { kubernetesServiceName, kubernetesServiceNamespace } from "../../services/kubernetes-service.ts";
 import { defaultServiceCidr } from "../../services/service-range.ts";
 import { invalid } from "../../validation/cause.ts";
-import { type Numbers, type NumbersInUse, noNumbers, numbersOf } from "./held-numbers.ts";
-import { chooseFree, isWithin, type NumberRange } from "./number-range.ts";
+import { type Numbers, type NumbersInUse, noNumbers, usedAddressesAndPorts } from "./held-numbers.ts";
+import { chooseFree, isInRange, type NumberRange } from "./number-range.ts";
 import { nodePorts, nodePortsText, serviceAddresses } from "./ranges.ts";
 
 export interface Allocation {
@@ -19,8 +19,8 @@ export interface Allocation {
 }
 
 /**
- * Completes `next`, which was `current` before. What it held stays its own; what it asks for besides must be free by
- * `taken`. Throws `ApiError`: 422 for numbers that it may not have, 500 where none is left, as Kubernetes does.
+ * Allocates addresses and ports for `next`. It keeps those of `current`; new ones must not be in `taken`. Throws
+ * `ApiError` as Kubernetes does: 422 for an unavailable number, 500 if the range is full.
  */
 export function planAllocation(
   next: Service,
@@ -32,7 +32,7 @@ export function planAllocation(
   const { spec } = next;
   const planning: Planning = {
     next,
-    held: current === undefined ? noNumbers : numbersOf(current),
+    held: current === undefined ? noNumbers : usedAddressesAndPorts(current),
     taken,
     random,
     serviceCidr,
@@ -42,7 +42,7 @@ export function planAllocation(
   };
   const addressed = needsAddress(spec) ? withAddress(planning, spec) : spec;
   const opened = usesNodePorts(spec) ? withNodePorts(planning, addressed) : addressed;
-  const checked = checksHealth(spec) ? withHealthPort(planning, opened) : opened;
+  const checked = needsHealthCheckPort(spec) ? withHealthPort(planning, opened) : opened;
   const { addresses, ports } = planning;
   return { service: { ...next, spec: checked }, claimed: { addresses, ports } };
 }
@@ -55,7 +55,7 @@ interface Planning {
   readonly serviceCidr: string;
   /** The addresses of `serviceCidr`. */
   readonly range: NumberRange;
-  /** The claims so far. */
+  /** The addresses and ports newly allocated so far. */
   readonly addresses: Set<number>;
   readonly ports: Set<number>;
 }
@@ -79,7 +79,7 @@ function withAddress(planning: Planning, spec: ServiceSpec): ServiceSpec {
     const cause = invalid("spec.clusterIPs", clusterIPs, `failed to allocate IP ${clusterIP}: provided IP is ${why}`);
     return ApiError.invalid(serviceResource, next.metadata.name, [cause]);
   };
-  if (address === undefined || !isWithin(range, address))
+  if (address === undefined || !isInRange(range, address))
     throw refuse(`not in the valid range. The range of valid IPs is ${planning.serviceCidr}`);
   if (isAddressTaken(planning, address)) throw refuse(alreadyAllocated);
   addresses.add(address);
@@ -93,13 +93,13 @@ function isAddressTaken({ next, taken, range }: Planning, address: number): bool
   return name !== kubernetesServiceName || namespace !== kubernetesServiceNamespace;
 }
 
-/** Ports of the same number, for several protocols, are opened under the same number. */
+/** Allocates node ports. Service ports with the same number but different protocols share one node port. */
 function withNodePorts(planning: Planning, spec: ServiceSpec): ServiceSpec {
   const ports = spec.ports ?? [];
   const known = new Map<number, number>();
   for (const [index, { port, nodePort = 0 }] of ports.entries()) {
     if (nodePort === 0) continue;
-    claimNodePort(planning, nodePort, `spec.ports[${index}].nodePort`);
+    reserveNodePort(planning, nodePort, `spec.ports[${index}].nodePort`);
     if (!known.has(port)) known.set(port, nodePort);
   }
   if (!allocatesNodePorts(spec)) return spec;
@@ -118,7 +118,7 @@ function withHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec {
     return { ...spec, healthCheckNodePort: chooseNodePort(planning, "a HealthCheck NodePort 0") };
   }
   const isOwn = (spec.ports ?? []).some(({ nodePort }) => nodePort === healthCheckNodePort);
-  const why = isOwn ? portIs(alreadyAllocated) : claimPort(planning, healthCheckNodePort);
+  const why = isOwn ? formatPortError(alreadyAllocated) : tryReservePort(planning, healthCheckNodePort);
   if (why === undefined) return spec;
   throw invalidPort(
     planning,
@@ -128,21 +128,22 @@ function withHealthPort(planning: Planning, spec: ServiceSpec): ServiceSpec {
   );
 }
 
-function claimNodePort(planning: Planning, nodePort: number, field: string): void {
-  const why = claimPort(planning, nodePort);
+function reserveNodePort(planning: Planning, nodePort: number, field: string): void {
+  const why = tryReservePort(planning, nodePort);
   if (why !== undefined) throw invalidPort(planning, field, nodePort, why);
 }
 
-/** Why the port cannot be had; undefined where it is the Service's now. */
-function claimPort({ held, taken, ports }: Planning, port: number): string | undefined {
+/** Reserves a node port for the Service. Returns the reason if the port is not available. */
+function tryReservePort({ held, taken, ports }: Planning, port: number): string | undefined {
   if (held.ports.has(port) || ports.has(port)) return undefined;
-  if (!isWithin(nodePorts, port)) return portIs(`not in the valid range. The range of valid ports is ${nodePortsText}`);
-  if (taken.hasPort(port)) return portIs(alreadyAllocated);
+  if (!isInRange(nodePorts, port))
+    return formatPortError(`not in the valid range. The range of valid ports is ${nodePortsText}`);
+  if (taken.hasPort(port)) return formatPortError(alreadyAllocated);
   ports.add(port);
   return undefined;
 }
 
-function portIs(what: string): string {
+function formatPortError(what: string): string {
   return `provided port is ${what}`;
 }
 

@@ -1,7 +1,7 @@
-/** The data with which the volume of a claim begins. */
+/** Finds the source of the initial data for a claim's volume. */
 import type { ClaimSpec } from "../../kinds/claim-spec.ts";
 
-/** Undefined for an empty volume. `claim` is the name of another claim in the same namespace. */
+/** The name of a claim in the same namespace to clone, or the reason why the source is refused. */
 export type DataSource = { readonly claim: string } | { readonly refusal: string };
 
 export function dataSourceOf(

@@ -29,12 +29,12 @@ export function matchingVolume(
   volumes: Iterable<PersistentVolume>,
   node: Node | undefined,
 ): PersistentVolume | undefined {
-  const fitting = Array.from(volumes).filter((volume) => fits(volume, claim, className, node));
+  const fitting = Array.from(volumes).filter((volume) => fitsClaim(volume, claim, className, node));
   const reserved = fitting.find((volume) => isReservedFor(volume, claim));
-  return reserved ?? fitting.sort(bySize)[0];
+  return reserved ?? fitting.sort(compareBySize)[0];
 }
 
-function fits(
+function fitsClaim(
   volume: PersistentVolume,
   claim: PersistentVolumeClaim,
   className: string,
@@ -44,7 +44,7 @@ function fits(
   if (metadata.deletionTimestamp !== undefined) return false;
   if (claim.spec.volumeName !== undefined && claim.spec.volumeName !== metadata.name) return false;
   if (spec.claimRef !== undefined && !isReservedFor(volume, claim)) return false;
-  // A volume that exists has other data than the claim asks for.
+  // A claim with a data source needs a new volume, because an existing one has different data.
   if (dataSourceOf(claim.spec, claim.metadata.namespace) !== undefined && !isReservedFor(volume, claim)) return false;
   if ((spec.storageClassName ?? "") !== className || spec.volumeMode !== claim.spec.volumeMode) return false;
   const modes = claim.spec.accessModes ?? [];
@@ -60,7 +60,10 @@ function fits(
  * Why a free volume cannot serve the claim that names it, in Kubernetes' words. A claim without a class accepts any
  * class.
  */
-export function mismatch({ spec }: PersistentVolume, { spec: request }: PersistentVolumeClaim): string | undefined {
+export function findVolumeMismatch(
+  { spec }: PersistentVolume,
+  { spec: request }: PersistentVolumeClaim,
+): string | undefined {
   if (storageBytes(spec.capacity) < storageBytes(request.resources.requests)) return "requested PV is too small";
   if (request.storageClassName !== undefined && request.storageClassName !== (spec.storageClassName ?? ""))
     return "storageClassName does not match";
@@ -79,6 +82,6 @@ export function diskBytes({ status }: Node): number {
   return quantityValue(ownValue(status.capacity, "ephemeral-storage") ?? "0") || Number.POSITIVE_INFINITY;
 }
 
-function bySize(a: PersistentVolume, b: PersistentVolume): number {
+function compareBySize(a: PersistentVolume, b: PersistentVolume): number {
   return storageBytes(a.spec.capacity) - storageBytes(b.spec.capacity) || (a.metadata.name < b.metadata.name ? -1 : 1);
 }

@@ -1,12 +1,12 @@
-/** How the boards treat the data of a volume that its claim has released, where the volume itself remains. */
+/** Decides how boards clean up the data of a released volume whose PersistentVolume still exists. */
 import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import { usedOnAnnotation } from "../../volume-names.ts";
 
-/** Kubernetes deletes paths of a machine only here. */
+/** As in Kubernetes, the Delete policy removes a hostPath only below /tmp. */
 const temporaryPath = /^\/tmp\/./;
 
 /** `empty` removes the files in the volume, `remove` its directory, too. Undefined if the data stays. */
-export function reclaimOf({ spec }: PersistentVolume): "empty" | "remove" | undefined {
+export function reclaimActionOf({ spec }: PersistentVolume): "empty" | "remove" | undefined {
   const { persistentVolumeReclaimPolicy: policy, volumeMode, hostPath, local, nfs } = spec;
   if (policy === "Recycle") return volumeMode === "Block" || !(hostPath ?? local ?? nfs) ? undefined : "empty";
   return policy === "Delete" && temporaryPath.test(hostPath?.path ?? "") ? "remove" : undefined;
@@ -21,5 +21,5 @@ export function boardsWithData({ metadata }: PersistentVolume): readonly string[
 /** The boards that have to reclaim the volume now. */
 export function boardsToReclaim(volume: PersistentVolume): readonly string[] {
   const isDue = volume.status.phase === "Released" && volume.metadata.deletionTimestamp === undefined;
-  return isDue && reclaimOf(volume) !== undefined ? (boardsWithData(volume) ?? []) : [];
+  return isDue && reclaimActionOf(volume) !== undefined ? (boardsWithData(volume) ?? []) : [];
 }

@@ -5,7 +5,7 @@ import type { PersistentVolume } from "../../kinds/persistent-volume.ts";
 import type { StorageClass } from "../../kinds/storage/storage-class.ts";
 
 /** The `nodeAffinity` of a volume that is a directory on this board. */
-export function affinityTo(board: string): NonNullable<PersistentVolume["spec"]["nodeAffinity"]> {
+export function nodeAffinityForBoard(board: string): NonNullable<PersistentVolume["spec"]["nodeAffinity"]> {
   const expression = { key: "kubernetes.io/hostname", operator: "In" as const, values: [board] };
   return { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } };
 }

@@ -1,6 +1,6 @@
 /** Asks one webhook about one request. */
 import { ApiError } from "../../../api/api-error.ts";
-import { reviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
+import { chooseReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import { callWebhook, WebhookCallError } from "../../extensions/webhook-call.ts";
@@ -75,7 +75,7 @@ async function send(
   const mutates = webhook.reinvocationPolicy !== undefined;
   const failed = (reason: string, cause?: unknown) =>
     new WebhookFailure(`failed calling webhook "${name}": ${reason}`, { cause });
-  const version = reviewVersion(admissionReviewVersions);
+  const version = chooseReviewVersion(admissionReviewVersions);
   if (version === undefined) {
     const reason = "webhook does not accept known AdmissionReview versions (v1, v1beta1)";
     throw failed(`could not create admission objects: ${reason}`);

@@ -2,7 +2,7 @@
 import { ApiError } from "../../../api/api-error.ts";
 import type { Identity } from "../../../api/exchange.ts";
 import {
-  selfSubjectReviewIn,
+  selfSubjectReviewForVersion,
   selfSubjectReviewResource,
 } from "../../../api/kinds/authentication/self-subject-review.ts";
 import { type TokenReview, tokenReviewResource } from "../../../api/kinds/authentication/token-review.ts";
@@ -35,7 +35,7 @@ export async function answerReview(access: Access, request: Asked): Promise<ApiO
   const { authorizer } = access;
   switch (qualifiedPlural(request.resource)) {
     case qualifiedPlural(selfSubjectReviewResource): {
-      const review = asked(selfSubjectReviewIn(request.resource.version), request);
+      const review = asked(selfSubjectReviewForVersion(request.resource.version), request);
       return { ...review, status: { userInfo: userInfo(identity) } };
     }
     case qualifiedPlural(tokenReviewResource):

@@ -1,6 +1,6 @@
 /** ConversionReviews: objects that a webhook is to bring to another version, and its answer. Pure. */
 import { z } from "zod";
-import { reviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
+import { chooseReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../../api/meta/schema.ts";
 import { parseAnswer } from "../../extensions/parse-answer.ts";
@@ -16,7 +16,7 @@ export interface ConversionRequest {
 
 /** The review in the first version that the webhook reads and this server writes; undefined where there is none. */
 export function conversionReview(accepted: readonly string[], request: ConversionRequest): string | undefined {
-  const version = reviewVersion(accepted);
+  const version = chooseReviewVersion(accepted);
   return version && JSON.stringify({ kind, apiVersion: `${group}/${version}`, request });
 }
 

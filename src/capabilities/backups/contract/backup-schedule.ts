@@ -18,7 +18,7 @@ import {
 } from "../../../api/meta/schema.ts";
 import { time } from "../../../api/meta/time.ts";
 import { typeMeta } from "../../../api/meta/type-meta.ts";
-import { age, ageColumn, nameColumn } from "../../../api/printing.ts";
+import { ageColumn, formatAge, nameColumn } from "../../../api/printing.ts";
 import type { Resource } from "../../../api/resource.ts";
 import { nextTime } from "../../../api/rules/cron-job/schedule-times.ts";
 import { isTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
@@ -187,7 +187,8 @@ export const backupScheduleResource: Resource<BackupSchedule> = defineResource<B
     {
       name: "Last Backup",
       description: "The time since the last backup.",
-      cell: ({ status }, nowMs) => (status.lastBackupTime === undefined ? "<none>" : age(status.lastBackupTime, nowMs)),
+      cell: ({ status }, nowMs) =>
+        status.lastBackupTime === undefined ? "<none>" : formatAge(status.lastBackupTime, nowMs),
     },
     {
       name: "State",

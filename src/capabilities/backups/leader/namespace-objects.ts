@@ -3,7 +3,7 @@ import { isClaim, isNamespace, isPod, isSecret, isService } from "../../../api/k
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
-import { rankOf } from "../../../api/rules/manifests/plan-prune.ts";
+import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
@@ -21,7 +21,7 @@ export function namespaceManifests(
   return objects
     .filter((object) => (isNamespace(object) ? object.metadata.name : object.metadata.namespace) === namespace)
     .filter(shouldRestore)
-    .sort((one, other) => rankOf(one) - rankOf(other))
+    .sort((one, other) => applyOrderOf(one) - applyOrderOf(other))
     .map((object) => toManifest(object, request));
 }
 

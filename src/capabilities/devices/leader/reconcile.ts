@@ -5,7 +5,7 @@ import { statefulSetResource } from "../../../api/kinds/apps/stateful-set.ts";
 import { jobResource } from "../../../api/kinds/batch/job.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
-import { disruption } from "../../../api/kinds/pod-disruption.ts";
+import { disruptionCondition } from "../../../api/kinds/pod-disruption.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { podDemand } from "../../../api/rules/scheduling/resource-demand.ts";
 import { type Controller, done, type Outcome } from "../../../client/controller.ts";
@@ -73,7 +73,13 @@ export function deviceController(context: ControllerContext): Controller {
   async function evictPodForMove(name: string, { pod, to }: Move, signal: AbortSignal): Promise<void> {
     const message = `The Device ${name} was unplugged from ${pod.spec.nodeName}, and is now plugged into ${to}: replacing the pod`;
     const gracePeriodSeconds = Math.max(1, Math.min(pod.spec.terminationGracePeriodSeconds, graceSecondsMax));
-    await endPod(context, pod, disruption("DeletionByDeviceController", message), { gracePeriodSeconds }, signal);
+    await endPod(
+      context,
+      pod,
+      disruptionCondition("DeletionByDeviceController", message),
+      { gracePeriodSeconds },
+      signal,
+    );
     recorder.record(pod, { type: "Normal", reason: "DeviceMoved", message });
     await waitForDeletion(pods, objectKey(pod), pod.metadata.uid, signal);
   }

@@ -6,7 +6,7 @@ import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-imag
 import { whole } from "../../../boards/slice/reductions.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { versionsOf } from "../../../client/define-controller.ts";
+import { oldAndNewObjects } from "../../../client/define-controller.ts";
 import { contentVersion } from "../../../lib/content-version.ts";
 import { memoize } from "../../../lib/memoize.ts";
 import { imageQuestionSchema, type SliceObject } from "../../../protocol/board-link.ts";
@@ -52,7 +52,7 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
     Array.from(allPods.cache.values()).flatMap((pod) => (isUser(pod) ? (pod.spec.nodeName ?? []) : []));
   images.onChange((change) =>
     touch([
-      ...versionsOf(change).flatMap(storingBoardsOf),
+      ...oldAndNewObjects(change).flatMap(storingBoardsOf),
       ...boardsOfMatchingPods((pod) => loadedImageNamesOfPod(pod).includes(change.key)),
     ]),
   );

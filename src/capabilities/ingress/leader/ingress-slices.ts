@@ -9,7 +9,7 @@ import { annotationsOf, type IsKept, reduced } from "../../../boards/fleet-part/
 import { whole } from "../../../boards/slice/reductions.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
-import { versionsOf } from "../../../client/define-controller.ts";
+import { oldAndNewObjects } from "../../../client/define-controller.ts";
 import type { SliceObject } from "../../../protocol/board-link.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { olderClassAnnotation, servedIngresses } from "../contract/ingress-class.ts";
@@ -26,7 +26,7 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
     if (ingressesBySecret.get(key).length > 0) touchAll();
   });
   ingresses.onChange((change) => {
-    if (versionsOf(change).some((ingress) => secretsOfIngress(ingress).length > 0)) touchAll();
+    if (oldAndNewObjects(change).some((ingress) => secretsOfIngress(ingress).length > 0)) touchAll();
   });
   classes.onChange(touchAll);
   return {

@@ -1,6 +1,6 @@
 /** Describes a rollout's progress from the workload's status, in the words of `kubectl rollout status`. */
 import { z } from "zod";
-import { rolloutWait } from "../../../api/rules/daemon-set/boards-reached.ts";
+import { rolloutWaitMessage } from "../../../api/rules/daemon-set/boards-reached.ts";
 import { hasEarlierRevision } from "../../../api/rules/workload-revisions.ts";
 import type { PlainObject } from "../../../cli/objects/plain-object.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -57,7 +57,7 @@ export function describeRolloutProgress(
     throw new UsageError(`${stuck.message ?? "The rollout is stuck."} ${advice}`);
   }
   const waiting = `Waiting for ${kind} "${name}" rollout to finish:`;
-  const wait = rolloutWait(status.conditions);
+  const wait = rolloutWaitMessage(status.conditions);
   const why = wait === undefined ? "" : ` (${wait})`;
   if (updated < wanted - partition)
     return {

@@ -2,8 +2,8 @@
 import { ApiError } from "../../../api/api-error.ts";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { planPrune, rankOf, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
-import { exactCause } from "../../../api/validation/cause.ts";
+import { applyOrderOf, planPrune, sourceAnnotation } from "../../../api/rules/manifests/plan-prune.ts";
+import { parseStatusCause } from "../../../api/validation/cause.ts";
 import type { EventDetails } from "../../../client/event-recorder.ts";
 import { objectKey } from "../../../client/object-cache.ts";
 import { isConflict } from "../../../client/refusal.ts";
@@ -44,7 +44,7 @@ export async function applyRound(
   const { source, settled } = options;
   const progress: Progress = { kept: new Map(), uids: new Set(), failures: [...known], undone: [] };
   const places = new Map<string, PlacedObject>();
-  for (const manifest of manifests.toSorted((one, other) => rankOf(one.object) - rankOf(other.object))) {
+  for (const manifest of manifests.toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object))) {
     await options.pause();
     try {
       const located = await locateManifest(options, manifest);
@@ -184,7 +184,7 @@ function describeRefusal(thrown: unknown, { spec }: ManifestSource): string {
 function findInvalidField(thrown: unknown): string | undefined {
   if (!(thrown instanceof ApiError)) return undefined;
   const [{ field = undefined, message = "" } = {}] = thrown.details?.causes ?? [];
-  if (field !== undefined) return exactCause({ field, message }).field;
+  if (field !== undefined) return parseStatusCause({ field, message }).field;
   return /unknown field "([^"]+)"/.exec(thrown.message)?.[1];
 }
 

@@ -13,7 +13,7 @@ import { mountNfsVolume } from "../../../agent/volumes/nfs-volume.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { foreignClaim, type PodClaim } from "../../../api/pod-claims.ts";
+import { findClaimOwnerProblem, type PodClaim } from "../../../api/pod-claims.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -29,7 +29,7 @@ export function requireBoundVolume(pod: Pod, podClaim: PodClaim, slice: SliceVie
   const namespace = pod.metadata.namespace ?? "";
   const claim = slice.claim(namespace, claimName);
   if (claim === undefined) throw failedMount(`persistentvolumeclaim "${claimName}" not found`);
-  const foreign = foreignClaim(pod, podClaim, claim);
+  const foreign = findClaimOwnerProblem(pod, podClaim, claim);
   if (foreign !== undefined) throw failedMount(foreign);
   const copying = claim.metadata.annotations?.[copyingAnnotation];
   if (copying !== undefined) throw failedMount(`persistentvolumeclaim "${claimName}" is being copied (${copying})`);

@@ -5,7 +5,7 @@ import { dirname, join, relative } from "node:path";
 import { isThere } from "../../../agent/volumes/is-there.ts";
 import { makeDirectories } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
-import { reclaimOf } from "../../../api/rules/volumes/reclaiming.ts";
+import { reclaimActionOf } from "../../../api/rules/volumes/reclaiming.ts";
 import { type PersistentVolumeContext, preparePersistentVolume } from "./persistent-volume.ts";
 
 /** Empties or removes the volume's directory. Rejects with a message for the user. */
@@ -13,7 +13,7 @@ export async function reclaimData(volume: PersistentVolume, context: PersistentV
   const { mounts } = context;
   const { volumesDirectory, calls } = context.directories;
   const { hostPath } = volume.spec;
-  const isRemoved = reclaimOf(volume) === "remove";
+  const isRemoved = reclaimActionOf(volume) === "remove";
   if (isRemoved && hostPath !== undefined) {
     await mounts.requireAnswer(hostPath.path);
     // The path may have been removed before a power cut, or with the rest of /tmp when the board started.

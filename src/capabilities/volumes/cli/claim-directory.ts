@@ -8,7 +8,7 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { annotate, read, requireReady } from "../../../cli/objects/typed-requests.ts";
@@ -159,7 +159,7 @@ async function createVolumeFromDirectory(
       persistentVolumeReclaimPolicy: origin?.reclaimPolicy ?? "Delete",
       mountOptions: origin?.mountOptions,
       local: { path: localVolumePath(volumeName, disk) },
-      nodeAffinity: affinityTo(board),
+      nodeAffinity: nodeAffinityForBoard(board),
     },
   };
   const known = await new ApiClient(session.api).find(persistentVolumeResource, { name: volumeName });

@@ -6,7 +6,7 @@ import {
   type PersistentVolumeClaim,
   persistentVolumeClaimResource,
 } from "../../../api/kinds/persistent-volume-claim.ts";
-import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
@@ -176,7 +176,7 @@ export async function assignVolume(
       labels: { [boardLabel]: board },
       annotations: { ...annotations, ...(needsPlan && copyPlanOrder.entry(createInitialPlan(from))) },
     },
-    spec: { nodeAffinity: affinityTo(board) },
+    spec: { nodeAffinity: nodeAffinityForBoard(board) },
   });
 }
 

@@ -7,7 +7,7 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import type { Resource } from "../../../api/resource.ts";
-import { affinityTo } from "../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../api/volume-names.ts";
 import { asideName, type FormerBoard } from "./copy-plan.ts";
 import { asideOfAnnotation, provisionedByAnnotation } from "./volume-names.ts";
@@ -70,7 +70,7 @@ function buildAsideVolumeAndClaim(
         persistentVolumeReclaimPolicy,
         claimRef: { apiVersion: "v1", kind: "PersistentVolumeClaim", ...claimRef },
         local: { path: asideName(spec.local?.path ?? metadata.name, former) },
-        nodeAffinity: affinityTo(former.board),
+        nodeAffinity: nodeAffinityForBoard(former.board),
       },
       status: {},
     },

@@ -2,7 +2,7 @@
 
 import { podsService } from "../../../agent/agent-services.ts";
 import { endpointAnnotation, publicKeyAnnotation } from "../../../api/mesh-annotations.ts";
-import { keptPortsOf } from "../../../api/services/kept-ports.ts";
+import { reservedBoardPorts } from "../../../api/services/kept-ports.ts";
 import { kubernetesServicePort } from "../../../api/services/kubernetes-service.ts";
 import { serviceRangeOf } from "../../../api/services/service-range.ts";
 import { hostOf } from "../../../lib/endpoint.ts";
@@ -51,7 +51,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
     serviceCidr: serviceRangeOf(serviceCidr).cidr,
     dataDir: board.directory.path,
     listenPort: ports.wireguard,
-    keptPorts: keptPortsOf(ports),
+    keptPorts: reservedBoardPorts(ports),
     probes: networkProbes,
     onAnnotations: (annotations) => reporter.node.annotate(annotations),
     onRefusal: refusalEvents(context),

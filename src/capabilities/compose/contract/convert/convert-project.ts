@@ -1,6 +1,6 @@
 /** Converts a resolved project into manifests and notes. */
 
-import { rankOf } from "../../../../api/rules/manifests/plan-prune.ts";
+import { applyOrderOf } from "../../../../api/rules/manifests/plan-prune.ts";
 import { appNameLabel, projectLabel } from "../annotations.ts";
 import type { Project } from "../load/load-project.ts";
 import type { Note, Place } from "../notes.ts";
@@ -77,7 +77,7 @@ export function convertProject(project: Project, options: ConvertOptions): Conve
     at: project.model.at,
     shared: conversion.shared,
     inactive,
-    objects: conversion.objects().toSorted((one, other) => rankOf(one.object) - rankOf(other.object)),
+    objects: conversion.objects().toSorted((one, other) => applyOrderOf(one.object) - applyOrderOf(other.object)),
     notes: project.notes.sorted(),
     selector: `${projectLabel}=${projectKey}${inactive.length > 0 ? `,${appNameLabel} notin (${inactive.join(",")})` : ""}`,
   };

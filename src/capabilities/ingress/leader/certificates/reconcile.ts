@@ -7,7 +7,7 @@ import { base64OfText } from "../../../../api/meta/base64.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
-import { defineController, versionsOf, watch } from "../../../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, watch } from "../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../client/event-recorder.ts";
 import { objectKey } from "../../../../client/object-cache.ts";
 import { isAlreadyExists, isConflict, isMissing, isNamespaceTerminating } from "../../../../client/refusal.ts";
@@ -213,7 +213,7 @@ export function ingressCertificatesController(
     name: "ingress-certificates",
     concurrency: concurrentOrdersMax,
     watches: [
-      watch(ingresses, (change) => orderedSecretKeys(versionsOf(change)), gatherMs),
+      watch(ingresses, (change) => orderedSecretKeys(oldAndNewObjects(change)), gatherMs),
       watch(classes, all, gatherMs),
       watch(
         secrets,

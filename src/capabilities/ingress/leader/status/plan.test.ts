@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { type Secret, secretSchema } from "../../../../api/kinds/secret.ts";
 import type { Service } from "../../../../api/kinds/service.ts";
-import { conditionsWith } from "../../../../api/services/lan-address.ts";
+import { withLanAddressCondition } from "../../../../api/services/lan-address.ts";
 import { makeNode, makeService, readyConditions } from "../../../../client/testing/objects.ts";
 import { aClass, anIngress, aRule } from "../../contract/testing/ingresses.ts";
 import { type IngressInputs, planIngresses } from "./plan.ts";
@@ -57,7 +57,7 @@ it("an Ingress shows the address of its class's own Service, and none of a perso
   const shownWith = (labels: object, address = "10.99.0.240") => {
     const status = {
       loadBalancer: { ingress: [{ ip: address }] },
-      conditions: conditionsWith(undefined, address, "2026-01-01T00:00:00Z"),
+      conditions: withLanAddressCondition(undefined, address, "2026-01-01T00:00:00Z"),
     };
     const service = makeService("ingress-bramble", {
       metadata: { namespace: "kube-system", labels },

@@ -2,7 +2,7 @@
 import { configMapResource } from "../../../../api/kinds/config-map.ts";
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { secretResource } from "../../../../api/kinds/secret.ts";
-import { versionsOf } from "../../../../client/define-controller.ts";
+import { oldAndNewObjects } from "../../../../client/define-controller.ts";
 import type { SharedInformers } from "../../../../client/shared-informers.ts";
 import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
 import {
@@ -51,10 +51,10 @@ export class FleetValues {
   onChange(handler: (kind: ValuesKind, object: Values) => void): void {
     const { ConfigMap, Secret } = this.#kinds;
     ConfigMap.informer.onChange((change) => {
-      for (const object of versionsOf(change)) handler("ConfigMap", object);
+      for (const object of oldAndNewObjects(change)) handler("ConfigMap", object);
     });
     Secret.informer.onChange((change) => {
-      for (const object of versionsOf(change)) handler("Secret", object);
+      for (const object of oldAndNewObjects(change)) handler("Secret", object);
     });
   }
 

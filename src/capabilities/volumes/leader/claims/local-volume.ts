@@ -3,7 +3,7 @@
 import type { PersistentVolume } from "../../../../api/kinds/persistent-volume.ts";
 import type { PersistentVolumeClaim } from "../../../../api/kinds/persistent-volume-claim.ts";
 import type { StorageClass } from "../../../../api/kinds/storage/storage-class.ts";
-import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { ownValue } from "../../../../lib/own-value.ts";
 import { cloneOfAnnotation, provisionedByAnnotation } from "../../contract/volume-names.ts";
@@ -62,7 +62,7 @@ export function buildLocalVolume(
       storageClassName: storageClass.metadata.name,
       volumeMode: claim.spec.volumeMode,
       local: { path: disk === undefined ? volumeName : `${disk.replace(/\/+$/, "")}/${volumeName}` },
-      nodeAffinity: affinityTo(board),
+      nodeAffinity: nodeAffinityForBoard(board),
     },
     status: {},
   };

@@ -9,12 +9,12 @@ import type { StorageClass } from "../../../../api/kinds/storage/storage-class.t
 import { dataSourceOf } from "../../../../api/rules/volumes/data-source.ts";
 import {
   diskBytes,
+  findVolumeMismatch,
   isReservedFor,
   matchingVolume,
-  mismatch,
   storageBytes,
 } from "../../../../api/rules/volumes/matching-volume.ts";
-import { boardsWithData, reclaimOf } from "../../../../api/rules/volumes/reclaiming.ts";
+import { boardsWithData, reclaimActionOf } from "../../../../api/rules/volumes/reclaiming.ts";
 import { missingStorageClassMessage, storageClassNamed } from "../../../../api/rules/volumes/storage-class-name.ts";
 import { volumeOfClaim } from "../../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, localProvisioner, localVolumeFinalizer, usedOnAnnotation } from "../../../../api/volume-names.ts";
@@ -82,7 +82,7 @@ function planNamedVolume({ claim, volumes, nodes }: ClaimSnapshot, volumeName: s
     return planPhaseChange(claim, "Lost");
   }
   if (volume.spec.claimRef === undefined) {
-    const wrong = mismatch(volume, claim);
+    const wrong = findVolumeMismatch(volume, claim);
     if (wrong !== undefined)
       return warningStep("VolumeMismatch", `Cannot bind to requested volume "${volumeName}": ${wrong}`);
   }
@@ -251,7 +251,7 @@ export function planVolume(
   }
   if (phase === "Bound" && !isLocal && !isProtected)
     return { step: "addFinalizer", finalizer: volumeProtectionFinalizer };
-  if (reclaimOf(volume) !== undefined) return planReclaim(volume, phase, context);
+  if (reclaimActionOf(volume) !== undefined) return planReclaim(volume, phase, context);
   const reclaims = phase === "Released" && volume.spec.persistentVolumeReclaimPolicy === "Delete";
   return reclaims && isLocal ? { step: "delete" } : { step: "none" };
 }
@@ -277,5 +277,5 @@ function planReclaim(volume: PersistentVolume, phase: string, { nodes, pods }: V
   }
   // The data of a deleted board is gone with the board.
   if (known.some((board) => nodes.has(board))) return { step: "none" };
-  return reclaimOf(volume) === "remove" ? { step: "delete" } : { step: "makeAvailable" };
+  return reclaimActionOf(volume) === "remove" ? { step: "delete" } : { step: "makeAvailable" };
 }

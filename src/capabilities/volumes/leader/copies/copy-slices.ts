@@ -3,7 +3,7 @@ import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
-import { versionsOf } from "../../../../client/define-controller.ts";
+import { oldAndNewObjects } from "../../../../client/define-controller.ts";
 import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
 
@@ -15,8 +15,8 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
   const planned = volumes.cache.indexBy(byPlannedBoard);
   const unreadable = volumes.cache.indexBy((volume) => (hasUnreadablePlan(volume) ? [""] : []));
   volumes.onChange((change) => {
-    if (versionsOf(change).some(hasUnreadablePlan)) touchAll();
-    else touch(versionsOf(change).flatMap(byPlannedBoard));
+    if (oldAndNewObjects(change).some(hasUnreadablePlan)) touchAll();
+    else touch(oldAndNewObjects(change).flatMap(byPlannedBoard));
   });
   return {
     objectsFor(board) {

@@ -5,7 +5,7 @@ import { nodeResource } from "../../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
 import { findCondition } from "../../../../api/meta/condition.ts";
-import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { informerSource } from "../../../../boards/slice/informer-source.ts";
 import { planSlice } from "../../../../boards/slice/plan.ts";
@@ -45,7 +45,7 @@ it("a plan that cannot be read stays, is reported on the claim, and still reache
       capacity: { storage: "1Mi" },
       local: { path: "/pv" },
       claimRef: data,
-      nodeAffinity: affinityTo("b1"),
+      nodeAffinity: nodeAffinityForBoard("b1"),
     },
   });
   await test.send("POST", "/api/v1/namespaces/default/persistentvolumeclaims", {

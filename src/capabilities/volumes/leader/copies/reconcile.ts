@@ -10,7 +10,7 @@ import { type Pod, podResource } from "../../../../api/kinds/pod.ts";
 import { storageClassResource } from "../../../../api/kinds/storage/storage-class.ts";
 import { findCondition, withCondition } from "../../../../api/meta/condition.ts";
 import { formatTime } from "../../../../api/meta/time.ts";
-import { affinityTo } from "../../../../api/rules/volumes/volume-board.ts";
+import { nodeAffinityForBoard } from "../../../../api/rules/volumes/volume-board.ts";
 import { boardLabel, localVolumeFinalizer } from "../../../../api/volume-names.ts";
 import { type Controller, done, type Outcome } from "../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../client/controller-context.ts";
@@ -186,7 +186,7 @@ export function volumeCopiesController(context: ControllerContext): Controller {
         annotations: { [copyPlanAnnotation]: text, ...requests },
         finalizers: [...finalizers.filter((other) => other !== copiesFinalizer), ...(needs ? [copiesFinalizer] : [])],
       },
-      ...(plan.source !== facts.board && { spec: { nodeAffinity: affinityTo(plan.source) } }),
+      ...(plan.source !== facts.board && { spec: { nodeAffinity: nodeAffinityForBoard(plan.source) } }),
     };
     const written = await client.mergePatch(persistentVolumeResource, { name }, patch, signal);
     await volumes.caughtUp(written.metadata.resourceVersion, signal);

@@ -10,7 +10,7 @@ import { templateHashLabel } from "../../../../../api/rules/deployment/names.ts"
 import { podOwner } from "../../../../../api/rules/pod-owner.ts";
 import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import { defineController, versionsOf, type Watch, watch } from "../../../../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, type Watch, watch } from "../../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../../client/event-recorder.ts";
 import type { Change, Informer } from "../../../../../client/informer.ts";
 import { objectKey } from "../../../../../client/object-cache.ts";
@@ -213,14 +213,18 @@ export function valuesRestartController(context: ControllerContext, holds: Resta
     concurrency: 4,
     watches: [
       ...Array.from(workloads.values(), (informer) =>
-        watch(informer, (change) => versionsOf(change).filter(isAnnotated).map(workloadKey), gatherMs),
+        watch(informer, (change) => oldAndNewObjects(change).filter(isAnnotated).map(workloadKey), gatherMs),
       ),
       watch(pods, handlePodChange, gatherMs),
       valueChanges,
       watch(
         nodes,
         (change) => {
-          const facts = versionsOf(change).map((node) => [node.metadata.labels, node.spec.taints, isNodeReady(node)]);
+          const facts = oldAndNewObjects(change).map((node) => [
+            node.metadata.labels,
+            node.spec.taints,
+            isNodeReady(node),
+          ]);
           return sameJson(facts[0], facts[1]) ? [] : workloadsWithRestartOnChange().map(workloadKey);
         },
         settleMs,

@@ -4,7 +4,7 @@ import { podResource } from "../../../../../api/kinds/pod.ts";
 import { referencesOf } from "../../../../../api/pod-references.ts";
 import { type Controller, done, type Outcome } from "../../../../../client/controller.ts";
 import type { ControllerContext } from "../../../../../client/controller-context.ts";
-import { defineController, versionsOf, type Wake, watch } from "../../../../../client/define-controller.ts";
+import { defineController, oldAndNewObjects, type Wake, watch } from "../../../../../client/define-controller.ts";
 import { EventRecorder } from "../../../../../client/event-recorder.ts";
 import { LastingEvents } from "../../../../../controllers/lasting-events.ts";
 import { sameJson } from "../../../../../lib/same-json.ts";
@@ -85,7 +85,7 @@ export function variantController(context: ControllerContext): Controller {
         (change) => {
           if (change.type === "updated" && sameJson(change.old.metadata.labels, change.object.metadata.labels))
             return [];
-          const boards = versionsOf(change).map(toBoard);
+          const boards = oldAndNewObjects(change).map(toBoard);
           const all = kinds.flatMap((kind) => values.variants(kind));
           return all.filter((variant) => boards.some((board) => selectsBoard(variant, board))).map(variantKey);
         },
