@@ -38,10 +38,7 @@ const seccompProfileSchema = define(`${prefix}.SeccompProfile`, "Which system ca
   localhostProfile: text,
 });
 
-/**
- * Annotation prefix, followed by a container name. The value is `unconfined`, `runtime/default` or
- * `localhost/<profile>`.
- */
+/** Annotation prefix before a container name. Values: `unconfined`, `runtime/default`, `localhost/<profile>`. */
 export const appArmorAnnotation = "container.apparmor.security.beta.kubernetes.io/";
 
 const appArmorProfileSchema = define(`${prefix}.AppArmorProfile`, "The AppArmor profile of a container.", {
