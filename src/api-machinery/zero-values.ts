@@ -24,11 +24,11 @@ const formerDefaults: Readonly<Record<string, Fields>> = {
 /** `object` must have been parsed by `schema`; it is not changed. `stored` is the object that it will replace. */
 export function withoutZeros<T>(schema: z.core.$ZodType, object: T, stored?: T): T {
   // Only fields whose schema allows it are removed or replaced.
-  return clean(unwrap(schema), object, stored) as T;
+  return dropZeros(unwrap(schema), object, stored) as T;
 }
 
-function clean(schema: Unwrapped, value: unknown, stored: unknown): unknown {
-  if (Array.isArray(value)) return cleanList(schema, value, Array.isArray(stored) ? stored : []);
+function dropZeros(schema: Unwrapped, value: unknown, stored: unknown): unknown {
+  if (Array.isArray(value)) return dropZerosInList(schema, value, Array.isArray(stored) ? stored : []);
   if (!isPlainObject(value) || schema.def.type !== "object") return value;
   const before = isPlainObject(stored) ? stored : undefined;
   const rules = rulesOf(schema);
@@ -43,7 +43,7 @@ function clean(schema: Unwrapped, value: unknown, stored: unknown): unknown {
     const member = value[name];
     if (rule === undefined) continue;
     const next =
-      rule.absent !== undefined && isZero(member) ? rule.absent.value : clean(rule.schema, member, before?.[name]);
+      rule.absent !== undefined && isZero(member) ? rule.absent.value : dropZeros(rule.schema, member, before?.[name]);
     if (next !== member) put(name, next);
   }
   for (const name in before) {
@@ -61,16 +61,16 @@ function isEquivalent({ absent, formerDefault }: FieldRule, kept: unknown, next:
   return absent !== undefined && isZero(kept) && next === absent.value;
 }
 
-function cleanList({ def, meta }: Unwrapped, list: readonly unknown[], stored: readonly unknown[]): unknown {
+function dropZerosInList({ def, meta }: Unwrapped, list: readonly unknown[], stored: readonly unknown[]): unknown {
   const element = def.type === "array" ? unwrap(def.element) : undefined;
   if (element?.def.type !== "object") return list;
   const { mergeKey = "" } = meta;
   const keyOf = (item: unknown) => (isPlainObject(item) ? item[mergeKey] : undefined);
   let byKey: ReadonlyMap<unknown, unknown> | undefined;
   const cleaned = list.map((item, index) => {
-    if (stored.length === 0 || keyOf(item) === keyOf(stored[index])) return clean(element, item, stored[index]);
+    if (stored.length === 0 || keyOf(item) === keyOf(stored[index])) return dropZeros(element, item, stored[index]);
     byKey ??= new Map(stored.map((other) => [keyOf(other), other]));
-    return clean(element, item, byKey.get(keyOf(item)));
+    return dropZeros(element, item, byKey.get(keyOf(item)));
   });
   return cleaned.every((item, index) => item === list[index]) ? list : cleaned;
 }

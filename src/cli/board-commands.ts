@@ -29,7 +29,7 @@ import {
 } from "./option-values.ts";
 import { addRunCommand } from "./run-command.ts";
 import { findingText } from "./settle-settings.ts";
-import { type BoardFlags, boardOf, boardOptions, dataDirOption, startLine } from "./shared-options.ts";
+import { type BoardFlags, boardOptions, dataDirOption, startCommandLine, toBoardOptions } from "./shared-options.ts";
 import { type StatusFlags, showStatus } from "./status-command.ts";
 import { warnOfVoterCount } from "./voter-commands.ts";
 
@@ -135,11 +135,17 @@ function addInitCommand(program: Command, actions: CliActions, io: CliContext): 
     .action(async (flags: InitFlags) => {
       const { fleet, podCidr, serviceCidr } = flags;
       requireDistinct(podCidr, serviceCidr);
-      const board = await actions.init({ ...boardOf(flags), fleet, podCidr, serviceCidr, ...sharedBrokerOf(flags) });
+      const board = await actions.init({
+        ...toBoardOptions(flags),
+        fleet,
+        podCidr,
+        serviceCidr,
+        ...sharedBrokerOf(flags),
+      });
       for (const reason of board.overlaps ?? []) io.err(`warning: ${reason}, before other boards join\n`);
       io.out(`Created the fleet ${board.fleet}; ${board.node} at ${board.address} is its first voter.\n`);
       io.out(
-        `Start it with:\n\n    ${startLine(flags.dataDir, io)}\n\nthen invite other boards with: bramble token create\n`,
+        `Start it with:\n\n    ${startCommandLine(flags.dataDir, io)}\n\nthen invite other boards with: bramble token create\n`,
       );
     });
 }
@@ -166,7 +172,7 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
       const { dataDir, token, voterOnly, label: labels } = flags;
       if (flags.ifNew && (await actions.hasFleet(dataDir))) return io.out(`${dataDir} has a fleet already.\n`);
       const board = await actions.join({
-        ...boardOf(flags),
+        ...toBoardOptions(flags),
         server,
         token,
         voter: flags.voter || voterOnly,
@@ -174,7 +180,7 @@ function addJoinCommand(program: Command, actions: CliActions, io: CliContext): 
         ...(labels !== undefined && { labels }),
       });
       if (board.voterCount !== undefined) warnOfVoterCount(board.voterCount, io);
-      io.out(`${joinedText(board)}\nStart it with:\n\n    ${startLine(dataDir, io)}\n`);
+      io.out(`${joinedText(board)}\nStart it with:\n\n    ${startCommandLine(dataDir, io)}\n`);
     });
 }
 

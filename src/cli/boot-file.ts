@@ -6,7 +6,7 @@ import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { serverValue } from "./option-values.ts";
-import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";
+import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
 
 const labelsSchema = z.record(z.string(), z.string()).superRefine((labels, context) => {
   for (const [key, value] of Object.entries(labels)) {
@@ -19,13 +19,13 @@ const wifiSchema = z.strictObject({
   country: z
     .string()
     .regex(/^[A-Z]{2}$/, "must be two capital letters, such as DE: they decide which channels are allowed"),
-  network: z.string().refine((name) => bytesOf(name) >= 1 && bytesOf(name) <= 32, "must be 1 to 32 bytes"),
-  /** Of WPA2 or WPA3; absent where the network is open, or once it was taken away. */
+  network: z.string().refine((name) => utf8Length(name) >= 1 && utf8Length(name) <= 32, "must be 1 to 32 bytes"),
+  /** The WPA2 or WPA3 password; absent for an open network, or after the board has removed it from the file. */
   password: z.string().min(8, "has at least 8 characters").max(63, "has at most 63 characters").optional(),
 });
 
 const networkSchema = z.strictObject({
-  /** With its prefix, `192.168.1.20/24`. */
+  /** The address with its prefix length, such as `192.168.1.20/24`. */
   address: z.cidrv4("must be an address with the length of its prefix, as in 192.168.1.20/24"),
   gateway: z.ipv4().optional(),
   dns: z.array(z.ipv4()).default([]),
@@ -37,15 +37,15 @@ const sshKey = z
 
 export const bootFileSchema = z.strictObject({
   fleet: z.strictObject({
-    /** Of any voter. */
-    address: readBy(serverValue),
-    token: readBy(parseJoinToken),
+    /** The address of any voter. */
+    address: schemaFromParser(serverValue),
+    token: schemaFromParser(parseJoinToken),
     voter: z.boolean().default(false),
   }),
   hostName: z.string().regex(nodeNamePattern, "must be up to 63 lower-case letters, digits and hyphens").optional(),
   labels: labelsSchema.default({}),
   wifi: wifiSchema.optional(),
-  /** Of the cable's network, where no DHCP server gives addresses. */
+  /** Static settings for a wired network without DHCP. */
   network: networkSchema.optional(),
   sshKeys: z.array(sshKey).default([]),
 });
@@ -53,12 +53,12 @@ export type BootFile = z.infer<typeof bootFileSchema>;
 export type WifiNetwork = z.infer<typeof wifiSchema>;
 export type WiredNetwork = z.infer<typeof networkSchema>;
 
-/** All mistakes at once: every try costs its author a walk with the card. */
+/** Reports all mistakes at once, because each new try means moving the SD card to a computer and back. */
 export function readBootFile(file: Uint8Array): ReadSettings<BootFile> {
   return readSettings(file, bootFileSchema);
 }
 
-/** The same file, its comments and order kept, without what must not lie on a partition that any computer can read. */
+/** Removes the token and the Wi-Fi password, since any computer can read this partition. Keeps comments and order. */
 export function withoutSecrets(file: Uint8Array): string {
   const document = parseDocument(textOfBytes(file).replaceAll(/\r\n?/g, "\n"));
   for (const path of [
@@ -73,6 +73,6 @@ export function withoutSecrets(file: Uint8Array): string {
   return document.toString();
 }
 
-function bytesOf(text: string): number {
+function utf8Length(text: string): number {
   return new TextEncoder().encode(text).byteLength;
 }

@@ -13,13 +13,13 @@ import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
 export interface BoardPorts {
-  /** HTTPS. */
+  /** The HTTPS port of the API. */
   readonly api: number;
-  /** The control broker, TLS. */
+  /** The TLS port of the control broker. */
   readonly mqtt: number;
-  /** UDP. */
+  /** The UDP port of WireGuard. */
   readonly wireguard: number;
-  /** The telemetry broker of a voter, TLS. */
+  /** The TLS port of a voter's telemetry broker. */
   readonly telemetry: number;
 }
 
@@ -27,7 +27,7 @@ export interface BoardPorts {
 export interface NewBoardOptions {
   readonly dataDir: string;
   readonly name?: string;
-  /** IPv4. */
+  /** The board's IPv4 address. */
   readonly address?: string;
   readonly ports: BoardPorts;
 }
@@ -37,22 +37,22 @@ export interface InitOptions extends NewBoardOptions {
   readonly podCidr: string;
   /** `defaultServiceCidr` unless given. */
   readonly serviceCidr?: string;
-  /** The broker that the whole fleet is to use, `mqtts://broker.home:8883`, and its CA where that is not the fleet's. */
+  /** An external MQTT broker for the whole fleet, and its CA file if that differs from the fleet's CA. */
   readonly mqtt?: { readonly url: string; readonly caFile?: string };
 }
 
 export interface JoinOptions extends NewBoardOptions {
-  /** `10.99.0.1:6443` */
+  /** The API address of any voter, such as `10.99.0.1:6443`. */
   readonly server: string;
   readonly token: JoinToken;
   readonly voter: boolean;
   /** With `voter`: the machine only votes, and is not a board. */
   readonly voterOnly?: boolean;
-  /** For the board's Node when it is made. */
+  /** Labels that the board's Node gets when it is created. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** Boards without manifests of their own lack this folder. */
+/** The default folder of static pod manifests. It need not exist. */
 export const defaultStaticPodPath = "/etc/bramble/pods";
 
 export interface RunOptions {
@@ -69,7 +69,7 @@ export interface RunOptions {
   readonly homeAssistant: boolean;
   /** Host names of a voter in browsers, besides those in its certificate. */
   readonly serverNames: readonly string[];
-  /** At which the board serves Ingresses; 0 for none. */
+  /** The ports on which the board serves Ingresses; 0 disables one. */
   readonly ingressPorts: { readonly http: number; readonly https: number };
   /** Manifests of pods that the board runs without the API: a folder and a web address. */
   readonly staticPods: { readonly path?: string; readonly url?: string };
@@ -130,7 +130,7 @@ export interface UninstallOptions {
   readonly purge: boolean;
 }
 
-/** The Node of the board that asks. */
+/** The status of this board's own Node. */
 export interface OwnNode {
   readonly fleet: string;
   readonly node: string;
@@ -139,7 +139,7 @@ export interface OwnNode {
   /** The voter that answered, `10.99.0.1:6443`. */
   readonly server: string;
   readonly ready: boolean;
-  /** Why, where the Node says so. */
+  /** Why the Node is not Ready, if its condition gives a reason. */
   readonly reason: string;
   /** Present only if requested, and if the voter is recent enough and ready to provide it. */
   readonly overview?: Overview | undefined;
@@ -151,7 +151,7 @@ export interface MeshPeerStatus {
   readonly node: string;
   /** The board that forwards packets to this one; absent if they go there directly. */
   readonly via?: string;
-  /** The address of its last packet. */
+  /** The address from which the peer's last packet came. */
   readonly endpoint?: string;
   /** RFC 3339; absent before the first handshake. */
   readonly lastHandshake?: string;
@@ -179,32 +179,32 @@ export interface NewBoard {
 
 export interface AdministratorFiles {
   readonly dataDir: string;
-  /** Instead of the one in the data directory. */
+  /** A kubeconfig to use instead of the one in the data directory. */
   readonly kubeconfig?: string;
   /** The files in `KUBECONFIG`, used unless `kubeconfig` or `dataDir` was chosen. */
   readonly kubeconfigList?: string;
-  /** Instead of the current one. */
+  /** A kubeconfig context to use instead of the current one. */
   readonly context?: string;
 }
 
 export interface FleetConnection {
   /** The API as the user of the kubeconfig, by default the administrator. */
   readonly api: ApiTransport;
-  /** Streams the answer of an endpoint, which may be endless. Throws `ApiError`. */
+  /** Streams the response of an endpoint, which may be endless. Throws `ApiError`. */
   text(path: string, query: Readonly<Record<string, string>>, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** The fleet's name. */
   readonly fleet: string;
-  /** As administrator, asking this voter, `10.99.0.2:6443`. */
+  /** Returns a connection to the API of one voter, such as `10.99.0.2:6443`. */
   at(server: string): ApiTransport;
   /** The default namespace of commands. */
   readonly namespace: string;
-  /** 64 hex digits. */
+  /** The SHA-256 hash of the fleet's CA, as 64 hex digits. */
   readonly caSha256: string;
-  /** Where boards join, `10.99.0.1:6443`. */
+  /** The API address at which boards join, such as `10.99.0.1:6443`. */
   readonly server: string;
 }
 
-/** A program to run in a pod, joined to the terminal of this process. */
+/** A command to run in a pod, connected to the terminal of this process. */
 export interface ExecRequest {
   readonly namespace?: string;
   readonly pod: string;
@@ -217,32 +217,32 @@ export interface ExecRequest {
 /** The header of a snapshot file. */
 export interface SnapshotSummary {
   readonly fleet: string;
-  /** The voter that wrote it. */
+  /** The voter that wrote the snapshot. */
   readonly voter: string;
-  /** RFC 3339. */
+  /** When the snapshot was taken, in RFC 3339. */
   readonly time: string;
-  /** Of bramble. */
+  /** The version of bramble that wrote the snapshot. */
   readonly version: string;
   readonly revision: number;
   readonly appliedIndex: number;
   readonly bytes: number;
-  /** Of the state in it. */
+  /** The checksum of the saved state. */
   readonly sha256: string;
-  /** How many there are of each resource, `apps/daemonsets`. */
+  /** The number of objects by resource, such as `apps/daemonsets`. */
   readonly objects: Readonly<Record<string, number>>;
 }
 
 export interface RestoreOptions extends NewBoardOptions {
   readonly path: string;
-  /** Another name than the snapshot's, for a copy beside the fleet that it was taken of. */
+  /** A new fleet name, so that the restored fleet can run beside the original. */
   readonly fleet?: string;
 }
 
 export interface RestoredFleet extends NewBoard {
   readonly snapshotRevision: number;
-  /** Where its own revisions go on. */
+  /** The revision at which the restored fleet continues. */
   readonly revision: number;
-  /** The administrator's, newly made. */
+  /** The administrator's new kubeconfig. */
   readonly kubeconfig: string;
 }
 
@@ -252,7 +252,7 @@ export interface BoardActions {
   join(options: JoinOptions): Promise<NewBoard>;
   /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
-  /** Changes nothing, and never rejects. */
+  /** Reads the facts that settings are checked against. Changes nothing, and never rejects. */
   settingsFacts(paths: { readonly dataDir: string; readonly auditLog?: string }): Promise<SettingsFacts>;
   /** Resolves after the board was asked to stop and has stopped. */
   run(options: RunOptions): Promise<void>;
@@ -277,21 +277,21 @@ export interface BoardActions {
   chosenEngine(): Promise<EngineName>;
   /** `progress` is called before each step. */
   chooseEngine(choice: EngineChoice, progress: (line: string) => void): Promise<void>;
-  /** Throws where no voter answers. */
+  /** Fetches the status of this board's Node. Throws if no voter answers. */
   ownNode(dataDir: string, options?: { readonly withOverview: boolean }): Promise<OwnNode>;
   /** The health table of the local bramble process; undefined if none runs. Needs no voter. */
   ownHealth(dataDir: string): Promise<readonly HealthRow[] | undefined>;
   /** Problems with the manifests of this board's static pods; needs no voter. */
   staticPodProblems(dataDir: string): Promise<readonly string[]>;
-  /** Needs root, and no voter. */
+  /** Lists the WireGuard peers. Needs root, but no voter. */
   meshPeers(): Promise<readonly MeshPeerStatus[]>;
-  /** Needs root, but neither a voter nor a running bramble. */
+  /** Opens access to this board's pods. Needs root, but neither a voter nor a running bramble. */
   localPods(dataDir: string, warn: (line: string) => void): Promise<LocalPods>;
   /** Creates the fleet again from a file, with this board as its only voter. */
   restoreSnapshot(options: RestoreOptions, progress: (line: string) => void): Promise<RestoredFleet>;
 }
 
-/** Each throws `UsageError` for a problem that a person can solve, and then has changed nothing. */
+/** Each action throws `UsageError`, before it changes anything, for a problem that the user can solve. */
 export interface CliActions extends BoardActions {
   hasFleet(dataDir: string): Promise<boolean>;
   /** Undefined unless this machine is a board of the fleet that `files` name. */
@@ -317,7 +317,7 @@ export interface CliContext {
   readonly version: string;
   /** Whether to print stack traces of errors. */
   readonly debug: boolean;
-  /** Cryptographic: tokens are drawn from it. */
+  /** A cryptographically secure source, because tokens are generated from it. */
   readonly random: Random;
   /** Whether systemd runs here and has the unit of bramble. */
   hasService(): boolean;
@@ -329,9 +329,9 @@ export interface CliContext {
   interruptible<T>(action: (signal: AbortSignal) => Promise<T>): Promise<T>;
   /** The width of standard error if it is a terminal, where a line can be redrawn. */
   readonly terminalColumns?: number | undefined;
-  /** Whether the user answers yes. False without a terminal. */
+  /** Asks the user a yes/no question. Resolves with false if there is no terminal. */
   ask?(question: string): Promise<boolean>;
-  /** `text` ends with a newline. */
+  /** Writes to standard output. `text` ends with a newline. */
   out(text: string): void;
   err(text: string): void;
 }

@@ -35,7 +35,7 @@ export interface CliExtension {
 }
 
 export interface CommandStep<Subject> {
-  /** Added to the command's options. */
+  /** An option that this step adds to the command. */
   readonly option?: Option;
   run(subject: Subject, flags: Flags): Promise<void>;
 }

@@ -25,12 +25,12 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
   const run = addRunOptions(new Command()).parse([], { from: "user" });
   if (named !== undefined) {
     const isReadByRun = resolve(named) === resolve(run.opts<RunSettings>().config ?? defaultConfigurationPath);
-    const bootFile = isReadByRun ? undefined : bootFileAt(named);
+    const bootFile = isReadByRun ? undefined : readIfBootFile(named);
     if (bootFile !== undefined) return checkBootFile(named, bootFile, io);
     run.setOptionValue("config", named);
   }
   const { path, findings } = await resolveSettings(run, actions);
-  report(path, findings, io);
+  printFindings(path, findings, io);
   io.out(
     existsSync(path)
       ? `${path} is valid for \`bramble run\`.\n`
@@ -41,7 +41,7 @@ async function checkFile(named: string | undefined, actions: CliActions, io: Cli
 function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
   const read = readBootFile(file);
   const mistakes = read.kind === "read" ? [] : read.mistakes;
-  report(
+  printFindings(
     path,
     mistakes.map((mistake) => ({ ...mistake, severity: "fatal" })),
     io,
@@ -49,8 +49,8 @@ function checkBootFile(path: string, file: Uint8Array, io: CliContext): void {
   io.out(`${path} is valid.\n`);
 }
 
-/** Throws `ExitCode` if any finding is worse than a warning. */
-function report(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
+/** Prints the findings. Throws `ExitCode` if any is worse than a warning. */
+function printFindings(path: string, findings: readonly SettingsFinding[], io: CliContext): void {
   for (const finding of findings)
     io.out(`${finding.severity === "warning" ? "warning: " : ""}${findingText(path, finding)}\n`);
   const count = findings.filter(({ severity }) => severity !== "warning").length;
@@ -61,7 +61,7 @@ function report(path: string, findings: readonly SettingsFinding[], io: CliConte
  * Returns the content if the file is a readable boot file. Boot files and configuration files share no key, and every
  * key of a boot file is optional.
  */
-function bootFileAt(path: string): Uint8Array | undefined {
+function readIfBootFile(path: string): Uint8Array | undefined {
   const keys = Object.keys(bootFileSchema.shape).join("|");
   try {
     const file = readFileSync(path);

@@ -5,12 +5,12 @@
 import { z } from "zod";
 import { auditLevels, logLevels } from "./cli-actions.ts";
 import { durationValue, intervalValue, revisionsMax, revisionsMin, webAddressValue } from "./option-values.ts";
-import { type ReadSettings, readBy, readSettings } from "./settings-file.ts";
+import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
 import { evictionHardValue, logBudgetValue, logSizeValue, systemReservedValue } from "./upkeep-options.ts";
 
 const absolutePath = z.string().regex(/^\//, "must be an absolute path");
-const duration = (key: string) => readBy(durationValue(key));
-const interval = (key: string) => readBy(intervalValue(key));
+const duration = (key: string) => schemaFromParser(durationValue(key));
+const interval = (key: string) => schemaFromParser(intervalValue(key));
 
 /** Every key is the name of a flag of `bramble run`, without its hyphens. */
 export const configurationSchema = z
@@ -60,10 +60,10 @@ export const configurationSchema = z
       description:
         "A folder with manifests of pods that this board runs by itself, without the API ([static pods](guides/static-pods.md)).",
     }),
-    staticPodUrl: readBy(webAddressValue("staticPodUrl")).meta({
+    staticPodUrl: schemaFromParser(webAddressValue("staticPodUrl")).meta({
       description: "The address of such a manifest on a web server, which is read every 20 s.",
     }),
-    evictionHard: readBy(evictionHardValue("evictionHard")).meta({
+    evictionHard: schemaFromParser(evictionHardValue("evictionHard")).meta({
       description:
         "The board [evicts pods](operations.md#when-a-board-runs-short) when it has less left than this of memory, disk space, inodes or processes: amounts or shares, separated by commas. Signals that are not named keep their defaults.",
     }),
@@ -73,13 +73,13 @@ export const configurationSchema = z
     imageGcLowThreshold: z.int().min(1).max(99).meta({
       description: "Removing unused images ends when the disk is used to this, in percent.",
     }),
-    systemReserved: readBy(systemReservedValue("systemReserved")).meta({
+    systemReserved: schemaFromParser(systemReservedValue("systemReserved")).meta({
       description: "Memory and disk space that pods cannot request, because the board's own programs need them.",
     }),
-    containerLogMaxSize: readBy(logSizeValue("containerLogMaxSize")).meta({
+    containerLogMaxSize: schemaFromParser(logSizeValue("containerLogMaxSize")).meta({
       description: "The size at which a container's log file is replaced. Each container keeps two files.",
     }),
-    keptLogsMaxSize: readBy(logBudgetValue("keptLogsMaxSize")).meta({
+    keptLogsMaxSize: schemaFromParser(logBudgetValue("keptLogsMaxSize")).meta({
       description:
         "The size of all [logs of deleted pods](guides/monitoring.md#logs) and earlier containers on this board; `0` keeps none.",
     }),

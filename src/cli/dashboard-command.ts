@@ -34,7 +34,7 @@ const nodesSchema = z.object({
 });
 const tokenSchema = z.object({ status: z.object({ token: z.string(), expirationTimestamp: z.string() }) });
 
-/** Prints the token on the first line, for scripts, and what to do with it below. */
+/** Prints the token on the first line, for scripts, followed by instructions. */
 export async function showDashboard(
   { api, server }: FleetConnection,
   { ttlMs }: { readonly ttlMs: number },
@@ -68,7 +68,7 @@ remembered devices:
 }
 
 export async function listDevices({ api }: FleetConnection, io: CliContext): Promise<void> {
-  const devices = await recordsOf(api, deviceSecretType, io.nowMs());
+  const devices = await listSignInRecords(api, deviceSecretType, io.nowMs());
   if (devices.length === 0) io.err('No browser stays signed in. Tick "Remember this device" when you sign in.\n');
   else
     io.out(
@@ -81,7 +81,7 @@ export async function listDevices({ api }: FleetConnection, io: CliContext): Pro
 
 /** The token is revoked at once; an open page is signed out within 30 s. Throws `UsageError`. */
 export async function revokeDevice({ api }: FleetConnection, id: string, io: CliContext): Promise<void> {
-  const device = (await recordsOf(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
+  const device = (await listSignInRecords(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
   if (device === undefined)
     throw new UsageError(`there is no device ${JSON.stringify(id)}: see \`bramble dashboard devices\``);
   successBody(await api.request({ method: "DELETE", path: objectPath(secrets, device) }));
@@ -90,9 +90,9 @@ export async function revokeDevice({ api }: FleetConnection, id: string, io: Cli
 
 /** Stores the token in the fleet, and returns a code of 100 random bits that redeems it. `nowMs` is fleet time. */
 async function createLink(api: ApiTransport, token: string, nowMs: number, io: CliContext): Promise<string> {
-  await recordsOf(api, linkSecretType, nowMs);
+  await listSignInRecords(api, linkSecretType, nowMs);
   const code = Array.from({ length: 20 }, () => codeLetters[io.random.below(codeLetters.length)]).join("");
-  await ensure(api, collectionPath(secrets, namespace), {
+  await createIfMissing(api, collectionPath(secrets, namespace), {
     metadata: {
       name: linkSecretName(createHash("sha256").update(code).digest("hex")),
       annotations: { [expiresAnnotation]: formatTime(nowMs + linkMinutes * 60_000) },
@@ -103,8 +103,8 @@ async function createLink(api: ApiTransport, token: string, nowMs: number, io: C
   return code;
 }
 
-/** Also deletes expired records. */
-async function recordsOf(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
+/** Lists the valid sign-in records of one type, and deletes the expired ones. */
+async function listSignInRecords(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
   const query = { fieldSelector: `type=${type}` };
   const all = signInRecords(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));
   const expired = all.filter(({ expires }) => Date.parse(expires) < nowMs);
@@ -121,8 +121,8 @@ async function voterAddresses(api: ApiTransport): Promise<readonly string[]> {
 
 /** Created on demand, so that a fleet without dashboard users has no such account. */
 async function ensureAdministrator(api: ApiTransport): Promise<void> {
-  await ensure(api, collectionPath(accounts, namespace), { metadata: { name } });
-  await ensure(api, collectionPath({ group: rbac, version: "v1", plural: "clusterrolebindings" }), {
+  await createIfMissing(api, collectionPath(accounts, namespace), { metadata: { name } });
+  await createIfMissing(api, collectionPath({ group: rbac, version: "v1", plural: "clusterrolebindings" }), {
     metadata: { name },
     roleRef: { apiGroup: rbac, kind: "ClusterRole", name: "cluster-admin" },
     subjects: [{ kind: "ServiceAccount", name, namespace }],
@@ -132,7 +132,7 @@ async function ensureAdministrator(api: ApiTransport): Promise<void> {
 const accounts = { group: "", version: "v1", plural: "serviceaccounts" };
 const rbac = "rbac.authorization.k8s.io";
 
-async function ensure(api: ApiTransport, path: string, body: unknown): Promise<void> {
+async function createIfMissing(api: ApiTransport, path: string, body: unknown): Promise<void> {
   const reply = await api.request({ method: "POST", path, body });
   if (reply.status !== alreadyExists) successBody(reply);
 }

@@ -2,14 +2,14 @@
 import { type Command, Option } from "commander";
 import { stringify } from "yaml";
 import { defaultServiceCidr } from "../api/services/service-range.ts";
-import { counted, type DoctorReport, type Finding, type Severity } from "../doctor/finding.ts";
+import { type DoctorReport, type Finding, type Severity, withoutNotes } from "../doctor/finding.ts";
 import { UsageError } from "../lib/errors.ts";
 import { type AdministratorFiles, type CliActions, type CliContext, defaultPodCidr } from "./cli-actions.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { durationValue, podCidrValue, serviceCidrValue } from "./option-values.ts";
-import { type BoardFlags, boardOf, boardOptions, kubeconfigOptions } from "./shared-options.ts";
+import { type BoardFlags, boardOptions, kubeconfigOptions, toBoardOptions } from "./shared-options.ts";
 
-/** Shells give the codes above to signals and to programs that could not be started. */
+/** Shells reserve higher exit codes for signals and for programs that could not be started. */
 const exitCodeMax = 125;
 const forms = ["text", "json", "yaml"] as const;
 const severities = ["error", "warning", "note"] as const satisfies readonly Severity[];
@@ -63,11 +63,11 @@ export function addDoctorCommand(program: Command, actions: CliActions, io: CliC
 
 async function checkBoard(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
   const { fix, podCidr, serviceCidr, output } = flags;
-  const { address: _, ...board } = boardOf(flags);
+  const { address: _, ...board } = toBoardOptions(flags);
   const report = await actions.examine({ ...board, podCidr, serviceCidr, fix }, (line) => io.err(`fixing ${line}\n`));
   io.out(output === "text" ? reportText(report) : reportData(report, output));
-  const left = counted(report.findings).length;
-  if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summary(report.findings));
+  const left = withoutNotes(report.findings).length;
+  if (left > 0) throw new ExitCode(Math.min(left, exitCodeMax), summarizeFindings(report.findings));
 }
 
 async function checkFleet(actions: CliActions, flags: DoctorFlags, io: CliContext): Promise<void> {
@@ -75,14 +75,14 @@ async function checkFleet(actions: CliActions, flags: DoctorFlags, io: CliContex
   const { examineFleet } = await import("./fleet-doctor/examine-fleet.ts");
   const { fleetReportText } = await import("./fleet-doctor/fleet-report-text.ts");
   const report = await examineFleet(await actions.connect(flags), flags.timeout, io);
-  io.out(flags.output === "text" ? fleetReportText(report) : dataText(report, flags.output));
+  io.out(flags.output === "text" ? fleetReportText(report) : formatJsonOrYaml(report, flags.output));
   const { length } = report.failures;
   if (length > 0) throw new ExitCode(Math.min(length, exitCodeMax), `${length} failure${length === 1 ? "" : "s"}`);
   if (report.leftovers.length > 0) throw new ExitCode(1, "some of the doctor's objects are not removed yet");
 }
 
-/** `1 error, 2 notes`: as many as are listed. */
-function summary(findings: readonly Finding[]): string {
+/** Counts the findings by severity: `1 error, 2 notes`. */
+function summarizeFindings(findings: readonly Finding[]): string {
   return severities
     .map((severity) => ({ severity, count: findings.filter((finding) => finding.severity === severity).length }))
     .filter(({ count }) => count > 0)
@@ -94,12 +94,12 @@ function reportData({ findings, applied }: DoctorReport, form: "json" | "yaml"):
   const shown = {
     findings: findings.map(({ steps, ...finding }) => ({ ...finding, fixable: steps !== undefined })),
     applied,
-    left: counted(findings).length,
+    left: withoutNotes(findings).length,
   };
-  return dataText(shown, form);
+  return formatJsonOrYaml(shown, form);
 }
 
-function dataText(shown: object, form: "json" | "yaml"): string {
+function formatJsonOrYaml(shown: object, form: "json" | "yaml"): string {
   if (form === "json") return `${JSON.stringify(shown, undefined, 2)}\n`;
   return stringify(shown, { lineWidth: 0, aliasDuplicateObjects: false });
 }
@@ -108,7 +108,7 @@ function reportText({ findings, applied }: DoctorReport): string {
   const fixes = applied.map(({ check, steps, failure }) =>
     failure === undefined ? `fixed ${check}: ${steps.join("; ")}\n` : `could not fix ${check}: ${failure}\n`,
   );
-  const verdict = counted(findings).length === 0 ? "This board is ready to run bramble.\n" : "";
+  const verdict = withoutNotes(findings).length === 0 ? "This board is ready to run bramble.\n" : "";
   const hint = findings.some(({ steps }) => steps !== undefined)
     ? "Fix the findings marked * with: bramble doctor --fix\n"
     : "";

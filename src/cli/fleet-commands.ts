@@ -1,4 +1,4 @@
-/** Registers the commands for the fleet: its tokens, voters, boards, keys, snapshots and ways in. */
+/** Registers the commands for the fleet's tokens, voters, boards, keys, snapshots and user access. */
 
 import { type Command, Option } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
@@ -8,7 +8,13 @@ import { rotateEncryption, showEncryption } from "./encryption-commands.ts";
 import type { Flags } from "./objects/object-options.ts";
 import { durationValue, nameValue, voterValue } from "./option-values.ts";
 import { formatOption, type OutputFormat } from "./output.ts";
-import { administratorOptions, type BoardFlags, boardOf, boardOptions, startLine } from "./shared-options.ts";
+import {
+  administratorOptions,
+  type BoardFlags,
+  boardOptions,
+  startCommandLine,
+  toBoardOptions,
+} from "./shared-options.ts";
 import { checkSignIn } from "./sign-in-command.ts";
 import { inspectSnapshot, restoreSnapshot, saveSnapshot } from "./snapshot-commands.ts";
 import { createToken, deleteToken, listTokens } from "./token-commands.ts";
@@ -135,12 +141,12 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
     .addOption(formatOption())
     .action((path: string, flags: BoardFlags & OutputFlags & { fleet?: string }) => {
       const { fleet, output, dataDir } = flags;
-      const options = { ...boardOf(flags), path, ...(fleet === undefined ? {} : { fleet }) };
-      return restoreSnapshot(actions, options, { output, startLine: startLine(dataDir, io) }, io);
+      const options = { ...toBoardOptions(flags), path, ...(fleet === undefined ? {} : { fleet }) };
+      return restoreSnapshot(actions, options, { output, startLine: startCommandLine(dataDir, io) }, io);
     });
 }
 
-/** Ways in for people. */
+/** Registers `bramble kubeconfig` and `bramble dashboard`. */
 export function addAccessCommands(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(program.command("kubeconfig").description("print the administrator's kubeconfig"))
     .option("--path", "print the path of the file instead")

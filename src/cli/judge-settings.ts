@@ -3,7 +3,7 @@ import { quantityValue } from "../api/meta/quantity.ts";
 import { defaultUpkeep, type EvictionSignal, evictionSignals } from "../api/rules/node-pressure/upkeep-settings.ts";
 import type { SettingsFacts } from "./cli-actions.ts";
 import type { RunSettings } from "./run-options.ts";
-import { defaultPorts, portCollision } from "./shared-options.ts";
+import { defaultPorts, findPortCollision } from "./shared-options.ts";
 
 export type SettingKey = keyof RunSettings;
 
@@ -15,7 +15,7 @@ export interface Objection {
    * - `warning`: the value may be meant.
    */
   readonly severity: "fatal" | "mistake" | "warning";
-  /** The settings at fault. */
+  /** The settings that cause the problem. */
   readonly keys: readonly SettingKey[];
   readonly message: string;
 }
@@ -28,7 +28,7 @@ export interface JudgedSettings {
   sourceOf(key: SettingKey): "default" | "file" | "command";
 }
 
-export function judgeSettings(judged: JudgedSettings): readonly Objection[] {
+export function validateSettings(judged: JudgedSettings): readonly Objection[] {
   const checks = [
     checkDataDirectory,
     checkAuditLog,
@@ -57,7 +57,9 @@ function checkDataDirectory({ facts, sourceOf, nameOf }: JudgedSettings): Object
           `${noFleet.message}. This board's fleet is in ${noFleet.fleetIn}: move that directory, or correct ${nameOf("dataDir")}`,
         );
   const collision =
-    board?.isVoter === true ? portCollision(board.ports, board.hasSharedBroker, (port) => `ports.${port}`) : undefined;
+    board?.isVoter === true
+      ? findPortCollision(board.ports, board.hasSharedBroker, (port) => `ports.${port}`)
+      : undefined;
   return collision === undefined ? [] : objection("mistake", [], `in the board's identity.json, ${collision}`);
 }
 
@@ -150,7 +152,7 @@ function checkByteAmount({ nameOf }: JudgedSettings, key: SettingKey, amount: Am
   );
 }
 
-/** One port cannot serve both protocols. Port 80 stays with HTTP, any other with HTTPS. */
+/** Returns the Ingress ports. If both are the same, port 80 serves only HTTP, and any other only HTTPS. */
 export function ingressPortsOf({ ingressHttpPort: http, ingressHttpsPort: https }: RunSettings) {
   if (http !== https) return { http, https };
   return http === 80 ? { http, https: 0 } : { http: 0, https };

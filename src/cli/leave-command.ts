@@ -1,4 +1,4 @@
-/** `bramble leave` */
+/** `bramble leave`: removes this board from its fleet. */
 import { UsageError } from "../lib/errors.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import { leaveVoters } from "./voter-commands.ts";
@@ -19,7 +19,7 @@ export async function leaveFleet(
     throw new UsageError(`\`bramble leave\` deletes ${loss}: confirm with --yes`);
   }
   const { fleet, node, voter } = await actions.ownNode(dataDir);
-  // While it still runs: a fleet of two voters needs both for this.
+  // Give up the vote while this board still runs: with two voters, the change needs both.
   if (voter) await leaveVoters(await actions.connect({ dataDir }), node, io);
   await actions.leave({ dataDir, keepsPods }, (line) => io.err(`${line}\n`));
   io.out(`${node} has left the fleet ${fleet}.\n`);

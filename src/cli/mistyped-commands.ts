@@ -18,7 +18,7 @@ const examples: Readonly<Record<string, string>> = {
   describe: "name an object, as in `bramble describe pod web-0`",
 };
 
-/** Throws `UsageError` for a first word that is none of `program`'s commands. */
+/** Throws the `UsageError` for an unknown command, with a suggestion. */
 export function refuseCommand(program: Command, word: string): never {
   if (program.parent === null ? kubectlCommands.has(word) : program.name() === "create")
     throw new UsageError(
@@ -32,11 +32,11 @@ export function refuseCommand(program: Command, word: string): never {
 
 /** Makes `command` and its subcommands report usage errors in one line. */
 export function explainMistakes(command: Command): void {
-  command.configureOutput({ outputError: (text, write) => write(`bramble: ${mistakeOf(command, text)}\n`) });
+  command.configureOutput({ outputError: (text, write) => write(`bramble: ${formatUsageError(command, text)}\n`) });
   for (const each of command.commands) explainMistakes(each);
 }
 
-function mistakeOf(command: Command, text: string): string {
+function formatUsageError(command: Command, text: string): string {
   const mistake = text
     .replace(/^error: /, "")
     .trim()

@@ -1,4 +1,4 @@
-/** Reads the values of options; each throws `UsageError` that names the option and says what it takes. */
+/** Parsers for option values. Each throws a `UsageError` that names the option and the accepted form. */
 
 import { findBoardLabelProblem } from "../api/board-labels.ts";
 import { durationMsOf } from "../lib/duration-text.ts";
@@ -13,7 +13,7 @@ const defaultMqttPort = 8883;
 const durationMsMax = 365 * 86_400_000;
 export const revisionsMin = 100;
 export const revisionsMax = 1_000_000;
-/** The first board takes a /24, and a fleet of one board is no fleet. */
+/** The range must be larger than a /24, which the first board takes. */
 const podPrefixBitsMax = 23;
 const servicePrefixBitsMin = 12;
 const servicePrefixBitsMax = 24;
@@ -28,7 +28,7 @@ export function nameValue(option: string): (text: string) => string {
   };
 }
 
-/** A board's name, or a voter's id. */
+/** Accepts a board's name or a voter's id. */
 export function voterValue(text: string): string {
   if (nodeNamePattern.test(text) || voterIdPattern.test(text)) return text;
   throw new UsageError(`${quoted(text)} is not a voter: use a board's name, as \`bramble voters list\` shows it`);
@@ -84,7 +84,7 @@ export function requireDistinct(podCidr: string, serviceCidr: string): void {
   );
 }
 
-/** `10.99.0.1`, `10.99.0.1:6443` or with a host name; the answer always has a port. */
+/** Parses `host` or `host:port`, and returns it with a port. */
 export function serverValue(text: string): string {
   const [, host, port = String(defaultApiPort)] = /^(?:https:\/\/)?([A-Za-z0-9.-]+)(?::(\d+))?\/?$/.exec(text) ?? [];
   if (host !== undefined && portNumber(port) !== undefined) return `${host}:${port}`;
@@ -93,7 +93,7 @@ export function serverValue(text: string): string {
   );
 }
 
-/** `mqtts://broker.home` or with a port; the answer always has one. */
+/** Parses a URL such as `mqtts://broker.home`, and returns it with a port. */
 export function mqttUrlValue(text: string): string {
   const [, host, port = String(defaultMqttPort)] = /^mqtts:\/\/([A-Za-z0-9.-]+)(?::(\d+))?\/?$/.exec(text) ?? [];
   if (host !== undefined && portNumber(port) !== undefined) return `mqtts://${host}:${port}`;
@@ -102,7 +102,7 @@ export function mqttUrlValue(text: string): string {
   );
 }
 
-/** `https://example.com/pods.yaml` */
+/** Returns a parser for an HTTP or HTTPS URL. */
 export function webAddressValue(option: string): (text: string) => string {
   return (text) => {
     const isWeb = /^https?:\/\/[^/]/i.test(text) && URL.canParse(text);
@@ -111,7 +111,7 @@ export function webAddressValue(option: string): (text: string) => string {
   };
 }
 
-/** `zone=attic`, added to those given before. */
+/** Parses a label such as `zone=attic`, and adds it to the labels given before. */
 export function labelValue(text: string, given: Readonly<Record<string, string>> = {}): Record<string, string> {
   const separator = text.indexOf("=");
   const key = text.slice(0, Math.max(separator, 0));
@@ -129,7 +129,7 @@ export function intervalValue(option: string): (text: string) => number {
   return (text) => (text === "0" ? 0 : duration(text));
 }
 
-/** `30m`, `24h`, `7d` in milliseconds. */
+/** Returns a parser that converts `30m`, `24h` or `7d` to milliseconds. */
 export function durationValue(option: string): (text: string) => number {
   return (text) => {
     const durationMs = durationMsOf(text) ?? 0;

@@ -1,4 +1,4 @@
-/** The two forms in which commands answer: for people, and for programs. */
+/** The two output formats of commands: text for people, and JSON for programs. */
 import { Option } from "commander";
 import { UsageError } from "../lib/errors.ts";
 
@@ -15,7 +15,7 @@ export function formatOption(): Option {
   return new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text");
 }
 
-/** Columns as wide as their widest cell. */
+/** Formats rows as a table. Each column is as wide as its widest cell. */
 export function textTable(rows: readonly (readonly string[])[]): string {
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const line = (row: readonly string[]) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("   ");

@@ -20,15 +20,15 @@ export function addProgramCommands(program: Command, io: CliContext): void {
     .command("help")
     .description("show how a command is used")
     .argument("[command...]", "as in `bramble help token create`")
-    .action((words: readonly string[]) => commandNamed(program, words).outputHelp());
+    .action((words: readonly string[]) => findCommand(program, words).outputHelp());
 }
 
 /** Throws `UsageError` if the words name no command. */
-export function commandNamed(program: Command, words: readonly string[]): Command {
+export function findCommand(program: Command, words: readonly string[]): Command {
   let command = program;
   for (const word of words) {
     const next = command.commands.find((each) => each.name() === word || each.aliases().includes(word));
-    // Words behind a command that has none below it are its arguments.
+    // After a command without subcommands, the remaining words are its arguments.
     if (next === undefined && command.commands.length === 0) break;
     command = next ?? refuseCommand(command, word);
   }

@@ -32,7 +32,7 @@ export class ProgressBar {
     this.#isShown = true;
   }
 
-  /** Call it before printing anything else. */
+  /** Erases the bar. Call this before printing anything else. */
   clear(): void {
     if (this.#isShown) this.#io.err("\r\x1b[K");
     this.#isShown = false;

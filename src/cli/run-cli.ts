@@ -20,18 +20,18 @@ export async function runCli(
     else await (await import("./program.ts")).runProgram(args, actions, io, await loadSets());
     return 0;
   } catch (error) {
-    // Commander has already said what is wrong, or shown the help that was asked for.
+    // Commander has already printed the error or the requested help.
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : 1;
     if (error instanceof ExitCode) {
       if (error.message !== "") io.err(`${error.message}\n`);
       return error.code;
     }
     io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}\n`);
-    if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${causes(error)}\n`);
+    if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
     return 1;
   }
 }
 
-function causes(error: Error): string {
-  return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${causes(error.cause)}` : "";
+function formatCauseChain(error: Error): string {
+  return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${formatCauseChain(error.cause)}` : "";
 }

@@ -1,4 +1,4 @@
-/** `bramble run`, apart from the other commands: a board's process lives long, and keeps none of them in memory. */
+/** `bramble run` has its own module, so that the long-lived process does not keep the other commands in memory. */
 import { Command } from "commander";
 import { diskRemedy, withDiskRemedy } from "../lib/disk-faults.ts";
 import { UsageError } from "../lib/errors.ts";
@@ -7,24 +7,24 @@ import { ingressPortsOf } from "./judge-settings.ts";
 import { explainMistakes } from "./mistyped-commands.ts";
 import { addRunOptions, type RunSettings } from "./run-options.ts";
 import { findingText, resolveSettings } from "./settle-settings.ts";
-import { upkeepOf } from "./upkeep-options.ts";
+import { toUpkeepSettings } from "./upkeep-options.ts";
 
 const telemetryIntervalMs = 30_000;
 const meteredIntervalMs = 15 * 60_000;
 
-/** The `bramble` command without commands. */
+/** Creates the `bramble` program without any subcommands. */
 export function bareProgram(io: CliContext): Command {
   return (
     new Command("bramble")
       .description("Runs containers on a fleet of small boards, with the Kubernetes API.")
       .exitOverride()
       .configureOutput({ writeOut: (text) => io.out(text), writeErr: (text) => io.err(text) })
-      // What stands behind a command is the command's own, `--version` too.
+      // Options after a subcommand belong to that subcommand, even `--version`.
       .enablePositionalOptions()
   );
 }
 
-/** The `bramble` command with `run` alone. */
+/** Creates the `bramble` program with only the `run` subcommand. */
 export function buildRunProgram(actions: CliActions, io: CliContext): Command {
   const program = bareProgram(io);
   addRunCommand(program, actions, io);
@@ -63,7 +63,7 @@ function runOptionsOf(settings: RunSettings): RunOptions {
       ...(staticPodPath !== undefined && { path: staticPodPath }),
       ...(staticPodUrl !== undefined && { url: staticPodUrl }),
     },
-    upkeep: upkeepOf(settings),
+    upkeep: toUpkeepSettings(settings),
     historyRevisions: settings.history,
     historyAgeMs: settings.historyAge,
     ...(auditLog !== undefined && { audit: { file: auditLog, level: settings.auditLevel } }),

@@ -21,8 +21,8 @@ export type ReadSettings<Value> =
   | { readonly kind: "read"; readonly value: Value; readonly lines: ReadonlyMap<string, number> }
   | { readonly kind: "mistaken"; readonly mistakes: readonly SettingsMistake[] };
 
-/** A value that one of the command line's own readers takes; its mistakes are said in the same words. */
-export const readBy = <Value>(read: (text: string) => Value) =>
+/** Makes a schema from a command-line parser, so that file and flags give the same error messages. */
+export const schemaFromParser = <Value>(read: (text: string) => Value) =>
   z.string().transform((text, context): Value => {
     try {
       return read(text);
@@ -32,34 +32,34 @@ export const readBy = <Value>(read: (text: string) => Value) =>
     }
   });
 
-/** An empty file says nothing, which `schema` may allow. Tells all mistakes at once, in the order of their lines. */
+/** Parses a settings file; an empty one has no settings. Reports all mistakes at once, sorted by line. */
 export function readSettings<Value extends object>(file: Uint8Array, schema: z.ZodType<Value>): ReadSettings<Value> {
   try {
     const [document, second] = parseYaml(textOfBytes(file));
     if (second !== undefined)
-      return mistaken([
+      return failedWith([
         { line: second.lineOf(second.parsed.contents), message: "a second document begins here: keep one of them" },
       ]);
     const parsed = schema.safeParse((document && settingsValue(document, schema)) ?? {});
     const mistakes = [
-      ...(document === undefined ? [] : curlyQuotes(document)),
-      ...(parsed.error?.issues ?? []).flatMap((issue) => mistakesOf(issue, schema, document)),
+      ...(document === undefined ? [] : findCurlyQuotes(document)),
+      ...(parsed.error?.issues ?? []).flatMap((issue) => issueToMistakes(issue, schema, document)),
     ];
-    if (!parsed.success || mistakes.length > 0) return mistaken(mistakes);
+    if (!parsed.success || mistakes.length > 0) return failedWith(mistakes);
     const lines = Object.keys(parsed.data).map((key) => [key, document ? lineAt(document, [key]) : 1] as const);
     return { kind: "read", value: parsed.data, lines: new Map(lines) };
   } catch (thrown) {
     if (!(thrown instanceof UnreadableTextError)) throw thrown;
-    return mistaken([{ line: thrown.line, message: thrown.why }]);
+    return failedWith([{ line: thrown.line, message: thrown.why }]);
   }
 }
 
-function mistaken<Value>(mistakes: readonly SettingsMistake[]): ReadSettings<Value> {
+function failedWith<Value>(mistakes: readonly SettingsMistake[]): ReadSettings<Value> {
   return { kind: "mistaken", mistakes: mistakes.toSorted((a, b) => a.line - b.line) };
 }
 
-/** Word processors and telephones make them of straight ones. They would count as a part of the text. */
-function curlyQuotes({ parsed, lineOf }: YamlDocument): SettingsMistake[] {
+/** Finds curly quotes, which word processors and phones insert. YAML would treat them as part of the text. */
+function findCurlyQuotes({ parsed, lineOf }: YamlDocument): SettingsMistake[] {
   const found: SettingsMistake[] = [];
   visit(parsed, {
     Scalar(_, node) {
@@ -70,7 +70,11 @@ function curlyQuotes({ parsed, lineOf }: YamlDocument): SettingsMistake[] {
   return found;
 }
 
-function mistakesOf(issue: z.core.$ZodIssue, schema: z.ZodType, document: YamlDocument | undefined): SettingsMistake[] {
+function issueToMistakes(
+  issue: z.core.$ZodIssue,
+  schema: z.ZodType,
+  document: YamlDocument | undefined,
+): SettingsMistake[] {
   const line = (path: readonly PropertyKey[]) => (document === undefined ? 1 : lineAt(document, path));
   if (issue.code === "unrecognized_keys") {
     const known = knownKeys(schema, issue.path);
@@ -112,7 +116,7 @@ function knownKeys(schema: z.ZodType, path: readonly PropertyKey[]): string[] {
   return at === undefined ? [] : Object.keys(fieldsOf(at) ?? {});
 }
 
-/** Of the key itself, or of what it is missing in. */
+/** Returns the line of the key at `path`, or of its nearest parent if the key is missing. */
 function lineAt({ parsed, lineOf }: YamlDocument, path: readonly PropertyKey[]): number {
   let at: unknown = parsed.contents;
   let line = lineOf(parsed.contents);

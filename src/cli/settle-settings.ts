@@ -2,11 +2,11 @@
 import type { Command } from "commander";
 import type { CliActions } from "./cli-actions.ts";
 import { applyConfiguration, defaultConfigurationPath, readConfigurationFile } from "./configuration-file.ts";
-import { type JudgedSettings, judgeSettings, type Objection, type SettingKey } from "./judge-settings.ts";
+import { type JudgedSettings, type Objection, type SettingKey, validateSettings } from "./judge-settings.ts";
 import type { RunSettings } from "./run-options.ts";
 
 export interface SettingsFinding extends Pick<Objection, "severity" | "message"> {
-  /** Absent if no line of the file is at fault. */
+  /** The line in the file; absent if the problem is not on one line. */
   readonly line?: number;
 }
 
@@ -26,7 +26,7 @@ export async function resolveSettings(
   applyConfiguration(command, read.value);
   const settings = command.opts<RunSettings>();
   const names = settingNames(command, read.lines.size > 0);
-  const objections = judgeSettings({ settings, facts: await actions.settingsFacts(settings), ...names });
+  const objections = validateSettings({ settings, facts: await actions.settingsFacts(settings), ...names });
   const findings = objections.map(({ keys, ...finding }): SettingsFinding => {
     const line = read.lines.get(keys.find((key) => names.sourceOf(key) === "file") ?? "");
     return { ...finding, ...(line !== undefined && { line }) };

@@ -29,7 +29,7 @@ export function administratorOptions(command: Command): Command {
   return kubeconfigOptions(command.addOption(dataDirOption()));
 }
 
-/** For a command that has `--data-dir` already. */
+/** Adds `--kubeconfig` and `--context` to a command that already has `--data-dir`. */
 export function kubeconfigOptions(command: Command): Command {
   return command
     .addOption(
@@ -69,7 +69,7 @@ export function boardOptions(command: Command): Command {
 const udpUses: Readonly<Record<number, string>> = { 5353: "multicast DNS", 8885: "Services' addresses on the LAN" };
 
 /** Why a voter cannot open these ports; undefined if it can. With a shared broker it opens no MQTT port of its own. */
-export function portCollision(
+export function findPortCollision(
   ports: BoardPorts,
   hasSharedBroker: boolean,
   nameOf: (port: keyof BoardPorts) => string,
@@ -84,11 +84,11 @@ export function portCollision(
   return use && `${nameOf("wireguard")} ${ports.wireguard} is the port of ${use}: choose another port`;
 }
 
-/** Throws `UsageError` if ports collide. */
-export function boardOf({ dataDir, name, address, ...flags }: BoardFlags & { readonly mqttUrl?: string }) {
+/** Converts the flags to the options of a new board. Throws `UsageError` if ports collide. */
+export function toBoardOptions({ dataDir, name, address, ...flags }: BoardFlags & { readonly mqttUrl?: string }) {
   const { apiPort, mqttPort, wireguardPort, telemetryPort } = flags;
   const ports: BoardPorts = { api: apiPort, mqtt: mqttPort, wireguard: wireguardPort, telemetry: telemetryPort };
-  const collision = portCollision(ports, flags.mqttUrl !== undefined, (port) => `--${port}-port`);
+  const collision = findPortCollision(ports, flags.mqttUrl !== undefined, (port) => `--${port}-port`);
   if (collision !== undefined) throw new UsageError(collision);
   return { dataDir, ports, ...(name === undefined ? {} : { name }), ...(address === undefined ? {} : { address }) };
 }
@@ -97,7 +97,7 @@ export function boardOf({ dataDir, name, address, ...flags }: BoardFlags & { rea
  * The command that starts the board in `dataDir`: the service, which supports only the default directory, or the
  * program.
  */
-export function startLine(dataDir: string, io: Pick<CliContext, "hasService">): string {
+export function startCommandLine(dataDir: string, io: Pick<CliContext, "hasService">): string {
   if (dataDir !== defaultDataDir) return `bramble run --data-dir ${dataDir}`;
   return io.hasService() ? "systemctl start bramble" : "bramble run";
 }

@@ -34,7 +34,7 @@ export async function inspectSnapshot(
   io.out(output === "json" ? `${JSON.stringify(summary, undefined, 2)}\n` : summaryText(summary));
 }
 
-/** `startLine` starts the restored fleet. */
+/** `startLine` is the shell command that starts the restored fleet. */
 export async function restoreSnapshot(
   actions: SnapshotActions,
   options: RestoreOptions,

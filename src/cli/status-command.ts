@@ -15,13 +15,13 @@ import { poll } from "./poll.ts";
 
 export interface StatusFlags {
   readonly dataDir: string;
-  /** Milliseconds; without it the first answer counts. */
+  /** How long to wait for Ready, in milliseconds; by default there is only one check. */
   readonly wait?: number;
 }
 
 const askAgainMs = 1_000;
 
-/** Throws `UsageError` where the board is not Ready, or not within the time that was given. */
+/** Prints the status. Throws `UsageError` if the board is not Ready when the wait ends. */
 export async function showStatus(
   actions: CliActions,
   { dataDir, wait }: StatusFlags,
@@ -52,7 +52,7 @@ export async function showStatus(
   });
 }
 
-/** A voter that does not answer yet is one more reason to wait. */
+/** Reads the board's status. An error, such as an unreachable voter, counts as not Ready. */
 async function readStatus(
   actions: CliActions,
   dataDir: string,

@@ -23,7 +23,7 @@ const accounts = { group: "", version: "v1", plural: "serviceaccounts" };
 const secrets = { group: "", version: "v1", plural: "secrets" };
 const bindings = { group: "rbac.authorization.k8s.io", version: "v1", plural: "clusterrolebindings" };
 
-/** The leader fills a token's Secret as soon as it sees it. */
+/** How long to wait for the leader to write the token into its Secret; normally that is immediate. */
 const tokenMsMax = 15_000;
 const askEveryMs = 200;
 
@@ -33,13 +33,13 @@ const listSchema = z.object({
 });
 
 export interface GrantPlace {
-  /** Of the voters' telemetry brokers. */
+  /** The port of the voters' telemetry brokers. */
   readonly port: number;
-  /** Where this board, like every other, keeps the fleet's CA. */
+  /** The path of the fleet's CA certificate, which is the same on every board. */
   readonly caFile: string;
 }
 
-/** Prints the token, once, and a line that uses it. Throws `UsageError` where there is such a grant already. */
+/** Creates a grant, and prints its token once with an example command. Throws `UsageError` if it exists. */
 export async function grantTelemetry(
   { api, fleet, server }: FleetConnection,
   name: string,
@@ -48,7 +48,7 @@ export async function grantTelemetry(
 ): Promise<void> {
   const labels = { [grantLabel]: name };
   const create = (collection: string, body: object) => api.request({ method: "POST", path: collection, body });
-  ensured(
+  requireCreatedOrExisting(
     await create(collectionPath(namespaces), { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } }),
   );
   const account = { apiVersion: "v1", kind: "ServiceAccount", metadata: { name, namespace, labels } };
@@ -59,7 +59,7 @@ export async function grantTelemetry(
     );
   }
   successBody(made);
-  ensured(
+  requireCreatedOrExisting(
     await create(collectionPath(bindings), {
       apiVersion: "rbac.authorization.k8s.io/v1",
       kind: "ClusterRoleBinding",
@@ -68,7 +68,7 @@ export async function grantTelemetry(
       subjects: [{ kind: "ServiceAccount", name, namespace }],
     }),
   );
-  ensured(
+  requireCreatedOrExisting(
     await create(collectionPath(secrets, namespace), {
       apiVersion: "v1",
       kind: "Secret",
@@ -81,7 +81,7 @@ export async function grantTelemetry(
       },
     }),
   );
-  const token = await tokenOf({ api }, name, io);
+  const token = await waitForToken({ api }, name, io);
   const host = hostOf(server);
   io.out(`${token}
 
@@ -109,7 +109,7 @@ export async function listTelemetryGrants({ api }: FleetConnection, io: CliConte
   io.out(textTable([["NAME", "SINCE"], ...items.map(({ metadata }) => [metadata.name, metadata.creationTimestamp])]));
 }
 
-/** The token ends at once; connections that stand are closed within half a minute. */
+/** Revokes the token at once. Open connections are closed within 30 s. */
 export async function revokeTelemetry({ api }: FleetConnection, name: string, io: CliContext): Promise<void> {
   const paths = [
     objectPath(secrets, { namespace, name: secretName(name) }),
@@ -117,7 +117,7 @@ export async function revokeTelemetry({ api }: FleetConnection, name: string, io
     objectPath(accounts, { namespace, name }),
   ];
   let found = 0;
-  // The account last: while it is there, whatever failed can be tried again.
+  // Delete the ServiceAccount last, so that a failed revocation can be retried.
   for (const path of paths) {
     const reply = await api.request({ method: "DELETE", path });
     if (reply.status === 404) continue;
@@ -128,7 +128,7 @@ export async function revokeTelemetry({ api }: FleetConnection, name: string, io
   io.out(`the grant of ${name} is revoked\n`);
 }
 
-async function tokenOf({ api }: Pick<FleetConnection, "api">, name: string, io: CliContext): Promise<string> {
+async function waitForToken({ api }: Pick<FleetConnection, "api">, name: string, io: CliContext): Promise<string> {
   const path = objectPath(secrets, { namespace, name: secretName(name) });
   const timeoutError = () =>
     new UsageError(
@@ -140,8 +140,8 @@ async function tokenOf({ api }: Pick<FleetConnection, "api">, name: string, io: 
   });
 }
 
-/** An existing object is a remainder of an interrupted grant. Throws `ApiError`. */
-function ensured(reply: ApiReply): void {
+/** Throws `ApiError` for a failed create, unless the object is left over from an interrupted grant. */
+function requireCreatedOrExisting(reply: ApiReply): void {
   if (reply.status >= 400 && reply.status !== 409) throw ApiError.fromReply(reply.status, reply.body);
 }
 

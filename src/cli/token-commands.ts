@@ -18,7 +18,7 @@ export interface CreateTokenOptions {
 
 const secrets = { group: "", version: "v1", plural: "secrets" };
 
-/** Prints the token on the first line, for scripts, and what to do with it below. */
+/** Prints the token on the first line, for scripts, followed by instructions. */
 export async function createToken(
   { api, caSha256, server }: FleetConnection,
   { ttlMs, voter, description }: CreateTokenOptions,
@@ -35,19 +35,19 @@ On the board that is to join, as root:
 
     bramble join ${server} --token ${token}${voter ? " --voter" : ""}
 
-Anyone with this token can join${voter ? ", also as a voter," : ""} until ${readable(expiresMs)}.
+Anyone with this token can join${voter ? ", also as a voter," : ""} until ${formatUtcTime(expiresMs)}.
 `);
 }
 
 export async function listTokens({ api }: FleetConnection, io: CliContext): Promise<void> {
-  const tokens = await keptTokens(api);
+  const tokens = await fetchTokens(api);
   if (tokens.length === 0) {
     io.err("There are no tokens. Create one with: bramble token create\n");
     return;
   }
   const rows = tokens.map(({ id, expiration, voter, description }) => [
     id,
-    expiry(expiration, io.nowMs()),
+    formatExpiry(expiration, io.nowMs()),
     voter ? "boards and voters" : "boards",
     description,
   ]);
@@ -65,7 +65,7 @@ export async function deleteToken({ api }: FleetConnection, reference: string, i
   io.out(`token ${id} deleted\n`);
 }
 
-async function keptTokens(api: ApiTransport): Promise<readonly KeptToken[]> {
+async function fetchTokens(api: ApiTransport): Promise<readonly KeptToken[]> {
   const query = { fieldSelector: `type=${tokenSecretType}` };
   const body = successBody(await api.request({ method: "GET", path: collectionPath(secrets, tokenNamespace), query }));
   const items = typeof body === "object" && body !== null && "items" in body ? body.items : undefined;
@@ -75,13 +75,13 @@ async function keptTokens(api: ApiTransport): Promise<readonly KeptToken[]> {
     .sort((one, other) => (one.expiration ?? "~").localeCompare(other.expiration ?? "~"));
 }
 
-function expiry(expiration: string | undefined, nowMs: number): string {
+function formatExpiry(expiration: string | undefined, nowMs: number): string {
   if (expiration === undefined) return "never";
   const expiresMs = Date.parse(expiration);
-  return expiresMs <= nowMs ? "expired" : readable(expiresMs);
+  return expiresMs <= nowMs ? "expired" : formatUtcTime(expiresMs);
 }
 
-function readable(timeMs: number): string {
+function formatUtcTime(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }
 

@@ -23,10 +23,10 @@ export interface UpkeepFlags {
 
 const logBytesMin = 64 * 1024;
 
-export const evictionHardValue = (option: string) => readBy(option, parseEvictionThresholds);
-export const systemReservedValue = (option: string) => readBy(option, parseReserved);
+export const evictionHardValue = (option: string) => optionParser(option, parseEvictionThresholds);
+export const systemReservedValue = (option: string) => optionParser(option, parseReserved);
 
-/** `5M`, `10Mi` in bytes. */
+/** Returns a parser that converts a size such as `5M` or `10Mi` to bytes. */
 export function logSizeValue(option: string): (text: string) => number {
   return (text) => {
     const bytes = parseQuantity(text) === undefined ? 0 : quantityValue(text);
@@ -49,7 +49,7 @@ function percentValue(option: string): (text: string) => number {
   };
 }
 
-function readBy<Value>(option: string, parse: (text: string) => Value): (text: string) => Value {
+function optionParser<Value>(option: string, parse: (text: string) => Value): (text: string) => Value {
   return (text) => {
     try {
       return parse(text);
@@ -101,7 +101,7 @@ export function addUpkeepOptions(command: Command): Command {
     );
 }
 
-export function upkeepOf(flags: UpkeepFlags): UpkeepSettings {
+export function toUpkeepSettings(flags: UpkeepFlags): UpkeepSettings {
   const highPercent = flags.imageGcHighThreshold;
   const lowPercent = flags.imageGcLowThreshold;
   return {

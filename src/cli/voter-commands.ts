@@ -18,11 +18,11 @@ import { type OutputFormat, textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
 const askEveryMs = 250;
-/** A board that is on hears of its invitation at once, and a learner has caught up within a minute or so. */
+/** How long to wait for a new voter. A running board normally joins and catches up in about a minute. */
 const joinMsMax = 120_000;
 
 export async function showVoters(fleet: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
-  const { voters, invited, ...rest } = await askLeader(fleet);
+  const { voters, invited, ...rest } = await fetchVotersFromLeader(fleet);
   if (output === "json") {
     io.out(`${JSON.stringify({ ...rest, voters, invited }, undefined, 2)}\n`);
     return;
@@ -41,21 +41,21 @@ export async function showVoters(fleet: FleetConnection, output: OutputFormat, i
   io.out(textTable([["NODE", "ID", "ADDRESS", "ROLE", "LOG INDEX", "LAG"], ...rows, ...waiting]));
 }
 
-/** Resolves once the board votes. */
+/** Invites a board, and resolves once it is a voter. */
 export async function addVoter(
   fleet: FleetConnection,
   node: string,
   output: OutputFormat,
   io: CliContext,
 ): Promise<void> {
-  const { voters } = await ask(fleet.api);
+  const { voters } = await fetchVoters(fleet.api);
   await post(fleet.api, inviteVoterPath, { node });
   io.err(`${node} is invited to become a voter\n`);
   // An invited board that is switched off may never join, so it does not count.
   warnOfVoterCount(voters.length + 1, io);
   let shownStage = "";
-  const added = await until(io, async () => {
-    const voter = (await askLeader(fleet)).voters.find((each) => each.node === node);
+  const added = await pollUntilFound(io, async () => {
+    const voter = (await fetchVotersFromLeader(fleet)).voters.find((each) => each.node === node);
     const stage = voter === undefined ? "" : voter.role;
     if (stage === "learner" && shownStage !== stage) io.err(`${node} is catching up\n`);
     shownStage = stage;
@@ -66,20 +66,20 @@ export async function addVoter(
       `${node} has not become a voter within ${joinMsMax / 1000} s: it will do so once it is reachable; cancel with \`bramble voters remove ${node}\``,
     );
   }
-  done(output, io, { voter: added.id, node }, `${node} is a voter: ${added.id}`);
+  printResult(output, io, { voter: added.id, node }, `${node} is a voter: ${added.id}`);
 }
 
-/** `reference` is a board's name or a voter's id. The leader hands over first. */
+/** Removes a voter, given by board name or voter id. If it is the leader, leadership is transferred first. */
 export async function removeVoter(
   fleet: FleetConnection,
   reference: string,
   output: OutputFormat,
   io: CliContext,
 ): Promise<void> {
-  const before = await askLeader(fleet);
-  const leaving = before.voters.find((voter) => isCalled(voter, reference) && voter.leader);
+  const before = await fetchVotersFromLeader(fleet);
+  const leaving = before.voters.find((voter) => matchesReference(voter, reference) && voter.leader);
   if (leaving !== undefined) {
-    const successor = successorOf(before, leaving);
+    const successor = chooseSuccessor(before, leaving);
     if (successor === undefined)
       throw new UsageError(
         `${reference} is the fleet's only voter that can be the leader: add another one first, or end the fleet with \`bramble reset --yes\` on each board`,
@@ -87,14 +87,14 @@ export async function removeVoter(
     io.err(`${leaving.node} is the leader: ${successor.node} takes over first\n`);
     await post(leaderApi(fleet, before), transferPath, { voter: successor.id });
   }
-  const now = await askLeader(fleet);
+  const now = await fetchVotersFromLeader(fleet);
   const removed = await post(leaderApi(fleet, now), removeVoterPath, { voter: reference });
-  done(output, io, removed, `${reference} is no longer a voter`);
-  const remaining = now.voters.filter((voter) => !isCalled(voter, reference)).length;
+  printResult(output, io, removed, `${reference} is no longer a voter`);
+  const remaining = now.voters.filter((voter) => !matchesReference(voter, reference)).length;
   if (remaining < now.voters.length) warnOfVoterCount(remaining, io);
 }
 
-/** `count` is the number of voters after a change. */
+/** Warns if `count`, the number of voters after a change, is even. */
 export function warnOfVoterCount(count: number, io: CliContext): void {
   if (count === 0 || count % 2 === 1) return;
   const why =
@@ -104,9 +104,9 @@ export function warnOfVoterCount(count: number, io: CliContext): void {
   io.err(`warning: ${why}. Add one more with \`bramble voters add\`, or remove one with \`bramble voters remove\`\n`);
 }
 
-/** Does nothing if the board is no voter. */
+/** Removes the board from the voters, if it is one. */
 export async function leaveVoters(fleet: FleetConnection, node: string, io: CliContext): Promise<void> {
-  const { voters } = await askLeader(fleet);
+  const { voters } = await fetchVotersFromLeader(fleet);
   if (voters.some((voter) => voter.node === node)) await removeVoter(fleet, node, "text", io);
 }
 
@@ -118,8 +118,8 @@ export async function removeBoard(
   io: CliContext,
 ): Promise<void> {
   await leaveVoters(fleet, node, { ...io, out: io.err });
-  const removed = await post(leaderApi(fleet, await askLeader(fleet)), removeBoardPath, { node });
-  done(output, io, removed, `${node} is removed from the fleet, which refuses its certificate from now on`);
+  const removed = await post(leaderApi(fleet, await fetchVotersFromLeader(fleet)), removeBoardPath, { node });
+  printResult(output, io, removed, `${node} is removed from the fleet, which refuses its certificate from now on`);
 }
 
 export async function transferLeadership(
@@ -128,30 +128,30 @@ export async function transferLeadership(
   output: OutputFormat,
   io: CliContext,
 ): Promise<void> {
-  const before = await askLeader(fleet);
+  const before = await fetchVotersFromLeader(fleet);
   const reply = await post(leaderApi(fleet, before), transferPath, { voter: reference });
-  done(output, io, reply, `${reference} is the leader`);
+  printResult(output, io, reply, `${reference} is the leader`);
 }
 
-/** The most up-to-date board among the voters. */
-function successorOf({ voters }: FleetVoters, leaving: VoterStatus): VoterStatus | undefined {
+/** Chooses the next leader: the voter with the least lag, excluding voter-only machines. */
+function chooseSuccessor({ voters }: FleetVoters, leaving: VoterStatus): VoterStatus | undefined {
   const candidates = voters.filter(({ id, role, voterOnly }) => role === "voter" && !voterOnly && id !== leaving.id);
   return candidates.toSorted((one, other) => (one.lag ?? Infinity) - (other.lag ?? Infinity))[0];
 }
 
-/** Only the leader knows how far the others are. If it is unreachable, the first answer is used. */
-async function askLeader(fleet: FleetConnection): Promise<FleetVoters> {
-  const first = await ask(fleet.api);
+/** Fetches the voters from the leader, which alone tracks their lag. Falls back to the first voter's response. */
+async function fetchVotersFromLeader(fleet: FleetConnection): Promise<FleetVoters> {
+  const first = await fetchVoters(fleet.api);
   if (first.leaderApi === undefined || first.voters.some(({ matchIndex }) => matchIndex !== undefined)) return first;
   try {
-    return await ask(fleet.at(first.leaderApi));
+    return await fetchVoters(fleet.at(first.leaderApi));
   } catch (error) {
     if (error instanceof UsageError) return first;
     throw error;
   }
 }
 
-async function ask(api: ApiTransport): Promise<FleetVoters> {
+async function fetchVoters(api: ApiTransport): Promise<FleetVoters> {
   return fleetVotersSchema.parse(successBody(await api.request({ method: "GET", path: votersPath })));
 }
 
@@ -164,7 +164,7 @@ async function post(api: ApiTransport, path: string, body: unknown): Promise<unk
   return successBody(await api.request({ method: "POST", path, body }));
 }
 
-async function until<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
+async function pollUntilFound<T>(io: CliContext, look: () => Promise<T | undefined>): Promise<T | undefined> {
   const last = await poll(io, { everyMs: askEveryMs, timeoutMs: joinMsMax }, async (isLate) => {
     const isLast = isLate();
     const found = await toleratingNoLeader(look, isLast);
@@ -188,10 +188,10 @@ async function toleratingNoLeader<T>(look: () => Promise<T | undefined>, isLast:
   }
 }
 
-function isCalled({ id, node }: VoterStatus, reference: string): boolean {
+function matchesReference({ id, node }: VoterStatus, reference: string): boolean {
   return id === reference || node === reference;
 }
 
-function done(output: OutputFormat, io: CliContext, reply: unknown, line: string): void {
+function printResult(output: OutputFormat, io: CliContext, reply: unknown, line: string): void {
   io.out(output === "json" ? `${JSON.stringify(reply)}\n` : `${line}\n`);
 }

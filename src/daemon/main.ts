@@ -12,7 +12,7 @@ import { bramble } from "../platform/host/release.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
 import { hasServiceUnit } from "../platform/host/service-unit.ts";
 
-/** Commands that take longer than this have much to compute, such as copies of volumes. */
+/** A command that runs longer than this probably computes a lot, so V8's optimizing compilers are enabled. */
 const longCommandMs = 2_000;
 const longCommand = setTimeout(useOptimizingCompilers, longCommandMs).unref();
 
@@ -50,7 +50,7 @@ const boardActions: BoardActions = {
   ownHealth: async (dataDir) => (await import("./commands/own-node.ts")).readOwnHealth(dataDir),
   staticPodProblems: async (dataDir) => {
     const { staticPodProblems } = await import("../agent/static-pods/kept-manifests.ts");
-    // The second is that of a board without a fleet.
+    // A board without a fleet keeps its data in `alone`.
     return [...(await staticPodProblems(dataDir)), ...(await staticPodProblems(join(dataDir, "alone")))];
   },
   meshPeers: async () => (await import("./commands/mesh-peers.ts")).readMeshPeers(),
@@ -117,7 +117,7 @@ async function main(): Promise<void> {
   // Writes to a slow pipe or a Windows terminal finish later. A closed reader is not an error.
   for (const stream of [process.stdout, process.stderr])
     await new Promise((resolve) => stream.on("error", resolve).write("", resolve));
-  // Connections that are kept alive for the next request must not keep a finished command alive.
+  // Exit explicitly, because keep-alive connections would keep the process running.
   process.exit(exitCode);
 }
 

@@ -1,4 +1,4 @@
-/** What a board must have before `run` begins, and the networks that would be in its way: findings of the doctor, one line each. */
+/** Checks a board's requirements and network overlaps before `run`. Each doctor finding becomes one line. */
 import { defaultServiceCidr } from "../api/services/service-range.ts";
 import { checkRanges } from "../doctor/checks/ranges.ts";
 import { checkRequirements } from "../doctor/checks/requirements.ts";
@@ -10,9 +10,9 @@ import type { BoardIdentity } from "../platform/host/board-identity.ts";
 import { directoryRoot } from "../platform/host/doctor/directory-root.ts";
 import { readRoutes } from "../platform/host/doctor/network-facts.ts";
 
-/** In the order in which they should be mended; empty for a board that may run. */
+/** Lists the missing requirements, in the order in which to fix them. */
 export function missingRequirements(facts: RequirementFacts): readonly string[] {
-  return checkRequirements(facts).map(lineOf);
+  return checkRequirements(facts).map(formatFinding);
 }
 
 /** Empty if none of the board's networks overlaps the fleet's ranges. */
@@ -21,9 +21,9 @@ export async function overlappingNetworks(
   root: Pick<HostRoot, "text" | "run"> = directoryRoot("/"),
 ): Promise<readonly string[]> {
   const routes = await readRoutes(root);
-  return checkRanges({ podCidr, serviceCidr, routes, ownLinks: [bridgeName, tunnelName] }).map(lineOf);
+  return checkRanges({ podCidr, serviceCidr, routes, ownLinks: [bridgeName, tunnelName] }).map(formatFinding);
 }
 
-function lineOf({ what, fix }: Finding): string {
+function formatFinding({ what, fix }: Finding): string {
   return `${what}: ${fix}`;
 }

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { runParts } from "./program-parts.ts";
 
 const [, entryPoint = ""] = process.argv;
-// Stays open, and with it the file: an update replaces it while this program runs.
+// Keep the file open, so that it stays readable if an update replaces it while the program runs.
 const file = openSync(join(dirname(entryPoint), "bramble.parts"), "r");
 
 runParts((at, length) => {

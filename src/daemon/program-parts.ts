@@ -14,7 +14,7 @@ interface Place {
 }
 
 export interface PartsIndex {
-  /** Which V8 has made the code: it may refuse that of another version, but does not compare the processor's kind. */
+  /** The Node version and architecture of the code cache. V8 checks the version itself, but not the architecture. */
   readonly codeOf?: string;
   readonly parts: readonly { readonly name: string; readonly text: Place; readonly code?: Place }[];
 }
@@ -26,7 +26,7 @@ export const thisV8 = `${process.version} ${process.arch}`;
 
 type Require = (name: string) => unknown;
 
-/** `requireOther` loads what is no part: Node's own modules and packages beside the program. */
+/** Runs the program. `requireOther` loads everything else: Node's built-in modules and external packages. */
 export function runParts(read: ReadParts, requireOther: Require): void {
   const { index, begin } = readIndex(read);
   const [program] = index.parts;
@@ -46,7 +46,7 @@ export function partLoader(
   const compile = ({ name, text, code }: PartsIndex["parts"][number]) => {
     const script = new Script(read(begin + text.at, text.length).toString("latin1"), {
       filename: `bramble/${name.replace(/^\.\//, "")}`,
-      // V8 compiles instead where flags or version are not those of the code.
+      // V8 ignores the cache and compiles the text if its flags or version differ.
       ...(code !== undefined && index.codeOf === thisV8 && { cachedData: read(begin + code.at, code.length) }),
     });
     onCompiled?.(name, script);
@@ -57,13 +57,13 @@ export function partLoader(
     if (part === undefined) return requireOther(name);
     const known = loaded.get(name);
     if (known !== undefined) return known.exports;
-    // Before it runs, as Node does it: parts may need each other.
+    // Register the module before running it, as Node does, because parts may require each other.
     const module = { exports: {} };
     loaded.set(name, module);
     try {
       Reflect.apply(compile(part), undefined, [requirePart, module.exports, module]);
     } catch (error) {
-      // Else the next who needs it would get a part without its exports, and no reason.
+      // Otherwise the next `require` would get empty exports instead of the error.
       loaded.delete(name);
       throw error;
     }
@@ -72,7 +72,7 @@ export function partLoader(
   return requirePart;
 }
 
-/** The length of the index, in bytes, has so many decimal digits. */
+/** The number of decimal digits that give the index's length in bytes. */
 export const indexLengthDigits = 8;
 
 export function readIndex(read: ReadParts): { readonly index: PartsIndex; readonly begin: number } {

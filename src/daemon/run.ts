@@ -25,13 +25,13 @@ import { writeDurably } from "../platform/host/write-durably.ts";
 import { originalFeed } from "./board/board-services.ts";
 import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
-import { nextAddress, ownAddresses } from "./board/watch-address.ts";
+import { ownAddresses, waitForNewAddress } from "./board/watch-address.ts";
 import { missingRequirements, overlappingNetworks } from "./preflight.ts";
 import { VoterMembership } from "./voter/voter-membership.ts";
 
 /** A stop that takes longer than this hangs, and the process exits so that the supervisor can restart it. */
 const stopMsMax = 20_000;
-/** Changes within this time slow down the reaction to further changes. */
+/** Each address change within this time lengthens the wait before the next one is accepted. */
 const changeCountsMs = 3_600_000;
 
 /**
@@ -41,14 +41,14 @@ const changeCountsMs = 3_600_000;
 export async function runBoard(options: RunOptions): Promise<void> {
   const hasIdentity = (path: string) => existsSync(join(options.dataDir, path, "identity.json"));
   if (!hasIdentity(".") || hasIdentity("alone")) {
-    // Loaded late, because few boards need what it needs.
+    // Imported late, because few boards need these modules.
     const { runAlone } = await import("./board/board-alone.ts");
     if ((await runAlone(options, runMember)) === "stopped") return;
   }
   await runMember(options);
 }
 
-/** `stop` ends it like a signal. */
+/** Runs the board as a member of its fleet. Aborting `stop` has the same effect as SIGTERM. */
 async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void> {
   const directory = new FleetDirectory(options.dataDir);
   const first = await directory.readIdentity();
@@ -57,7 +57,7 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
   const credentials = new BoardCredentials(await directory.readPki());
   const time = new FleetClock(systemClock, await clockFloor(credentials.current.certificatePem, directory));
   const fail = exitOnBugs(log);
-  const stopRequested = stopRequests();
+  const stopRequested = abortOnStopSignals();
   stop?.addEventListener("abort", () => stopRequested.abort(stop.reason), { once: true });
   const heap = tuneHeap(systemClock);
   const manager = serviceManager({ env: process.env, run: runCommand, clock: systemClock, log });
@@ -71,10 +71,10 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
   const run = { manager, fail, onStarted, signal: stopRequested.signal, movesMs: [] };
   if (first.voterOnly) {
     const { runVoterOnly } = await import("./voter-only/run-voter-only.ts");
-    await runVoterOnly(boardOf(options, { ...own, identity: first }), run);
+    await runVoterOnly(buildBoard(options, { ...own, identity: first }), run);
   }
   while (!run.signal.aborted && !existsSync(directory.cloneMarkPath))
-    await runUntilChange(boardOf(options, { ...own, identity: await directory.readIdentity() }), run);
+    await runUntilChange(buildBoard(options, { ...own, identity: await directory.readIdentity() }), run);
   if (!run.signal.aborted) {
     const { idleAsClone } = await import("./board/stand-aside.ts");
     await onStarted();
@@ -107,7 +107,7 @@ function exitOnBugs(log: Logger): (error: unknown) => never {
   return fail;
 }
 
-function boardOf(
+function buildBoard(
   options: RunOptions,
   own: Pick<Board, "identity" | "credentials" | "directory" | "time" | "environment">,
 ): Board {
@@ -152,7 +152,12 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
     // Pods reach other boards again long before this board has restarted its services.
     onSeen: () => void networkService.read(running.services).greetPeers(),
   };
-  const address = await nextAddress(ownAddresses, systemClock, question, AbortSignal.any([signal, refused.signal]));
+  const address = await waitForNewAddress(
+    ownAddresses,
+    systemClock,
+    question,
+    AbortSignal.any([signal, refused.signal]),
+  );
   if (original.value !== undefined) await writeDurably(directory.cloneMarkPath, `${original.value}\n`);
   if (signal.aborted) {
     log.info("stopping", { signal: signal.reason });
@@ -173,7 +178,7 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
   });
 }
 
-/** While everything else still runs, because hooks and last requests may need it. */
+/** Stops the pods at system shutdown, before the board's services, which hooks and last requests may need. */
 async function endPods(pods: Pick<Agent, "shutDownPods">, manager: ServiceManager, log: Logger): Promise<void> {
   log.info("the board is shutting down, stopping its pods");
   await pods
@@ -183,8 +188,8 @@ async function endPods(pods: Pick<Agent, "shutDownPods">, manager: ServiceManage
     );
 }
 
-/** Aborts with the signal's name. */
-function stopRequests(): AbortController {
+/** Returns a controller that aborts on SIGTERM or SIGINT, with the signal's name as the reason. */
+function abortOnStopSignals(): AbortController {
   const stopRequested = new AbortController();
   for (const signal of ["SIGTERM", "SIGINT"] as const) process.once(signal, () => stopRequested.abort(signal));
   return stopRequested;

@@ -22,7 +22,7 @@ export interface AddedPage {
   readonly View: ComponentType;
   /** The icon of its entry in the navigation. A page without one belongs to the entry "Fleet". */
   readonly icon?: IconName;
-  /** Problems of objects of this kind link to the page. */
+  /** A kind of object whose problems link to this page. */
   readonly kind?: string;
 }
 
@@ -30,15 +30,15 @@ export interface AddedPage {
 interface SectionProps {
   /** Buttons beside the heading of the first page. */
   readonly fleetActions: object;
-  /** On the page of a board that is online, before its hardware. */
+  /** A section on the page of an online board, before its hardware. */
   readonly boardHardware: { readonly node: string };
-  /** On the page of a board, after its pods. */
+  /** A section on a board's page, after its pods. */
   readonly boardSettings: { readonly board: BoardState };
-  /** Below the progress of a workload's rollout. */
+  /** A section below the progress of a workload's rollout. */
   readonly rollout: { readonly workload: WorkloadState };
   /** The content of a ConfigMap or Secret; with `board`, as that board gets it. */
   readonly config: { readonly place: ConfigPlace; readonly board: string | undefined };
-  /** On the page of storage, after the claims. */
+  /** A section on the storage page, after the claims. */
   readonly storage: object;
 }
 

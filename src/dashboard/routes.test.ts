@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { hrefOf, type Route, routeOf, tokenIn } from "./routes.ts";
+import { hrefOf, parseRoute, type Route, tokenIn } from "./routes.ts";
 
 describe("an address", () => {
   it.each<[Route, string]>([
@@ -18,13 +18,13 @@ describe("an address", () => {
     ],
   ])("of %o is %s, and is read back", (route, href) => {
     expect(hrefOf(route)).toBe(href);
-    expect(routeOf(href)).toEqual(route);
+    expect(parseRoute(href)).toEqual(route);
   });
 
   it.each(["", "#", "#/", "#/nowhere", "#/boards/", "#/boards/%E0%A4%A"])(
     "that leads nowhere, like %j, is the fleet's",
     (hash) => {
-      expect(routeOf(hash)).toEqual({ view: "fleet" });
+      expect(parseRoute(hash)).toEqual({ view: "fleet" });
     },
   );
 

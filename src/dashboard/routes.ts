@@ -35,12 +35,12 @@ export interface ConfigPlace extends ObjectPlace {
   readonly resource: ConfigKind;
 }
 
-/** `#/pods/default/hello-x/log` */
+/** Formats a route as a link, such as `#/pods/default/hello-x/log`. */
 export function hrefOf(route: Route): string {
-  return `#/${pathOf(route).map(encodeURIComponent).join("/")}`;
+  return `#/${routeSegments(route).map(encodeURIComponent).join("/")}`;
 }
 
-function pathOf(route: Route): readonly string[] {
+function routeSegments(route: Route): readonly string[] {
   switch (route.view) {
     case "board":
       return ["boards", route.node];
@@ -71,12 +71,12 @@ function pathOf(route: Route): readonly string[] {
   }
 }
 
-/** `added` are the pages of extensions. Unknown addresses show the fleet. */
-export function routeOf(hash: string, added: readonly { readonly name: string }[] = []): Route {
+/** Parses a URL fragment into a route. `added` are the extensions' pages. An unknown route shows the fleet. */
+export function parseRoute(hash: string, added: readonly { readonly name: string }[] = []): Route {
   const [first, second, third, fourth] = hash
     .replace(/^#?\/?/, "")
     .split("/")
-    .map(decoded);
+    .map(decodeSegment);
   switch (first) {
     case "boards":
       return second ? { view: "board", node: second } : { view: "fleet" };
@@ -121,7 +121,7 @@ export function codeIn(hash: string): string | undefined {
   return /^#\/?code=(\w+)$/.exec(hash)?.[1];
 }
 
-function decoded(segment: string): string {
+function decodeSegment(segment: string): string {
   try {
     return decodeURIComponent(segment);
   } catch {

@@ -6,11 +6,11 @@ import { knownNamespaces, rememberNamespace } from "./link/known-namespaces.ts";
 import { KubeApi, RefusedError, unauthorized } from "./link/kube-api.ts";
 import { type Connection, LiveFeed } from "./link/live-feed.ts";
 import { forgetDevice } from "./link/remembered-browsers.ts";
-import { heardNamespaces, hiddenSubjects, type Scope } from "./link/topic-filters.ts";
+import { hiddenSubjects, type Scope, subscribedNamespaces } from "./link/topic-filters.ts";
 import { codeIn } from "./routes.ts";
 import { applyMessages } from "./state/apply-messages.ts";
 import { isCurrent, type Moment } from "./state/board-status.ts";
-import { sorted } from "./state/by-name.ts";
+import { sortByName } from "./state/by-name.ts";
 import { emptyFleet, type FleetState } from "./state/fleet-state.ts";
 import { keepRetained } from "./state/keep-retained.ts";
 
@@ -31,8 +31,8 @@ export const workloads = computed(() => fleet.value.workloads);
 export const claims = computed(() => fleet.value.claims);
 export const attention = computed(() => fleet.value.attention);
 export const news = computed(() => fleet.value.news);
-/** Sorted once for all views. */
-export const boardsByName = computed(() => sorted(boards.value.values(), ({ node }) => node));
+/** The boards sorted by name, computed once for all views. */
+export const boardsByName = computed(() => sortByName(boards.value.values(), ({ node }) => node));
 export const podsByName = computed(() =>
   Array.from(pods.value.values()).sort((one, other) => (one.key < other.key ? -1 : 1)),
 );
@@ -45,7 +45,7 @@ const scope = signal<Scope>(unlimited);
 /** The subjects that this user's roles hide, such as `nodes` or `daemonsets`. */
 export const hidden = computed(() => hiddenSubjects(scope.value));
 /** The namespaces that this user may see; undefined for all. */
-export const seenNamespaces = computed(() => heardNamespaces(scope.value));
+export const seenNamespaces = computed(() => subscribedNamespaces(scope.value));
 /** The browser's clock in milliseconds, updated every second. */
 export const now = signal(Date.now());
 takeLinkToken();
@@ -67,15 +67,15 @@ window.addEventListener("hashchange", () => {
   else hash.value = location.hash;
 });
 
-/** The times from which views judge how old their data is. */
-export function moment(): Moment {
+/** Returns the current time and the connection's start, from which views tell how old their data is. */
+export function currentMoment(): Moment {
   const { value } = connection;
   return { nowMs: now.value, ...(value.type === "live" && { connectedSinceMs: value.sinceMs }) };
 }
 
-/** A string, because strings compare by value: nothing is redrawn while the same nodes are away. */
+/** The names of nodes without current data, as one string: strings compare by value, which avoids redraws. */
 const awayNames = computed(() => {
-  const at = moment();
+  const at = currentMoment();
   return boardsByName.value
     .filter((board) => !isCurrent(board, at))
     .map(({ node }) => node)
@@ -88,7 +88,7 @@ export const awayBoards = computed<ReadonlySet<string>>(() => new Set(awayNames.
 export async function signIn(token: string, facts: FleetFacts): Promise<void> {
   const api = new KubeApi(token);
   const user = await api.whoAmI().catch((error: unknown) => {
-    // Otherwise reloading the page would try it again.
+    // Forget an invalid token, or reloading the page would try it again.
     if (error instanceof RefusedError && error.code === unauthorized) forgetToken(token);
     throw error;
   });

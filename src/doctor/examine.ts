@@ -1,4 +1,4 @@
-/** All that the doctor looks at, in the order in which it should be mended. */
+/** Runs all of the doctor's checks, in the order in which problems should be fixed. */
 import { checkAddress } from "./checks/address.ts";
 import { checkClock } from "./checks/clock.ts";
 import { checkEngine } from "./checks/engine.ts";
@@ -16,10 +16,10 @@ import type { Finding, Severity } from "./finding.ts";
 
 const rank: Readonly<Record<Severity, number>> = { error: 0, warning: 1, note: 2 };
 
-/** Pure: the same facts always yield the same findings, the gravest first. */
+/** Returns the findings for these facts, the most severe first. Pure. */
 export function examine(facts: HostFacts): readonly Finding[] {
   const requirements = checkRequirements(facts.requirements);
-  // On another system the rest was not read off this kernel.
+  // The other facts are only valid on Linux.
   if (facts.requirements.platform !== "linux") return requirements;
   const rest = [
     checkKernel,

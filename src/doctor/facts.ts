@@ -3,16 +3,16 @@ import type { EngineName } from "../lib/engines.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { FilterTable } from "./packet-filter.ts";
 
-/** What `run` cannot do without. */
+/** The facts about the requirements of `bramble run`. */
 export interface RequirementFacts {
   readonly platform: string;
   readonly uid: number;
   readonly programs: Readonly<Record<ProgramName, boolean>>;
-  /** Built in or loaded; a module that is there but not loaded counts too. */
+  /** Whether the kernel has WireGuard, built in or as a module, loaded or not. */
   readonly kernelWireguard: boolean;
   readonly engineName: EngineName;
   readonly engine: "answers" | "absent" | "refused" | "silent" | "unsupported";
-  /** The path asked, or the whole of a `DOCKER_HOST` that names no path. */
+  /** The path of the engine's socket, or the whole `DOCKER_HOST` if that is not a path. */
   readonly engineSocket: string;
 }
 
@@ -50,11 +50,11 @@ export interface HostFacts {
   readonly fleet: FleetFacts;
   /** The health table of the local bramble process. */
   readonly health: readonly HealthRow[];
-  /** Absent where the board is no voter, or its fleet meets at a shared broker. */
+  /** Absent if the board is not a voter, or its fleet uses a shared broker. */
   readonly membership?: MembershipFacts;
 }
 
-/** What the board is to do, from its identity where it has one, otherwise from the options. */
+/** The board's settings: from its identity file if it has one, otherwise from the command's options. */
 export interface Wanted {
   readonly dataDir: string;
   readonly ports: {
@@ -65,21 +65,21 @@ export interface Wanted {
   };
   readonly podCidr: string;
   readonly serviceCidr: string;
-  /** Undefined where the host's name is to be the board's. */
+  /** The board's name; undefined to use the host name. */
   readonly name: string | undefined;
 }
 
 export interface SystemFacts {
-  /** As the device tree says it: `Raspberry Pi 4 Model B Rev 1.4`. */
+  /** The model from the device tree, such as `Raspberry Pi 4 Model B Rev 1.4`. */
   readonly model: string | undefined;
   readonly kernelRelease: string;
   readonly pageBytes: number | undefined;
   readonly memoryBytes: number | undefined;
   readonly hostName: string;
   readonly machineId: string;
-  /** Whether systemd is the first process, so that its commands do something. */
+  /** Whether systemd runs as PID 1, so that `systemctl` works. */
   readonly hasSystemd: boolean;
-  /** Bits that the kernel's pool holds. */
+  /** The entropy in the kernel's pool, in bits. */
   readonly entropyBits: number | undefined;
   readonly hasRandomDevice: boolean;
 }
@@ -88,10 +88,10 @@ export interface KernelFacts {
   readonly cgroupVersion: 1 | 2 | undefined;
   /** Whether memory can be limited and counted. */
   readonly cgroupMemory: boolean;
-  /** The file that the kernel's command line is made of at the next boot; Raspberry Pi's firmware reads it. */
+  /** The file from which a Raspberry Pi's firmware reads the kernel command line at the next boot. */
   readonly bootLine: { readonly path: string; readonly text: string } | undefined;
   readonly bridgeNetfilter: ModuleState;
-  /** Whether bridged packets meet the rules; undefined where the module is not loaded. */
+  /** Whether bridged packets pass through netfilter; undefined if `br_netfilter` is not loaded. */
   readonly bridgeCallsIptables: boolean | undefined;
   readonly forwardsPackets: boolean | undefined;
   /** Empty if the kernel accepts all of Bramble's rules, or if they could not be tried. */
@@ -108,12 +108,12 @@ export interface RefusedRules {
   readonly lacking: readonly KernelLack[];
 }
 
-/** An option of the kernel's configuration. */
+/** A kernel configuration option that the refused rules need. */
 export interface KernelLack {
-  /** For example `CONFIG_NFT_NAT`. */
+  /** The option's name, such as `CONFIG_NFT_NAT`. */
   readonly name: string;
   readonly module: string | undefined;
-  /** According to the kernel's files. `unlisted`: there is no list of this kernel's modules. */
+  /** The option's state according to the kernel's files. `unlisted`: the kernel's module list is missing. */
   readonly state: "present" | "notBuilt" | "notInstalled" | "unlisted";
 }
 
@@ -126,7 +126,7 @@ export interface EngineFacts {
   readonly limitsMemory: boolean;
   readonly liveRestore: boolean;
   readonly dataRoot: string;
-  /** `name=rootless`, `name=userns`… */
+  /** The engine's security options, such as `name=rootless` or `name=userns`. */
   readonly securityOptions: readonly string[];
   readonly inSwarm: boolean;
 }
@@ -134,12 +134,12 @@ export interface EngineFacts {
 export interface ClockFacts {
   /** Milliseconds since 1970. */
   readonly nowMs: number;
-  /** The latest that this board has ever been sure of; no clock may show less. */
+  /** The latest time that this board has confirmed; a clock that shows an earlier time is wrong. */
   readonly floorMs: number;
   readonly hasRealTimeClock: boolean;
-  /** The program that follows a time server, where one runs. */
+  /** The running time synchronization service, if any. */
   readonly timeDaemon: string | undefined;
-  /** Whether it says that it follows one; undefined where it cannot be asked. */
+  /** Whether that service reports that it is synchronized; undefined if it cannot be queried. */
   readonly isSynchronized: boolean | undefined;
 }
 
@@ -157,7 +157,7 @@ export interface StorageFacts {
   readonly device: string | undefined;
   readonly sizeBytes: number | undefined;
   readonly freeBytes: number | undefined;
-  /** How much of its life the disk says it has used; over 100 beyond it. An eMMC counts in steps of 10. */
+  /** The disk's own estimate of its wear, in percent; it can exceed 100. An eMMC counts in steps of 10. */
   readonly lifeUsedPercent: number | undefined;
 }
 
@@ -171,27 +171,27 @@ export interface NetworkFacts {
   readonly listeners: readonly Listener[];
   /** Name servers of `/etc/resolv.conf`. */
   readonly nameServers: readonly string[];
-  /** Those that a stub on loopback passes questions on to, where it says so. */
+  /** The upstream servers of a stub resolver on loopback, if they are known. */
   readonly upstreamServers: readonly string[];
-  /** The service that holds back the engine at boot until there is a network, for as long as it likes. */
+  /** The service, if any, that delays the engine at boot until there is a network. */
   readonly waitService: string | undefined;
 }
 
 export interface Listener {
   readonly protocol: "tcp" | "udp";
   readonly port: number;
-  /** `0.0.0.0`, `127.0.0.1`, `::`… */
+  /** The listening address, such as `0.0.0.0`, `127.0.0.1` or `::`. */
   readonly address: string;
   readonly processId: number | undefined;
-  /** What the kernel calls the process. */
+  /** The name of the listening process. */
   readonly program: string | undefined;
 }
 
 export interface PowerFacts {
-  /** The firmware's own flags, see `checks/hardware.ts`. */
+  /** The firmware's throttling flags; see `checks/hardware.ts`. */
   readonly throttled: number | undefined;
   readonly isUnderVoltage: boolean | undefined;
-  /** Since the board was switched on. */
+  /** Whether the voltage has been too low at any time since boot. */
   readonly wasUnderVoltage: boolean;
   /** The hottest sensor of the processor. */
   readonly temperatureC: number | undefined;
@@ -200,11 +200,11 @@ export interface PowerFacts {
 /** How other boards find this voter. */
 export interface MembershipFacts {
   readonly address: string;
-  /** Whether the address is the board's for a time only. */
+  /** Whether the address is a DHCP lease. */
   readonly isLeased: boolean;
-  /** How many other voters it knows. */
+  /** The number of other voters that this one has on record. */
   readonly otherVoters: number;
-  /** How many voters answer it on its LAN; undefined where it cannot ask. */
+  /** The number of voters that answer a search on the LAN; undefined if no search is possible. */
   readonly answering: number | undefined;
 }
 
@@ -213,16 +213,16 @@ export interface FleetFacts {
   readonly identity:
     | { readonly fleet: string; readonly node: string; readonly isVoter: boolean; readonly address: string }
     | undefined;
-  /** Undefined where voters have brokers of their own, or where the broker does not answer this board. */
+  /** The fleet's shared broker; undefined if there is none, or if it does not answer. */
   readonly sharedBroker: { readonly url: string; readonly messageBytesMax: number } | undefined;
-  /** Why `identity.json` cannot be read, where it is there. */
+  /** The error, if `identity.json` exists but cannot be read. */
   readonly damage: string | undefined;
-  /** What lies in the data directory. */
+  /** The names of the entries in the data directory. */
   readonly files: readonly string[];
-  /** The process that runs this board. */
+  /** The id of the running bramble process. */
   readonly processId: number | undefined;
-  /** Interfaces of Bramble's. */
+  /** The network interfaces that Bramble has created. */
   readonly links: readonly string[];
-  /** Other systems that run containers here, by the directory that shows them. */
+  /** Other orchestrators on this machine, each with the directory that revealed it. */
   readonly others: readonly { readonly name: string; readonly path: string }[];
 }

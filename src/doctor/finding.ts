@@ -1,29 +1,29 @@
 /** The doctor's findings and their fixes. */
 
 /**
- * `error`: the board will not run, or will lose something. `warning`: it runs, and something will go wrong. `note`: good
- * to know, nothing to mend; notes are not counted.
+ * `error`: the board will not run, or will lose something. `warning`: the board runs, but something will go wrong.
+ * `note`: information only, not counted as a problem.
  */
 export type Severity = "error" | "warning" | "note";
 
 export interface Finding {
-  /** The same in every release, `cgroup-memory`: documents and scripts refer to it. */
+  /** The check's id, such as `cgroup-memory`. It is stable, because documents and scripts refer to it. */
   readonly check: string;
   readonly severity: Severity;
   readonly what: string;
   readonly why: string;
-  /** What to do, as a command wherever there is one. */
+  /** How to fix the problem, as a command if possible. */
   readonly fix: string;
-  /** What `--fix` does; absent where it takes a person. */
+  /** The steps that `--fix` runs; absent if the fix is manual. */
   readonly steps?: readonly FixStep[];
 }
 
-/** One change of the board. Each can be repeated without harm. */
+/** One change to the board. Every step is idempotent. */
 export type FixStep =
   | { readonly kind: "write"; readonly path: string; readonly text: string }
   | { readonly kind: "run"; readonly command: readonly [string, ...string[]] };
 
-/** A fix that was tried; `failure` says why it did not go through. */
+/** A fix that was tried; `failure` is the error if it failed. */
 export interface AppliedFix {
   readonly check: string;
   readonly steps: readonly string[];
@@ -39,8 +39,8 @@ export function describeStep(step: FixStep): string {
   return step.kind === "write" ? `write ${step.path}: ${oneLine(step.text)}` : step.command.join(" ");
 }
 
-/** Findings that need an action. */
-export function counted(findings: readonly Finding[]): readonly Finding[] {
+/** Returns the errors and warnings, without the notes. */
+export function withoutNotes(findings: readonly Finding[]): readonly Finding[] {
   return findings.filter(({ severity }) => severity !== "note");
 }
 

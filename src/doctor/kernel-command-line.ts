@@ -1,12 +1,12 @@
 /** Edits the kernel's command line in `cmdline.txt`, which the firmware of a Raspberry Pi reads. */
 
 const wanted = ["cgroup_enable=memory", "cgroup_memory=1"];
-/** Said before ours, they would have their way. */
+/** Parameters to remove, because they would override the wanted ones. */
 const unwanted = ["cgroup_disable=memory", "cgroup_memory=0"];
 
 /**
- * The text of `cmdline.txt` with the memory cgroup asked for; the same text where it is already. The firmware reads the
- * first line only: that line alone is changed, and it stays one line.
+ * Returns the text of `cmdline.txt` with the memory cgroup enabled, or unchanged if it already is. Only the first line
+ * is edited, and it stays one line, because the firmware reads no other.
  */
 export function withMemoryCgroup(text: string): string {
   const [first = "", ...rest] = text.split("\n");

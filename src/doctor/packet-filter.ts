@@ -39,7 +39,7 @@ export type Packet = { readonly hook: "input" | "forward" | "output" } & {
   readonly [Field in PacketField]?: readonly string[];
 };
 
-/** Deeper than the kernel allows. */
+/** A limit on nested jumps between chains, above the kernel's own. */
 const jumpsMax = 20;
 /** Bramble itself adds the rules for its packets to this chain. */
 const dockerUserChain = "DOCKER-USER";
@@ -48,12 +48,17 @@ const dockerUserChain = "DOCKER-USER";
 export function droppingChains(table: FilterTable, packet: Packet): readonly FilterChain[] {
   return table.chains.filter((chain) => {
     if (chain.hook !== packet.hook) return false;
-    const outcome = follow(table, chain, packet, 0);
+    const outcome = evaluateChain(table, chain, packet, 0);
     return outcome === "drop" || (outcome === "return" && chain.dropsByDefault);
   });
 }
 
-function follow(table: FilterTable, chain: FilterChain, packet: Packet, jumps: number): "accept" | "drop" | "return" {
+function evaluateChain(
+  table: FilterTable,
+  chain: FilterChain,
+  packet: Packet,
+  jumps: number,
+): "accept" | "drop" | "return" {
   if (jumps > jumpsMax || chain.name === dockerUserChain) return "accept";
   for (const { matches, verdict } of chain.rules) {
     const results = matches.map((match) => isMatch(match, packet));
@@ -64,7 +69,7 @@ function follow(table: FilterTable, chain: FilterChain, packet: Packet, jumps: n
       continue;
     }
     const target = table.chains.find(({ name }) => name === verdict.chain);
-    const outcome = target === undefined ? "return" : follow(table, target, packet, jumps + 1);
+    const outcome = target === undefined ? "return" : evaluateChain(table, target, packet, jumps + 1);
     if (outcome === "accept" || (isCertain && (outcome === "drop" || !verdict.returns))) return outcome;
   }
   return "return";

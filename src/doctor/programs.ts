@@ -17,7 +17,7 @@ export interface VersionRange {
   readonly asked?: readonly [argument: string, pattern: RegExp];
 }
 
-function range(oldest: string, newestTried: string, argument: string, before: string): VersionRange {
+function versionRange(oldest: string, newestTried: string, argument: string, before: string): VersionRange {
   return { oldest, newestTried, asked: [argument, new RegExp(String.raw`${before}(\d+(?:\.\d+)*)`)] };
 }
 
@@ -32,33 +32,38 @@ export const programs: readonly Program[] = [
     name: "nft",
     debianPackage: "nftables",
     use: "Services, NetworkPolicies and the pod network",
-    versions: range("1.0.2", "1.1.7", "--version", "nftables v"),
+    versions: versionRange("1.0.2", "1.1.7", "--version", "nftables v"),
   },
-  { name: "ip", debianPackage: "iproute2", use: "the pod network", versions: range("5.15", "7.2", "-V", "iproute2-") },
+  {
+    name: "ip",
+    debianPackage: "iproute2",
+    use: "the pod network",
+    versions: versionRange("5.15", "7.2", "-V", "iproute2-"),
+  },
   {
     name: "wg",
     debianPackage: "wireguard-tools",
     use: "traffic between boards",
-    versions: range("1.0", "1.0", "--version", "wireguard-tools v"),
+    versions: versionRange("1.0", "1.0", "--version", "wireguard-tools v"),
   },
   { name: "wireguard-go", debianPackage: "wireguard-go", use: "kernels without WireGuard" },
   {
     name: "conntrack",
     debianPackage: "conntrack",
     use: "ending connections to removed pods, and those that a policy forbids",
-    versions: range("1.4.6", "1.4.9", "--version", "conntrack v"),
+    versions: versionRange("1.4.6", "1.4.9", "--version", "conntrack v"),
   },
   {
     name: "iptables",
     debianPackage: "iptables",
     use: "letting pods' packets pass the engine's rules",
-    versions: range("1.8", "1.8", "--version", "iptables v"),
+    versions: versionRange("1.8", "1.8", "--version", "iptables v"),
   },
   {
     name: "unbound",
     debianPackage: "unbound",
     use: "names in pods",
-    versions: range("1.13", "1.26", "-V", "Version "),
+    versions: versionRange("1.13", "1.26", "-V", "Version "),
   },
   { name: "arping", debianPackage: "iputils-arping", use: "Services' addresses on the LAN" },
   { name: "nsenter", debianPackage: "util-linux", use: "the pod network" },
@@ -68,18 +73,23 @@ export const programs: readonly Program[] = [
     name: "haproxy",
     debianPackage: "haproxy",
     use: "Ingresses",
-    versions: range("2.4", "3.2", "-v", "HA-?Proxy version "),
+    versions: versionRange("2.4", "3.2", "-v", "HA-?Proxy version "),
   },
   { name: "openssl", debianPackage: "openssl", use: "the default certificate of Ingresses" },
   {
     name: "lego",
     debianPackage: "lego",
     use: "ordered certificates",
-    versions: range("4.9", "4.35", "--version", "lego version v?"),
+    versions: versionRange("4.9", "4.35", "--version", "lego version v?"),
   },
   { name: "git", debianPackage: "git", use: "ManifestSources and gitRepo volumes" },
   { name: "ssh", debianPackage: "openssh-client", use: "ManifestSources over SSH, and backups over SFTP" },
-  { name: "restic", debianPackage: "restic", use: "backups", versions: range("0.14", "0.18", "version", "restic ") },
+  {
+    name: "restic",
+    debianPackage: "restic",
+    use: "backups",
+    versions: versionRange("0.14", "0.18", "version", "restic "),
+  },
   { name: "mount.nfs", debianPackage: "nfs-common", use: "NFS volumes" },
   { name: "podman", debianPackage: "podman", use: "containers, instead of Docker", versions: engineVersions.podman },
   { name: "crun", debianPackage: "crun", use: "Podman's containers" },
@@ -92,12 +102,12 @@ export function debianPackageOf(name: string): string | undefined {
 
 /** A text that does not begin with a version counts as `tried`. */
 export function classifyVersion(version: string, { oldest, newestTried }: VersionRange): "older" | "tried" | "newer" {
-  if (difference(version, oldest) < 0) return "older";
-  return difference(version, newestTried) > 0 ? "newer" : "tried";
+  if (compareVersions(version, oldest) < 0) return "older";
+  return compareVersions(version, newestTried) > 0 ? "newer" : "tried";
 }
 
 /** The difference in the first part that differs; NaN if that part is missing or not a number. */
-function difference(version: string, limit: string): number {
+function compareVersions(version: string, limit: string): number {
   const parts = version.split(".");
   const differences = limit.split(".").map((part, index) => Number.parseInt(parts[index] ?? "", 10) - Number(part));
   return differences.find((each) => each !== 0) ?? 0;

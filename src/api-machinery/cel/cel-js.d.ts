@@ -4,7 +4,7 @@ declare module "@marcbachmann/cel-js" {
   export interface ASTNode {
     readonly op: string;
     readonly args: unknown;
-    /** The place in the text. */
+    /** The offset in the expression's text. */
     readonly start: number;
     readonly end: number;
   }
@@ -15,7 +15,7 @@ declare module "@marcbachmann/cel-js" {
     check(): { readonly valid: boolean; readonly type?: string; readonly error?: CelError };
   }
 
-  /** `summary` is the message without the place, which `node` has. */
+  /** `summary` is the error message without the position; `node` has the position. */
   export interface CelError extends Error {
     readonly summary?: string;
     readonly node?: ASTNode;

@@ -1,4 +1,4 @@
-/** The values of a custom kind's objects as expressions see them: with the types and the names that the schema gives. */
+/** Converts the values of a custom resource to CEL values, with the types and field names of its schema. */
 import type { StructuralSchema } from "../../api/custom/structural-schema.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { ownValue } from "../../lib/own-value.ts";
@@ -10,12 +10,12 @@ const reserved = new Set(
   ),
 );
 
-export function celOf(schema: StructuralSchema, value: unknown): unknown {
+export function toCelWithSchema(schema: StructuralSchema, value: unknown): unknown {
   if (typeof value === "number" && schema.type === "number") return value;
   if (typeof value === "string" && schema.format === "date-time") return new Date(value);
   if (Array.isArray(value) && schema.items !== undefined) {
     const { items } = schema;
-    return value.map((element) => celOf(items, element));
+    return value.map((element) => toCelWithSchema(items, element));
   }
   if (!isPlainObject(value)) return celValue(value);
   const { properties = {}, additionalProperties } = schema;
@@ -25,12 +25,14 @@ export function celOf(schema: StructuralSchema, value: unknown): unknown {
       .filter(([, member]) => member !== undefined)
       .map(([name, member]) => {
         const own = ownValue(properties, name);
-        return own === undefined ? [name, celOf(others, member)] : [escapedName(name), celOf(own, member)];
+        return own === undefined
+          ? [name, toCelWithSchema(others, member)]
+          : [escapedName(name), toCelWithSchema(own, member)];
       }),
   );
 }
 
-/** The name of a field that would be no identifier in an expression: `x-y` is `x__dash__y`. */
+/** Escapes a field name that is not a valid CEL identifier: `x-y` becomes `x__dash__y`. */
 function escapedName(name: string): string {
   if (reserved.has(name)) return `__${name}__`;
   if (!/__|[-./]/u.test(name)) return name;

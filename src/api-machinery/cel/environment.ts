@@ -21,7 +21,7 @@ export function environmentWith(variables: Variables): Environment {
   const key = JSON.stringify(variables);
   let found = known.get(key);
   if (found === undefined) {
-    base ??= withFunctions();
+    base ??= createBaseEnvironment();
     found = base.clone();
     for (const [name, type] of Object.entries(variables)) found.registerVariable(name, type);
     known.set(key, found);
@@ -29,14 +29,14 @@ export function environmentWith(variables: Variables): Environment {
   return found;
 }
 
-function withFunctions(): Environment {
+function createBaseEnvironment(): Environment {
   const environment = new Environment({
     unlistedVariablesAreDyn: false,
     homogeneousAggregateLiterals: false,
     enableOptionalTypes: true,
     limits: { maxAstNodes: nodesMax },
   });
-  // Published rules compare them. Neither is the other, whatever the optional value holds.
+  // Published rules compare optionals with null. The result is always false, even for an empty optional.
   environment.registerOperator("optional<dyn> == null", () => false);
   addTextFunctions(environment);
   addListFunctions(environment);

@@ -5,7 +5,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { remembered } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
-import { type Budget, CostError, metered } from "./metered.ts";
+import { type Budget, CostError, runWithBudget } from "./metered.ts";
 import { rewriteTypedLiterals } from "./typed-literals.ts";
 
 /** An expression that cannot be evaluated: its syntax, a name or a type is wrong. */
@@ -14,16 +14,16 @@ export class CompileError extends Error {
 }
 
 export interface Expression {
-  /** Values are JSON values, or what `celValue` made of them. Throws `CostError`, or an error that says what failed. */
+  /** Takes JSON values or results of `celValue`. Throws `CostError`, or an error that describes the failure. */
   evaluate(values: Readonly<Record<string, unknown>>, budget: Budget): unknown;
-  /** As a part of another expression that is being evaluated, which bears the cost. */
+  /** Evaluates inside another running expression, and charges the cost to that expression. */
   within(values: Readonly<Record<string, unknown>>): unknown;
 }
 
 /** `object` is an `Object{…}`, `patch` a list of `JSONPatch{…}`. */
 export type ResultType = "bool" | "string" | "any" | "object" | "patch";
 
-/** The library's types that may be what is wanted; `dyn` may be anything. */
+/** The CEL types that each result type accepts; `dyn` fits all. */
 const resultTypes: Readonly<Record<ResultType, RegExp>> = {
   any: /^/u,
   bool: /^(?:bool|dyn)$/u,
@@ -50,7 +50,7 @@ export function compileExpression(text: string, variables: Variables, result: Re
     within: (values) => parsed(values),
     evaluate(values, budget) {
       try {
-        return metered(budget, () => parsed(values));
+        return runWithBudget(budget, () => parsed(values));
       } catch (thrown) {
         if (thrown instanceof CostError) throw thrown;
         throw new Error(firstLine(thrown), { cause: thrown });
@@ -61,23 +61,23 @@ export function compileExpression(text: string, variables: Variables, result: Re
 
 const expressionOf = remembered((_key, compile: () => Expression) => compile(), { keptMax: 1000 });
 
-/** As `compileExpression`, which remembers the expressions that are in use. Throws `CompileError`. */
-export function compiled(text: string, variables: Variables, result: ResultType): Expression {
+/** Like `compileExpression`, but caches the result. Throws `CompileError`. */
+export function compileCached(text: string, variables: Variables, result: ResultType): Expression {
   const key = `${Object.keys(variables).join()} ${result} ${text}`;
   return expressionOf(key, () => compileExpression(text, variables, result));
 }
 
-/** What is wrong with an expression; undefined where nothing is. */
+/** Returns the compile error of an expression, or undefined if it compiles. */
 export function expressionFault(text: string, variables: Variables, result: ResultType): string | undefined {
   try {
-    compiled(text, variables, result);
+    compileCached(text, variables, result);
     return undefined;
   } catch (thrown) {
     return messageOf(thrown);
   }
 }
 
-/** The rewritten `has` in one expression at most. */
+/** The maximum number of `has` calls that are rewritten in one expression. */
 const rewritesMax = 100;
 
 /**
@@ -88,7 +88,7 @@ function parseExpression(environment: Environment, text: string): ParsedExpressi
   let current = text;
   for (let rewrites = 0; ; rewrites += 1) {
     const parsed = environment.parse(current);
-    const call = rewrites < rewritesMax ? findNode(parsed.ast, isHasOfOther) : undefined;
+    const call = rewrites < rewritesMax ? findNode(parsed.ast, isUnsupportedHasCall) : undefined;
     if (call === undefined) return parsed;
     const [, operand = "", field = ""] =
       /^has\s*\((.*)\.\s*(\w+)\s*\)$/su.exec(current.slice(call.start, call.end)) ?? [];
@@ -97,7 +97,7 @@ function parseExpression(environment: Environment, text: string): ParsedExpressi
   }
 }
 
-function isHasOfOther({ op, args }: ASTNode): boolean {
+function isUnsupportedHasCall({ op, args }: ASTNode): boolean {
   if (op !== "call" || !Array.isArray(args) || args[0] !== "has") return false;
   let operand: unknown = args[1]?.[0];
   if (!isNode(operand) || operand.op !== ".") return false;
@@ -123,23 +123,23 @@ function findNode(node: unknown, matches: (node: ASTNode) => boolean): ASTNode |
   return matches(node) ? node : findNode(node.args, matches);
 }
 
-/** The library shows the place in further lines. */
+/** Returns the first line of the error; the library's further lines only show the position. */
 function firstLine(thrown: unknown): string {
   return messageOf(thrown).split("\n", 1)[0] ?? "";
 }
 
-/** The library's own `matches` takes time without a limit: patterns go to RE2 under another name. */
+/** Redirects `matches` to RE2, because the library's own version can run for an unlimited time. */
 function useLinearMatching({ op, args }: ASTNode): false {
   if ((op === "rcall" || op === "call") && Array.isArray(args) && args[0] === "matches") args[0] = "matchesPattern";
   return false;
 }
 
-/** An `oldSelf` that may be missing. */
+/** Wraps a value that may be missing, such as `oldSelf`, in a CEL optional. */
 export function optionalValue(value: unknown): unknown {
   return value === undefined ? Optional.none() : Optional.of(value);
 }
 
-/** A JSON value with integers as CEL has them. Members that are undefined are left out. */
+/** Converts a JSON value for CEL: integers become bigints, and undefined members are dropped. */
 export function celValue(value: unknown): unknown {
   if (typeof value === "number") return Number.isInteger(value) ? BigInt(value) : value;
   if (typeof value !== "object" || value === null) return value;

@@ -15,7 +15,7 @@ export class CostError extends Error {
 
 type Evaluate = (this: ASTNode, ...context: unknown[]) => unknown;
 
-/** Evaluation is synchronous: there is one at a time. */
+/** The remaining budget. One variable is enough, because only one evaluation runs at a time. */
 let left = 0;
 
 /** Counts `units` towards the limit. Throws `CostError` at the limit. */
@@ -24,18 +24,18 @@ export function charge(units: number): void {
   if (left < 0) throw new CostError("operation cancelled: actual cost limit exceeded");
 }
 
-/** What expressions may still cost together. Less than nothing once one of them was ended. */
+/** The remaining cost that several expressions share. Negative once one of them has exceeded it. */
 export interface Budget {
   left: number;
 }
 
-/** Runs `evaluate`, which `budget` pays for, also if it fails. Throws `CostError`, and what `evaluate` throws. */
-export function metered<T>(budget: Budget, evaluate: () => T): T {
+/** Runs `evaluate` and subtracts its cost from `budget`, even if it fails. Throws `CostError` at the limit. */
+export function runWithBudget<T>(budget: Budget, evaluate: () => T): T {
   countNodes();
   left = budget.left;
   try {
     const value = evaluate();
-    // An operator such as `||` may have passed over the error.
+    // Check the limit again: an operator such as `||` may have swallowed the `CostError`.
     charge(0);
     return value;
   } catch (thrown) {
@@ -46,7 +46,7 @@ export function metered<T>(budget: Budget, evaluate: () => T): T {
   }
 }
 
-/** Operators and functions whose time depends on the length of what they are given. */
+/** Operators and functions whose run time depends on the length of their operands. */
 const comparing = new Set(["==", "!=", "in"]);
 const joining = new Set(["+", "call", "rcall", "<", "<=", ">", ">="]);
 /** Nodes whose values are read as a whole. */
@@ -64,12 +64,16 @@ function countNodes(): void {
     get: () => first,
     set(this: ASTNode, evaluate: Evaluate) {
       for (const operand of operandsOf(this)) (comparing.has(this.op) ? compared : joined).add(operand);
-      Object.defineProperty(this, "evaluate", { value: counted(evaluate), configurable: true, writable: true });
+      Object.defineProperty(this, "evaluate", {
+        value: withCostCounting(evaluate),
+        configurable: true,
+        writable: true,
+      });
     },
   });
 }
 
-function counted(evaluate: Evaluate): Evaluate {
+function withCostCounting(evaluate: Evaluate): Evaluate {
   return function (...context) {
     charge(1);
     const value = evaluate.apply(this, context);
@@ -86,10 +90,10 @@ function operandsOf({ op, args }: ASTNode): object[] {
   return [args].flat(3).filter((member) => typeof member === "object" && member !== null);
 }
 
-/** As many characters or elements are copied in the time of one node. */
+/** Copying this many characters or elements takes as long as evaluating one node. */
 const readAtOnce = 10;
 
-/** What reading all of a value costs; not counted further than `max`. */
+/** Returns the cost of reading the whole value. Stops counting above `max`. */
 function sizeOf(value: unknown, max: number): number {
   if (typeof value === "string") return value.length / readAtOnce;
   if (typeof value !== "object" || value === null) return 0;
@@ -101,7 +105,7 @@ function sizeOf(value: unknown, max: number): number {
   return size;
 }
 
-/** For functions that read all of a list. */
-export function chargeFor(value: unknown): void {
+/** Charges the cost of reading the whole value. */
+export function chargeForReading(value: unknown): void {
   charge(sizeOf(value, left));
 }

@@ -1,23 +1,22 @@
-/** Changes of objects by what the expressions of MutatingAdmissionPolicies return. */
+/** Applies the results of a MutatingAdmissionPolicy's expressions to an object. */
 import { isPlainObject } from "../../api/meta/schema.ts";
 import type { AnyResource } from "../../api/resource.ts";
 import { unknownFields } from "../../api/unknown-fields.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { divide, findDuplicate } from "../managed-fields/divide.ts";
+import { findDuplicate, splitValue } from "../managed-fields/divide.ts";
 import { type FieldType, fieldTypeOf } from "../managed-fields/field-type.ts";
 import { mergeApplied } from "../managed-fields/merge.ts";
 import { pathText } from "../managed-fields/path-element.ts";
 import { applyJsonPatch, isFailedTest } from "../patch/json-patch.ts";
-import { jsonOf, TypedObject } from "./functions/patches.ts";
+import { celToJson, TypedObject } from "./functions/patches.ts";
 
 /**
- * Merges an `Object{…}` into `object`, as server-side apply does. Throws an error that says why it cannot be.
- *
- * A value that merges as a whole would lose what it has now. So it can be added, and not changed.
+ * Merges an `Object{…}` into `object`, as server-side apply does. Throws if that is impossible. An atomic list or map
+ * can be added but not changed, because it would lose its current content.
  */
 export function applyTypedObject(object: object, value: unknown, { schema }: Pick<AnyResource, "schema">): unknown {
   if (!(value instanceof TypedObject)) throw new Error("must evaluate to Object");
-  const applied = jsonOf(value, "Object");
+  const applied = celToJson(value, "Object");
   const [unknown] = unknownFields(schema, applied);
   if (unknown !== undefined) {
     const why = `failed to convert patch object to typed object: .${unknown}: field not declared in schema`;
@@ -26,7 +25,7 @@ export function applyTypedObject(object: object, value: unknown, { schema }: Pic
   const type = fieldTypeOf(schema);
   const duplicate = findDuplicate(applied, type);
   if (duplicate !== undefined) throw new Error(`error applying patch: ${duplicate}: duplicate entries for key`);
-  const replaced = replacedWholes(object, applied, type, []);
+  const replaced = findChangedAtomics(object, applied, type, []);
   if (replaced.length > 0) {
     const why = `may not mutate atomic arrays, maps or structs: ${replaced.join(", ")}`;
     throw new Error(`error applying patch: invalid ApplyConfiguration: ${why}`);
@@ -34,14 +33,14 @@ export function applyTypedObject(object: object, value: unknown, { schema }: Pic
   return mergeApplied(object, applied, type);
 }
 
-/** The paths of lists and maps that merge as a whole and that the object has already, with another content. */
-function replacedWholes(live: unknown, applied: unknown, type: FieldType, path: readonly string[]): string[] {
+/** Returns the paths of existing atomic lists and maps that the patch would change. */
+function findChangedAtomics(live: unknown, applied: unknown, type: FieldType, path: readonly string[]): string[] {
   if (live === undefined || live === null || typeof applied !== "object" || applied === null) return [];
-  const old = divide(live, type);
-  const now = divide(applied, type);
+  const old = splitValue(live, type);
+  const now = splitValue(applied, type);
   if (old === undefined || now === undefined) return sameJson(live, applied) ? [] : [pathText(path)];
   return Array.from(now).flatMap(([element, part]) =>
-    replacedWholes(old.get(element)?.value, part.value, part.type, [...path, element]),
+    findChangedAtomics(old.get(element)?.value, part.value, part.type, [...path, element]),
   );
 }
 
@@ -53,7 +52,7 @@ export function applyTypedPatch(object: object, value: unknown): unknown {
       throw new Error("type mismatch: the expression should evaluate to array of JSONPatch");
     const { value: given, ...rest } = operation.fields;
     const type = given instanceof TypedObject ? given.type : typeOfElements(given);
-    return { ...rest, ...(given !== undefined && { value: jsonOf(given, type) }) };
+    return { ...rest, ...(given !== undefined && { value: celToJson(given, type) }) };
   });
   try {
     return applyJsonPatch({ ...object }, operations);
@@ -63,7 +62,7 @@ export function applyTypedPatch(object: object, value: unknown): unknown {
   }
 }
 
-/** Lists and maps of objects are of their elements' type. */
+/** Returns the type name of the objects in a list or map. */
 function typeOfElements(value: unknown): string {
   const elements = Array.isArray(value) ? value : isPlainObject(value) ? Object.values(value) : [];
   return elements.find((element) => element instanceof TypedObject)?.type ?? "Object";

@@ -9,12 +9,12 @@ import { type Cause, causesText, duplicate, forbidden, invalid, required } from 
 import { messageOf } from "../../lib/errors.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { celOf } from "./cel-of.ts";
+import { toCelWithSchema } from "./cel-of.ts";
 import type { Variables } from "./environment.ts";
 import { CompileError, compileExpression, type Expression, optionalValue } from "./expression.ts";
 import { type Budget, CostError } from "./metered.ts";
 
-/** For all rules of one object: a fraction of a second on a small board. */
+/** The cost limit for all rules of one object: a fraction of a second on a small board. */
 const costMax = 1_000_000;
 const messageLengthMax = 5120;
 
@@ -34,7 +34,7 @@ export function checkRules(schema: StructuralSchema, object: ApiObject, before: 
 interface Place {
   readonly schema: StructuralSchema;
   readonly value: unknown;
-  /** The same value before the update; undefined for a new one, and where nothing says which one it was. */
+  /** The value before the update; undefined if it is new or cannot be matched to an old one. */
   readonly before: unknown;
   readonly path: string;
 }
@@ -48,7 +48,7 @@ class Check implements RuleFindings {
     const { schema, value, before, path } = place;
     if (value === undefined || value === null || this.#budget.left < 0) return;
     const rules = schema["x-kubernetes-validations"] ?? [];
-    if (rules.length > 0) this.#rules(rules, place);
+    if (rules.length > 0) this.#checkRules(rules, place);
     if (Array.isArray(value)) {
       const { items } = schema;
       if (items === undefined) return;
@@ -74,27 +74,27 @@ class Check implements RuleFindings {
     }
   }
 
-  #rules(rules: readonly ValidationRule[], { schema, value, before, path }: Place): void {
+  #checkRules(rules: readonly ValidationRule[], { schema, value, before, path }: Place): void {
     const type = schema.type ?? "object";
     const hadBefore = before !== undefined && before !== null;
-    const self = celOf(schema, value);
-    const oldSelf = hadBefore ? celOf(schema, before) : undefined;
-    const isUnchanged = hadBefore && (path === "" ? sameBody(value, before) : sameJson(value, before));
+    const self = toCelWithSchema(schema, value);
+    const oldSelf = hadBefore ? toCelWithSchema(schema, before) : undefined;
+    const isUnchanged = hadBefore && (path === "" ? equalsExceptMetadata(value, before) : sameJson(value, before));
     for (const rule of rules) {
       const isTransition = usesOldSelf(rule);
       if (isTransition && !hadBefore && rule.optionalOldSelf !== true) continue;
       const values = { self, oldSelf: rule.optionalOldSelf === true ? optionalValue(oldSelf) : oldSelf };
-      const fault = compileFault(rule);
+      const fault = findCompileError(rule);
       if (fault !== undefined) {
-        // New definitions cannot have such a rule: this one is from a release that checked none.
+        // Only an older release, which did not validate rules, can have stored such a rule.
         const warning = `the rule ${rule.rule} of the kind's definition is not checked: ${fault}`;
         if (!this.warnings.includes(warning)) this.warnings.push(warning);
         continue;
       }
-      const failure = this.#failure(rule, values);
+      const failure = this.#findFailure(rule, values);
       if (failure === undefined) continue;
       const at = `${path}${failure.isAtField ? (rule.fieldPath ?? "") : ""}`.replace(/^\./u, "");
-      const cause = causeFor(failure.isAtField ? rule.reason : undefined, at, type, failure.detail);
+      const cause = buildCause(failure.isAtField ? rule.reason : undefined, at, type, failure.detail);
       // At the limit, the rest of the object is not checked.
       if (isUnchanged && !isTransition && this.#budget.left >= 0) this.warnings.push(causesText([cause]));
       else this.causes.push(cause);
@@ -102,14 +102,14 @@ class Check implements RuleFindings {
     }
   }
 
-  /** Undefined where the rule holds. */
-  #failure(rule: ValidationRule, values: Readonly<Record<string, unknown>>) {
+  /** Returns why the rule fails, or undefined if it passes. */
+  #findFailure(rule: ValidationRule, values: Readonly<Record<string, unknown>>) {
     const named = rule.message?.trim() || rule.rule.trim();
     try {
-      if (compiled(rule, "rule").evaluate(values, this.#budget) === true) return undefined;
+      if (getCompiledRule(rule, "rule").evaluate(values, this.#budget) === true) return undefined;
       return {
         isAtField: true,
-        detail: this.#message(rule, values) ?? (rule.message?.trim() || `failed rule: ${named}`),
+        detail: this.#evaluateMessage(rule, values) ?? (rule.message?.trim() || `failed rule: ${named}`),
       };
     } catch (thrown) {
       const error = messageOf(thrown);
@@ -125,11 +125,11 @@ class Check implements RuleFindings {
     }
   }
 
-  /** What `messageExpression` says; undefined where it fails, or says nothing that fits into one line. */
-  #message(rule: ValidationRule, values: Readonly<Record<string, unknown>>): string | undefined {
+  /** Evaluates `messageExpression`. Undefined if it fails, or its result is empty, too long or several lines. */
+  #evaluateMessage(rule: ValidationRule, values: Readonly<Record<string, unknown>>): string | undefined {
     if ((rule.messageExpression ?? "") === "") return undefined;
     try {
-      const value = compiled(rule, "messageExpression").evaluate(values, this.#budget);
+      const value = getCompiledRule(rule, "messageExpression").evaluate(values, this.#budget);
       const text = typeof value === "string" ? value.trim() : "";
       return text === "" || text.includes("\n") || text.length > messageLengthMax ? undefined : text;
     } catch {
@@ -150,7 +150,7 @@ const known = {
 };
 
 /** Throws `CompileError`. */
-function compiled(rule: ValidationRule, part: Part): Expression {
+function getCompiledRule(rule: ValidationRule, part: Part): Expression {
   let found = known[part].get(rule);
   if (found === undefined) {
     found = compile(rule, part);
@@ -170,9 +170,9 @@ function compile(rule: ValidationRule, part: Part): Expression | CompileError {
 }
 
 /** Why a rule cannot be checked; undefined where it can. */
-function compileFault(rule: ValidationRule): string | undefined {
+function findCompileError(rule: ValidationRule): string | undefined {
   try {
-    compiled(rule, "rule");
+    getCompiledRule(rule, "rule");
     return undefined;
   } catch (thrown) {
     return messageOf(thrown);
@@ -183,7 +183,7 @@ function usesOldSelf({ rule }: ValidationRule): boolean {
   return /\boldSelf\b/u.test(rule);
 }
 
-function causeFor(reason: string | undefined, path: string, type: string, detail: string): Cause {
+function buildCause(reason: string | undefined, path: string, type: string, detail: string): Cause {
   switch (reason) {
     case "FieldValueForbidden":
       return forbidden(path, detail);
@@ -196,7 +196,7 @@ function causeFor(reason: string | undefined, path: string, type: string, detail
   }
 }
 
-/** Finds the element with the same keys in a list before; those of other lists than maps cannot be told apart. */
+/** Returns a lookup of the old element with the same keys. Only lists of type `map` have keys. */
 function elementsByKeys(schema: StructuralSchema, before: unknown): (element: unknown) => unknown {
   const names = schema["x-kubernetes-list-map-keys"] ?? [];
   if (schema["x-kubernetes-list-type"] !== "map" || !Array.isArray(before)) return () => undefined;
@@ -206,8 +206,8 @@ function elementsByKeys(schema: StructuralSchema, before: unknown): (element: un
   return (element) => elements.get(keysOf(element));
 }
 
-/** Whether two objects are the same but for their metadata, which a client may change whatever the rest is. */
-function sameBody(value: unknown, before: unknown): boolean {
+/** Whether two objects are equal except for their metadata, which a client may always change. */
+function equalsExceptMetadata(value: unknown, before: unknown): boolean {
   const bodyOf = (object: unknown) => (isPlainObject(object) ? { ...object, metadata: undefined } : object);
   return sameJson(bodyOf(value), bodyOf(before));
 }
@@ -219,10 +219,10 @@ export function validateRules(schema: StructuralSchema, path: string): Cause[] {
     if (rule.rule.trim() === "") return [required(`${at}.rule`)];
     const { messageExpression = "" } = rule;
     return [
-      ...expressionCauses(rule.rule, rule, "bool", `${at}.rule`),
+      ...validateExpression(rule.rule, rule, "bool", `${at}.rule`),
       ...(messageExpression === ""
         ? []
-        : expressionCauses(messageExpression, rule, "string", `${at}.messageExpression`)),
+        : validateExpression(messageExpression, rule, "string", `${at}.messageExpression`)),
     ];
   });
   const { properties = {}, additionalProperties, items } = schema;
@@ -234,7 +234,7 @@ export function validateRules(schema: StructuralSchema, path: string): Cause[] {
   return causes;
 }
 
-function expressionCauses(text: string, rule: ValidationRule, result: "bool" | "string", path: string): Cause[] {
+function validateExpression(text: string, rule: ValidationRule, result: "bool" | "string", path: string): Cause[] {
   try {
     compileExpression(text, variablesOf(rule), result);
     return [];

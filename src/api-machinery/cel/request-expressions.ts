@@ -1,17 +1,17 @@
 /** Expressions about a request: the conditions of webhooks, and admission policies. */
 import type { Variables } from "./environment.ts";
-import { celValue, compiled, type ResultType } from "./expression.ts";
+import { celValue, compileCached, type ResultType } from "./expression.ts";
 import { type AskedRight, CelAuthorizer, type RightAnswer } from "./functions/rights.ts";
 import type { Budget } from "./metered.ts";
 
 const costMax = 1_000_000;
 
-/** For all expressions that one policy or webhook has for a request: a fraction of a second on a small board. */
+/** The budget that one policy or webhook has for one request: a fraction of a second on a small board. */
 export function requestBudget(): Budget {
   return { left: costMax };
 }
 
-/** Names that every such expression may use. */
+/** The variables that every expression about a request may use. */
 export const requestVariables: Variables = { object: "dyn", oldObject: "dyn", request: "dyn", authorizer: "dyn" };
 export const policyVariables: Variables = {
   ...requestVariables,
@@ -47,13 +47,13 @@ export class RequestExpressions {
     this.#values = {
       ...Object.fromEntries(converted),
       authorizer: this.#authorizer,
-      variables: this.#compose(composed),
+      variables: this.#defineLazyVariables(composed),
     };
   }
 
   /** Throws what the expression throws. */
   async evaluate(text: string, result: ResultType): Promise<unknown> {
-    const expression = compiled(text, this.#variables, result);
+    const expression = compileCached(text, this.#variables, result);
     for (;;) {
       let outcome: { readonly value: unknown } | { readonly error: unknown };
       try {
@@ -67,15 +67,15 @@ export class RequestExpressions {
     }
   }
 
-  /** Each is evaluated when an expression first uses it, as a part of that expression. */
-  #compose(composed: readonly NamedExpression[]): object {
+  /** Defines a policy's `variables`. Each is evaluated on first use, at the cost of the expression that uses it. */
+  #defineLazyVariables(composed: readonly NamedExpression[]): object {
     const variables = {};
     for (const { name, expression } of composed) {
       Object.defineProperty(variables, name, {
         enumerable: true,
         configurable: true,
         get: () => {
-          const value = compiled(expression, this.#variables, "any").within(this.#values);
+          const value = compileCached(expression, this.#variables, "any").within(this.#values);
           Object.defineProperty(variables, name, { value, enumerable: true });
           return value;
         },

@@ -7,7 +7,7 @@ import { elementSchema, fieldsOf, type Unwrapped, unwrap } from "../../api/meta/
 import { type AnyResource, apiVersionOfResource } from "../../api/resource.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 
-/** What is wrong with `text` for objects of `resource`; undefined where nothing is. */
+/** Returns the type error in the expression `text`, or undefined if there is none. */
 export type TypeCheck = (text: string) => string | undefined;
 
 const typedVariables = ["object", "oldObject"];
@@ -18,25 +18,25 @@ export function typeCheckFor(resource: AnyResource, variables: Variables): TypeC
   const environment = environmentWith(Object.fromEntries(others)).clone();
   const type = new Types(environment).typeOf(unwrap(resource.schema), "Object");
   for (const name of typedVariables) environment.registerVariable(name, type);
-  // There is no old object in a creation.
+  // `oldObject` is null in a create request.
   if (type !== "dyn") environment.registerOperator(`${type} == null`, () => false);
   return (text) => {
     let parsed: ParsedExpression;
     try {
       parsed = environment.parse(text);
     } catch {
-      // Validation has accepted it in another form, which the check cannot read.
+      // Validation accepted a rewritten form of this expression; the original cannot be parsed here.
       return undefined;
     }
     const { error } = parsed.check();
-    const what = error && faultText(error.summary ?? "");
+    const what = error && typeErrorText(error.summary ?? "");
     if (error?.node === undefined || what === undefined) return undefined;
-    return `${apiVersionOfResource(resource)}, Kind=${resource.kind}: ${placed(text, placeOf(error.node, text), what)}`;
+    return `${apiVersionOfResource(resource)}, Kind=${resource.kind}: ${formatErrorAt(text, operatorOffset(error.node, text), what)}`;
   };
 }
 
-/** In CEL's own words. Undefined for what is no certain mistake: an object may be null. */
-function faultText(summary: string): string | undefined {
+/** Rewords a type error as CEL does. Undefined if it may be no mistake: an object may be null. */
+function typeErrorText(summary: string): string | undefined {
   const field = /^No such key: (.+)$/u.exec(summary)?.[1];
   if (field !== undefined) return `undefined field '${field}'`;
   const [, one, operator, other] = /^no such overload: (\S+) (\S+) (\S+)$/u.exec(summary) ?? [];
@@ -44,14 +44,14 @@ function faultText(summary: string): string | undefined {
   return `found no matching overload for '_${operator}_' applied to '(${one}, ${other})'`;
 }
 
-/** Where the operator or the point is that follows the first operand. */
-function placeOf({ args, start }: ASTNode, text: string): number {
+/** Returns the offset of the operator or dot after the first operand. */
+function operatorOffset({ args, start }: ASTNode, text: string): number {
   const operand: unknown = Array.isArray(args) ? args[0] : undefined;
   const end = typeof operand === "object" && operand !== null && "end" in operand ? Number(operand.end) : start;
   return end + (/^\s*/u.exec(text.slice(end))?.[0].length ?? 0);
 }
 
-function placed(text: string, place: number, what: string): string {
+function formatErrorAt(text: string, place: number, what: string): string {
   const before = text.slice(0, place).split("\n");
   const column = before.at(-1)?.length ?? 0;
   const line = text.split("\n")[before.length - 1] ?? "";
@@ -63,7 +63,7 @@ const scalars: Readonly<Record<string, string>> = { string: "string", enum: "str
 /** Registers the types of a schema. */
 class Types {
   readonly #environment: Environment;
-  /** Undefined while its fields are being found: a type that contains itself is not followed. */
+  /** The registered type names. Undefined while a type's fields are being read, which stops recursion. */
   readonly #known = new Map<unknown, string | undefined>();
 
   constructor(environment: Environment) {

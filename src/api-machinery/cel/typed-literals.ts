@@ -3,7 +3,7 @@
  * read: they are rewritten to calls, `typed("Object.spec", {"replicas": 3})`, which mean the same.
  */
 
-/** Text that is copied as it is: texts in all their forms, and comments. The longest form comes first. */
+/** Matches string literals and comments, which are copied unchanged. The longest form comes first. */
 const opaque = new RegExp(
   [
     /b?rb?(?:""".*?"""|'''.*?'''|"[^"\n]*"|'[^'\n]*')/u,
@@ -14,7 +14,7 @@ const opaque = new RegExp(
     .join("|"),
   "isuy",
 );
-/** With its opening brace if it is a type. Any other name is passed over whole: many long ones must not take long. */
+/** Matches a type name, with its opening brace if any. The whole name is consumed either way, for speed. */
 const typeName = /((?:Object|JSONPatch)\b(?:\s*\.\s*\w+)*)(\s*\{)?/y;
 const word = /[A-Za-z_]\w*/y;
 /** The name of a field: an identifier, or any text in backticks. */
@@ -25,7 +25,7 @@ const closingBrackets: Readonly<Record<string, string>> = { "(": ")", "[": "]", 
 export function rewriteTypedLiterals(text: string): string {
   if (!/\b(?:Object|JSONPatch)\b/u.test(text)) return text;
   let rewritten = "";
-  /** What closes the brackets that are open: `})` for a literal with a type. */
+  /** The stack of expected closing brackets; `})` closes a typed literal. */
   const open: string[] = [];
   let at = 0;
   const take = (pattern: RegExp): RegExpExecArray | null => {
@@ -38,7 +38,7 @@ export function rewriteTypedLiterals(text: string): string {
     const [, optional, quoted, plain] = take(fieldName) ?? [];
     const name = quoted ?? plain;
     if (name === undefined) return;
-    // The value of an optional field is an optional value, which `typed` opens.
+    // A leading `?` marks an optional field, whose value `typed` unwraps.
     rewritten += JSON.stringify(`${optional === undefined ? "" : "?"}${unescapedName(name)}`);
   };
   while (at < text.length) {

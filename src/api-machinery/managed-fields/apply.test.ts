@@ -9,7 +9,7 @@ import { fieldTypeOf } from "./field-type.ts";
 import { fieldsOf } from "./fields-of.ts";
 import type { Manager, ManagerKey } from "./manager.ts";
 import { pathText } from "./path-element.ts";
-import { applyConfiguration, conflictsOf, trackApply } from "./track-apply.ts";
+import { applyConfiguration, findConflicts, trackApply } from "./track-apply.ts";
 import { trackUpdate } from "./track-update.ts";
 
 const element = define("test.Element", "", {
@@ -42,7 +42,7 @@ function apply(state: State, manager: string, applied: unknown): State & { reado
   const applier = key(manager);
   const object = applyConfiguration(state.object, applied, type, state.managers, applier);
   const changes = compareFields(state.object, object, type);
-  const conflicts = conflictsOf(state.managers, applier, changes).flatMap(({ fields }) => [...pathsOf(fields)]);
+  const conflicts = findConflicts(state.managers, applier, changes).flatMap(({ fields }) => [...pathsOf(fields)]);
   const managers = trackApply(state.managers, applier, fieldsOf(applied, type), changes, "t");
   return { object, managers, conflicts: conflicts.map(pathText) };
 }
@@ -162,12 +162,12 @@ describe("an apply", () => {
         const changed = compareFields(updated.object, again.object, type).changed;
         const owned = updated.managers.filter(({ manager }) => manager === "them");
         expect(again.conflicts.length > 0).toBe(
-          conflictsOf(owned, key("me"), { changed, removed: new Map() }).length > 0,
+          findConflicts(owned, key("me"), { changed, removed: new Map() }).length > 0,
         );
         for (const { manager, fields } of again.managers) {
           if (manager === "me") expect([...pathsOf(fields)].map(pathText)).toEqual(pathTexts(mine));
         }
-        expect(conflictsOf(again.managers, key("me"), { changed, removed: new Map() })).toEqual([]);
+        expect(findConflicts(again.managers, key("me"), { changed, removed: new Map() })).toEqual([]);
       }),
     );
   });

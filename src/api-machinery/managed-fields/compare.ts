@@ -2,15 +2,15 @@
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import { sameJson } from "../../lib/same-json.ts";
-import { divide } from "./divide.ts";
+import { splitValue } from "./divide.ts";
 import { emptyFieldSet, type FieldNode, type FieldSet, fieldNode, leafNode } from "./field-set.ts";
 import type { FieldType, KeyField } from "./field-type.ts";
-import { fieldElement, keyElement } from "./path-element.ts";
+import { pathElementForField, pathElementForKeys } from "./path-element.ts";
 
 export interface Differences {
-  /** New or of another value. */
+  /** Fields that are new or have a new value. */
   readonly changed: FieldSet;
-  /** In the version before and not in the one after. */
+  /** Fields that only the old version has. */
   readonly removed: FieldSet;
 }
 
@@ -19,29 +19,29 @@ interface Growing {
   readonly removed: Map<string, FieldNode>;
 }
 
-/** Both versions are of the type; what they share is not looked at. */
+/** Compares two versions of an object. Values that both share by reference are skipped. */
 export function compareFields(before: unknown, after: unknown, type: FieldType): Differences {
-  const found = growing();
+  const found = emptyDifferences();
   compareParts(before, after, type, found);
   return found;
 }
 
-const nothing: Growing = growing();
+const nothing: Growing = emptyDifferences();
 
-function growing(): Growing {
+function emptyDifferences(): Growing {
   return { changed: new Map(), removed: new Map() };
 }
 
-/** False where there are no parts to compare: the two are leaves. */
+/** Compares the children of two values. Returns false if the values are leaves. */
 function compareParts(before: unknown, after: unknown, type: FieldType, found: Growing): boolean {
   if (isPlainObject(before) && isPlainObject(after)) return compareObjects(before, after, type, found);
   if (type.type === "list" && Array.isArray(before) && Array.isArray(after) && sameKeys(before, after, type.keys)) {
     compareInPlace(before, after, type, found);
     return before.length > 0;
   }
-  const old = divide(before, type);
-  const now = divide(after, type);
-  // An object in place of a plain value, or the other way round, is another value altogether.
+  const old = splitValue(before, type);
+  const now = splitValue(after, type);
+  // A change from a scalar to an object, or back, replaces the whole value.
   if (old === undefined || now === undefined || old.size + now.size === 0) return false;
   for (const [element, part] of now) {
     const known = old.get(element)?.value;
@@ -55,7 +55,7 @@ function compareParts(before: unknown, after: unknown, type: FieldType, found: G
 
 type PlainObject = Readonly<Record<string, unknown>>;
 
-/** Most of most objects is the same, and is left at once. */
+/** A fast path for objects: most fields are unchanged, and are skipped at once. */
 function compareObjects(before: PlainObject, after: PlainObject, type: FieldType, found: Growing): boolean {
   if (type.type !== "struct" && type.type !== "map" && type.type !== "unknown") return false;
   let parts = 0;
@@ -63,12 +63,12 @@ function compareObjects(before: PlainObject, after: PlainObject, type: FieldType
     const old = fieldOf(before, name);
     const now = fieldOf(after, name);
     parts += 1;
-    if (old !== now) comparePart(fieldElement(name), old, now, typeOf(type, name), found);
+    if (old !== now) comparePart(pathElementForField(name), old, now, typeOf(type, name), found);
   }
   for (const name of Object.keys(before)) {
     if (Object.hasOwn(after, name)) continue;
     parts += 1;
-    comparePart(fieldElement(name), fieldOf(before, name), undefined, typeOf(type, name), found);
+    comparePart(pathElementForField(name), fieldOf(before, name), undefined, typeOf(type, name), found);
   }
   return parts > 0;
 }
@@ -82,7 +82,7 @@ function typeOf(type: Extract<FieldType, { type: "struct" | "map" | "unknown" }>
   return type.type === "map" ? type.values : type;
 }
 
-/** Whether elements with the same keys are at the same places, so that they need not be looked up. */
+/** Whether both lists have the same keys in the same order, so that elements can be compared by index. */
 function sameKeys(before: readonly unknown[], after: readonly unknown[], keys: readonly KeyField[]): boolean {
   if (before.length !== after.length) return false;
   return after.every((element, index) => {
@@ -104,40 +104,41 @@ function compareInPlace(
   for (const [index, element] of after.entries()) {
     const old = before[index];
     if (old === element) continue;
-    const below = growing();
+    const below = emptyDifferences();
     compareParts(old, element, type, below);
-    if (below.changed.size + below.removed.size > 0) keep(keyElement(element, keys) ?? "", false, below, found);
+    if (below.changed.size + below.removed.size > 0)
+      recordDifferences(pathElementForKeys(element, keys) ?? "", false, below, found);
   }
 }
 
-/** The two are not the very same value, and at least one of them is there. */
+/** Records how one child differs. `before` and `after` must not be the same reference. */
 function comparePart(element: string, before: unknown, after: unknown, type: FieldType, found: Growing): void {
   if (before === undefined && after === undefined) return;
   if (before === undefined) found.changed.set(element, wholeNode(after, type));
   else if (after === undefined) found.removed.set(element, wholeNode(before, type));
   else {
     const isPlain = typeof before !== "object" && typeof after !== "object";
-    const below = isPlain ? nothing : growing();
+    const below = isPlain ? nothing : emptyDifferences();
     const isDivided = !isPlain && compareParts(before, after, type, below);
     const isChanged = !isDivided && (isPlain || !sameJson(before, after));
-    keep(element, isChanged, below, found);
+    recordDifferences(element, isChanged, below, found);
   }
 }
 
-function keep(element: string, isChanged: boolean, below: Growing, found: Growing): void {
+function recordDifferences(element: string, isChanged: boolean, below: Growing, found: Growing): void {
   const changed = fieldNode(isChanged, below.changed);
   const removed = fieldNode(false, below.removed);
   if (changed !== undefined) found.changed.set(element, changed);
   if (removed !== undefined) found.removed.set(element, removed);
 }
 
-/** A value that is all new or all gone: every part of it, and what is around each. */
+/** Returns the node for an added or removed value, which covers the value and all its children. */
 function wholeNode(value: unknown, type: FieldType): FieldNode {
   return typeof value === "object" ? { owned: true, below: wholeFields(value, type) } : leafNode;
 }
 
 function wholeFields(value: unknown, type: FieldType): FieldSet {
-  const parts = divide(value, type);
+  const parts = splitValue(value, type);
   if (parts === undefined || parts.size === 0) return emptyFieldSet;
   const fields = new Map<string, FieldNode>();
   for (const [element, part] of parts) fields.set(element, wholeNode(part.value, part.type));

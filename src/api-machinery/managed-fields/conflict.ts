@@ -7,11 +7,11 @@ import { pathText } from "./path-element.ts";
 
 export interface Conflict {
   readonly manager: ManagerKey;
-  /** Its fields that the apply would change. */
+  /** The manager's fields that the apply would change. */
   readonly fields: FieldSet;
 }
 
-/** For at least one conflict. */
+/** `conflicts` must not be empty. */
 export function conflictError(conflicts: readonly Conflict[]): ApiError {
   const paths = conflicts.flatMap(({ manager, fields }) =>
     [...pathsOf(fields)].map((path) => ({ text: managerText(manager), path: pathText(path) })),

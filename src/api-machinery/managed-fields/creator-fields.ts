@@ -1,9 +1,9 @@
-/** The fields that the creator of an object owns, as text: nearly all of them, so that no field set has to be built. */
+/** Encodes the fields that an object's creator owns. That is nearly all of them, so no field set is built. */
 import { isPlainObject } from "../../api/meta/schema.ts";
-import { divide } from "./divide.ts";
+import { splitValue } from "./divide.ts";
 import { elementToText, joinTexts, nodeText } from "./field-set-text.ts";
 import type { FieldType } from "./field-type.ts";
-import { fieldElement } from "./path-element.ts";
+import { pathElementForField } from "./path-element.ts";
 import { serverMetadata, serverNames } from "./track-apply.ts";
 
 const unownedAtTop: ReadonlySet<string> = new Set(serverNames);
@@ -12,48 +12,48 @@ const unownedBesideStatus: ReadonlySet<string> = new Set([...serverNames, "statu
 const everPresent: ReadonlySet<string> = new Set(["metadata", "spec", "status"]);
 const none: ReadonlySet<string> = new Set();
 
-/** The text of what `ownableFields` leaves of a new object's fields; empty where nothing is left. */
+/** Encodes the ownable fields (see `ownableFields`) of a new object. Empty if there are none. */
 export function creatorFields(object: object, type: FieldType, hasStatus: boolean): string {
   const texts: string[] = [];
-  for (const name of namesIn(object, hasStatus ? unownedBesideStatus : unownedAtTop)) {
+  for (const name of ownableFieldNames(object, hasStatus ? unownedBesideStatus : unownedAtTop)) {
     const value = (object as Readonly<Record<string, unknown>>)[name];
     const isEver =
       isPlainObject(value) &&
       (everPresent.has(name) || (typeOf(type, name).type !== "atomic" && isAlwaysPresent(type, name)));
-    const below = levelText(value, typeOf(type, name), name === "metadata" ? serverMetadata : none, isEver);
-    if (!isEver || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isEver, below));
+    const below = encodeChildFields(value, typeOf(type, name), name === "metadata" ? serverMetadata : none, isEver);
+    if (!isEver || below !== "") texts.push(nodeText(elementToText(pathElementForField(name)), !isEver, below));
   }
   return joinTexts(texts);
 }
 
 /** Encodes the fields below `value`; empty if it is atomic or has none. `isEver`: an empty object has `value`, too. */
-function levelText(value: unknown, type: FieldType, unowned = none, isEver = false): string {
+function encodeChildFields(value: unknown, type: FieldType, unowned = none, isEver = false): string {
   if (typeof value !== "object" || value === null) return "";
   if (isPlainObject(value)) {
     if (type.type !== "struct" && type.type !== "map" && type.type !== "unknown") return "";
     const texts: string[] = [];
-    for (const name of namesIn(value, unowned)) {
+    for (const name of ownableFieldNames(value, unowned)) {
       const member = value[name];
       const inner = typeof member === "object" ? typeOf(type, name) : undefined;
       const isThere = isEver && inner !== undefined && inner.type !== "atomic" && isAlwaysPresent(type, name);
-      const below = inner === undefined ? "" : levelText(member, inner, none, isThere);
-      if (!isThere || below !== "") texts.push(nodeText(elementToText(fieldElement(name)), !isThere, below));
+      const below = inner === undefined ? "" : encodeChildFields(member, inner, none, isThere);
+      if (!isThere || below !== "") texts.push(nodeText(elementToText(pathElementForField(name)), !isThere, below));
     }
     return joinTexts(texts);
   }
-  const parts = divide(value, type);
+  const parts = splitValue(value, type);
   if (parts === undefined) return "";
   const elements = [...parts.keys()].sort();
   return joinTexts(
     elements.map((element) => {
       const part = parts.get(element);
-      return nodeText(elementToText(element), true, part === undefined ? "" : levelText(part.value, part.type));
+      return nodeText(elementToText(element), true, part === undefined ? "" : encodeChildFields(part.value, part.type));
     }),
   );
 }
 
-/** Sorted as their elements are. */
-function namesIn(object: object, unowned: ReadonlySet<string>): string[] {
+/** Returns the sorted names of the fields that are set and can be owned. */
+function ownableFieldNames(object: object, unowned: ReadonlySet<string>): string[] {
   const names: string[] = [];
   let isSorted = true;
   for (const name of Object.keys(object)) {

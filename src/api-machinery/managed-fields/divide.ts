@@ -1,68 +1,69 @@
-/** A value taken apart into the fields that its type gives it. */
+/** Splits a value into its fields or elements, according to its type. */
 import { isPlainObject } from "../../api/meta/schema.ts";
 import type { FieldType } from "./field-type.ts";
-import { fieldElement, keyElement, pathText, valueElement } from "./path-element.ts";
+import { pathElementForField, pathElementForKeys, pathElementForValue, pathText } from "./path-element.ts";
 
 export interface Part {
   readonly value: unknown;
   readonly type: FieldType;
-  /** Whether the kind names the field, so that it stands for nothing without what is in it. */
+  /** True for a field that the schema names, unlike a map entry or list element. Only its content is owned. */
   readonly isNamed: boolean;
 }
 
-/** The parts by their path elements; undefined where the value is one whole. Fields that are undefined are absent. */
-export function divide(value: unknown, type: FieldType): ReadonlyMap<string, Part> | undefined {
+/** Returns a value's children by path element, without unset fields. Undefined for an atomic value. */
+export function splitValue(value: unknown, type: FieldType): ReadonlyMap<string, Part> | undefined {
   switch (type.type) {
     case "atomic":
       return undefined;
     case "struct":
-      return isPlainObject(value) ? divideObject(value, (name) => type.field(name), true) : undefined;
+      return isPlainObject(value) ? splitObject(value, (name) => type.field(name), true) : undefined;
     case "map":
-      return isPlainObject(value) ? divideObject(value, () => type.values, false) : undefined;
+      return isPlainObject(value) ? splitObject(value, () => type.values, false) : undefined;
     case "unknown":
-      return isPlainObject(value) ? divideObject(value, () => type, false) : undefined;
+      return isPlainObject(value) ? splitObject(value, () => type, false) : undefined;
     case "set":
-      return Array.isArray(value) ? divideSet(value) : undefined;
+      return Array.isArray(value) ? splitSet(value) : undefined;
     case "list":
-      return Array.isArray(value) ? divideList(value, type) : undefined;
+      return Array.isArray(value) ? splitList(value, type) : undefined;
   }
 }
 
-function divideObject(
+function splitObject(
   object: Readonly<Record<string, unknown>>,
   typeOf: (name: string) => FieldType,
   isNamed: boolean,
 ): ReadonlyMap<string, Part> {
   const parts = new Map<string, Part>();
   for (const [name, value] of Object.entries(object)) {
-    if (value !== undefined && value !== null) parts.set(fieldElement(name), { value, type: typeOf(name), isNamed });
+    if (value !== undefined && value !== null)
+      parts.set(pathElementForField(name), { value, type: typeOf(name), isNamed });
   }
   return parts;
 }
 
 const atomic: FieldType = { type: "atomic" };
 
-function divideSet(list: readonly unknown[]): ReadonlyMap<string, Part> {
-  return new Map(list.map((value) => [valueElement(value), { value, type: atomic, isNamed: false }]));
+function splitSet(list: readonly unknown[]): ReadonlyMap<string, Part> {
+  return new Map(list.map((value) => [pathElementForValue(value), { value, type: atomic, isNamed: false }]));
 }
 
-/** Of elements with the same keys the last one counts; where an element has none of the keys the list is one whole. */
-function divideList(
+/** If keys repeat, the last element wins. If an element has none of the keys, the list is atomic. */
+function splitList(
   list: readonly unknown[],
   { keys, element: type }: Extract<FieldType, { type: "list" }>,
 ): ReadonlyMap<string, Part> | undefined {
   const parts = new Map<string, Part>();
   for (const value of list) {
-    const element = keyElement(value, keys);
+    const element = pathElementForKeys(value, keys);
     if (element === undefined) return undefined;
     parts.set(element, { value, type, isNamed: false });
   }
   return parts;
 }
 
-/** The path of an element that its list has twice, which cannot be applied. */
+/** Returns the path of the first list with a duplicate element; such a list cannot be applied. */
 export function findDuplicate(value: unknown, type: FieldType, path: readonly string[] = []): string | undefined {
-  const parts = divide(value, type);
+  const parts = splitValue(value, type);
   if (parts === undefined) return undefined;
   if (Array.isArray(value) && parts.size < value.length) return pathText(path);
   for (const [element, part] of parts) {

@@ -1,6 +1,6 @@
 /**
- * Short codes for the names that fill field sets, as they are stored. The list may only grow at its end: what is stored
- * names its fields by their places in it.
+ * Short codes for frequent field names in stored field sets. Only append to this list: stored data refers to each name
+ * by its index.
  */
 const names = `
 metadata spec status name namespace labels annotations finalizers ownerReferences generateName
@@ -34,12 +34,12 @@ app kubectl.kubernetes.io/last-applied-configuration app.kubernetes.io/name kube
 
 const codes = new Map(names.map((name, index) => [name, index.toString(36).padStart(2, "0")]));
 
-/** Two characters; undefined for a name that has no code. */
+/** Returns the two-character code of a field name, or undefined if it has none. */
 export function codeOfField(name: string): string | undefined {
   return codes.get(name);
 }
 
-/** The name itself for an unknown code, which only damaged text has. */
+/** Returns the field name for a code. An unknown code, which only damaged text has, is returned unchanged. */
 export function fieldOfCode(code: string): string {
   return names[Number.parseInt(code, 36)] ?? code;
 }

@@ -18,9 +18,9 @@ export function fieldSetText(set: FieldSet): string {
   );
 }
 
-/** The texts of the nodes of one level, in the order of their elements, as one. */
+/** Joins the encoded nodes of one level, which must already be sorted. */
 export function joinTexts(nodes: readonly string[]): string {
-  // Looking at the end of a text that still grows would write all of it out, again for every node.
+  // Track the previous node: reading the end of a growing string would copy the whole string each time.
   let text = "";
   let before = "";
   for (const node of nodes) {
@@ -30,7 +30,7 @@ export function joinTexts(nodes: readonly string[]): string {
   return text;
 }
 
-/** After a code or a bracket the next element begins by itself. */
+/** No comma is needed after a code or a closing bracket. */
 function separator(before: string): string {
   return before === "" || before.endsWith(")") || before.at(-codeLength) === "~" ? "" : ",";
 }

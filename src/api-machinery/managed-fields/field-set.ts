@@ -15,7 +15,7 @@ export const emptyFieldSet: FieldSet = new Map();
 export const leafNode: FieldNode = { owned: true, below: emptyFieldSet };
 const notOwned: FieldNode = { owned: false, below: emptyFieldSet };
 
-/** A node, or undefined where it would hold no path at all. */
+/** Creates a node. Returns undefined if it would contain no path. */
 export function fieldNode(owned: boolean, below: FieldSet): FieldNode | undefined {
   if (below.size > 0) return { owned, below };
   return owned ? leafNode : undefined;
@@ -38,7 +38,7 @@ export function union(one: FieldSet, other: FieldSet): FieldSet {
 /** The paths of `one` that are not in `other`. Paths below a path of `other` stay unless they are in it themselves. */
 export function difference(one: FieldSet, other: FieldSet): FieldSet {
   if (one.size === 0 || other.size === 0) return one;
-  return combined(one, ({ owned, below }, match = notOwned) => ({
+  return combineFieldSets(one, ({ owned, below }, match = notOwned) => ({
     owned: owned && !match.owned,
     below: difference(below, match.below),
   }))(other);
@@ -47,13 +47,13 @@ export function difference(one: FieldSet, other: FieldSet): FieldSet {
 /** The paths that are in both. */
 export function intersection(one: FieldSet, other: FieldSet): FieldSet {
   if (one.size === 0 || other.size === 0) return emptyFieldSet;
-  return combined(one, ({ owned, below }, match = notOwned) => ({
+  return combineFieldSets(one, ({ owned, below }, match = notOwned) => ({
     owned: owned && match.owned,
     below: intersection(below, match.below),
   }))(other);
 }
 
-function combined(one: FieldSet, combine: (node: FieldNode, match: FieldNode | undefined) => FieldNode) {
+function combineFieldSets(one: FieldSet, combine: (node: FieldNode, match: FieldNode | undefined) => FieldNode) {
   return (other: FieldSet): FieldSet => {
     const kept = new Map<string, FieldNode>();
     for (const [element, node] of one) {
@@ -84,7 +84,7 @@ export function* pathsOf(set: FieldSet, above: readonly string[] = []): Generato
   }
 }
 
-/** The default sort of text is far faster than one with a comparing function. */
+/** Sorts the keys alone, because the default string sort is far faster than one with a compare function. */
 export function sortedElements(set: FieldSet): (readonly [string, FieldNode])[] {
   const elements = [...set.keys()];
   return elements.sort().map((element) => [element, set.get(element) ?? leafNode]);

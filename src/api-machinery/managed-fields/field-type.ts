@@ -12,9 +12,9 @@ import {
 import { omittedAtZero } from "../protobuf/numbered-fields.ts";
 
 export type FieldType =
-  /** One value as a whole. */
+  /** A value that is owned and replaced as a whole. */
   | { readonly type: "atomic" }
-  /** An object with fields that its kind names. */
+  /** An object whose field names are defined by the schema. */
   | {
       readonly type: "struct";
       field(name: string): FieldType;
@@ -31,7 +31,7 @@ export type FieldType =
 
 export interface KeyField {
   readonly name: string;
-  /** Its value where an element leaves it out. */
+  /** The default value, for an element that omits the key. */
   readonly initial: unknown;
 }
 
@@ -105,11 +105,11 @@ function listType(schema: Unwrapped): FieldType {
   if (kind === "atomic") return atomic;
   if (kind === "set") return { type: "set" };
   const element = elementSchema(schema);
-  const keys = [...new Set(listMapKeys)].sort().map((name) => ({ name, initial: initialOf(element, name) }));
+  const keys = [...new Set(listMapKeys)].sort().map((name) => ({ name, initial: keyDefault(element, name) }));
   return { type: "list", keys, element: typeOf(element) };
 }
 
-function initialOf(element: Unwrapped | undefined, name: string): unknown {
+function keyDefault(element: Unwrapped | undefined, name: string): unknown {
   const shape = element?.def.type === "object" ? element.def.shape : undefined;
   const field = shape !== undefined && Object.hasOwn(shape, name) ? shape[name] : undefined;
   return field === undefined ? undefined : defaultOf(field);

@@ -12,7 +12,7 @@ import { readElement } from "./path-element.ts";
 export type ManagedFieldsEntry = NonNullable<ObjectMeta["managedFields"]>[number];
 type EntryHead = Omit<ManagedFieldsEntry, "fieldsV1" | "fieldsType">;
 
-/** The text that an entry's fields are made from. Other forms are kept as long as they are in use. */
+/** The encoded fields of an entry, with weak caches of the decoded forms. */
 interface Source {
   readonly text: string;
   fields?: WeakRef<FieldSet>;
@@ -22,33 +22,33 @@ interface Source {
 const sources = new WeakMap<object, Source>();
 
 export function entryOfFields(head: EntryHead, fields: FieldSet): ManagedFieldsEntry {
-  return entryOf(head, { text: fieldSetText(fields), fields: new WeakRef(fields) });
+  return createEntry(head, { text: fieldSetText(fields), fields: new WeakRef(fields) });
 }
 
 export function entryOfText(head: EntryHead, text: string): ManagedFieldsEntry {
-  return entryOf(head, { text });
+  return createEntry(head, { text });
 }
 
-/** One getter for all entries: with a getter of its own, each would have a shape of its own for V8. */
+/** All entries share one getter; separate getters would give each entry its own hidden class in V8. */
 const lazyFields: PropertyDescriptor & ThisType<object> = {
   enumerable: true,
   configurable: true,
   get() {
     const source = sources.get(this);
-    return source && shownBy(source);
+    return source && getFieldsV1(source);
   },
 };
 
-function entryOf(head: EntryHead, source: Source): ManagedFieldsEntry {
+function createEntry(head: EntryHead, source: Source): ManagedFieldsEntry {
   const entry = Object.defineProperty({ ...head, fieldsType: "FieldsV1" }, "fieldsV1", lazyFields);
   sources.set(entry, source);
   return entry;
 }
 
-/** Cached JSON of field sets that occur often: objects that are made alike have the same. Oldest first. */
+/** Caches the JSON of field sets, oldest first. Similar objects have the same field sets. */
 const shownTexts = new Map<string, string>();
 const shownTextsMax = 256;
-/** Longer ones are of objects that have no like. */
+/** Longer JSON is not cached, because other objects rarely share it. */
 const keptLengthMax = 4_096;
 
 /** The JSON of the `fieldsV1` that `text` stands for. */
@@ -65,7 +65,7 @@ export function fieldsText(text: string): string {
   return shown;
 }
 
-function shownBy(source: Source): Record<string, unknown> {
+function getFieldsV1(source: Source): Record<string, unknown> {
   const known = source.shown?.deref();
   if (known !== undefined) return known;
   const made: Record<string, unknown> = JSON.parse(fieldsText(source.text));
@@ -81,7 +81,7 @@ function fieldsOfSource(source: Source): FieldSet {
   return read;
 }
 
-/** Undefined where a client sent something that is no field set. */
+/** Returns an entry's fields, or undefined if a client sent an invalid field set. */
 export function fieldsOfEntry(entry: ManagedFieldsEntry): FieldSet | undefined {
   const source = sources.get(entry);
   if (source !== undefined) return fieldsOfSource(source);
@@ -93,10 +93,10 @@ export function textOfEntry(entry: ManagedFieldsEntry): string | undefined {
   return sources.get(entry)?.text;
 }
 
-/** Stands among the elements below a path for the path itself. */
+/** The FieldsV1 key which means that the parent path itself is owned. */
 const self = ".";
 
-/** Undefined for what is no field set. */
+/** Parses FieldsV1. Returns undefined if it is invalid. */
 export function fromFieldsV1(fields: unknown, nesting = 0): FieldSet | undefined {
   if (!isPlainObject(fields) || nesting > nestingMax) return undefined;
   const set = new Map<string, FieldNode>();

@@ -1,4 +1,4 @@
-import { divide } from "./divide.ts";
+import { splitValue } from "./divide.ts";
 import { type FieldNode, type FieldSet, fieldNode } from "./field-set.ts";
 import type { FieldType } from "./field-type.ts";
 
@@ -8,7 +8,7 @@ import type { FieldType } from "./field-type.ts";
  */
 export function fieldsOf(value: unknown, type: FieldType): FieldSet {
   const set = new Map<string, FieldNode>();
-  for (const [element, part] of divide(value, type) ?? []) {
+  for (const [element, part] of splitValue(value, type) ?? []) {
     const below = fieldsOf(part.value, part.type);
     const isEmpty = below.size === 0;
     const node = fieldNode(isEmpty || !part.isNamed, below);

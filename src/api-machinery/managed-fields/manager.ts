@@ -16,11 +16,11 @@ export interface ManagerKey {
 export interface Manager extends ManagerKey {
   readonly time: string | undefined;
   readonly fields: FieldSet;
-  /** The entry that it was read from, as long as it is unchanged. */
+  /** The entry that this manager was read from; dropped when the manager changes. */
   readonly entry?: ManagedFieldsEntry | undefined;
 }
 
-/** The manager's name in a refusal. */
+/** Formats the manager's name for a conflict message. */
 export function managerText({ manager, operation, apiVersion, subresource }: ManagerKey): string {
   const name = JSON.stringify(manager);
   const where = subresource === "" ? name : `${name} with subresource ${JSON.stringify(subresource)}`;
@@ -37,7 +37,7 @@ export function isSameManager(one: ManagerKey, other: ManagerKey): boolean {
   );
 }
 
-/** Undefined where an entry makes no sense. */
+/** Returns undefined if any entry is invalid. */
 export function readManagers(entries: readonly ManagedFieldsEntry[]): readonly Manager[] | undefined {
   const managers: Manager[] = [];
   for (const entry of entries) {
@@ -50,21 +50,21 @@ export function readManagers(entries: readonly ManagedFieldsEntry[]): readonly M
   return managers;
 }
 
-/** Appliers first, then by time, as Kubernetes lists them. */
+/** Converts managers to entries in Kubernetes' order: appliers first, then by time. */
 export function writeManagers(managers: readonly Manager[]): ManagedFieldsEntry[] {
   return [...managers].sort(compareManagers).map(writeManager);
 }
 
 /** The one manager of a new object, with its fields as text. */
 export function writeCreator(key: ManagerKey, time: string, text: string): ManagedFieldsEntry {
-  return entryOfText(headOf(key, time), text);
+  return entryOfText(entryHeader(key, time), text);
 }
 
 function writeManager({ time, fields, entry, ...key }: Manager): ManagedFieldsEntry {
-  return entry ?? entryOfFields(headOf(key, time), fields);
+  return entry ?? entryOfFields(entryHeader(key, time), fields);
 }
 
-function headOf({ manager, operation, apiVersion, subresource }: ManagerKey, time: string | undefined) {
+function entryHeader({ manager, operation, apiVersion, subresource }: ManagerKey, time: string | undefined) {
   return {
     manager,
     operation,

@@ -1,16 +1,16 @@
-/** An applied configuration laid over the live object, and what its applier no longer wants taken away. */
+/** Merges an applied configuration into the live object, and removes the fields that are no longer applied. */
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { orderElements } from "../patch/element-order.ts";
 import { fieldMap } from "../patch/json-value.ts";
-import { divide } from "./divide.ts";
+import { splitValue } from "./divide.ts";
 import { emptyFieldSet, type FieldSet } from "./field-set.ts";
 import type { FieldType } from "./field-type.ts";
-import { keyElement, valueElement } from "./path-element.ts";
+import { pathElementForKeys, pathElementForValue } from "./path-element.ts";
 
-/** The live value, changed by all that `applied` contains. Neither argument is changed. */
+/** Returns `live` with `applied` merged into it. Neither argument is changed. */
 export function mergeApplied(live: unknown, applied: unknown, type: FieldType): unknown {
-  const old = divide(live, type);
-  const now = divide(applied, type);
+  const old = splitValue(live, type);
+  const now = splitValue(applied, type);
   if (old === undefined || now === undefined) return applied;
   if (Array.isArray(live) && Array.isArray(applied)) return mergeLists(live, applied, type);
   const merged = fieldMap(live);
@@ -21,9 +21,9 @@ export function mergeApplied(live: unknown, applied: unknown, type: FieldType): 
   return Object.fromEntries(merged);
 }
 
-/** Elements of both, in the order that the applier gives, the others where they were. */
+/** Merges two lists. Applied elements get the applier's order; the others keep their positions. */
 function mergeLists(live: readonly unknown[], applied: readonly unknown[], type: FieldType): unknown[] {
-  const identityOf = (element: unknown) => identity(element, type);
+  const identityOf = (element: unknown) => elementIdentity(element, type);
   const appliedById = new Map(applied.map((element) => [identityOf(element), element]));
   const present = new Set(live.map(identityOf));
   const elementType = type.type === "list" ? type.element : type;
@@ -35,9 +35,9 @@ function mergeLists(live: readonly unknown[], applied: readonly unknown[], type:
   return orderElements(merged, [...appliedById.keys()], [...present], identityOf, "last");
 }
 
-function identity(element: unknown, type: FieldType): string {
-  if (type.type === "list") return keyElement(element, type.keys) ?? "";
-  return valueElement(element);
+function elementIdentity(element: unknown, type: FieldType): string {
+  if (type.type === "list") return pathElementForKeys(element, type.keys) ?? "";
+  return pathElementForValue(element);
 }
 
 /**
@@ -45,7 +45,7 @@ function identity(element: unknown, type: FieldType): string {
  * and no other manager owns. An element is removed with its content, unless a manager owns part of that.
  */
 export function prune(value: unknown, type: FieldType, last: FieldSet, kept: FieldSet): unknown {
-  const parts = divide(value, type);
+  const parts = splitValue(value, type);
   if (parts === undefined || last.size === 0) return value;
   const gone = new Set<string>();
   const pruned = new Map<string, unknown>();
@@ -53,7 +53,7 @@ export function prune(value: unknown, type: FieldType, last: FieldSet, kept: Fie
     const part = parts.get(element);
     if (part === undefined) continue;
     const claim = kept.get(element);
-    // A set does not contain a field of the kind that holds an object, only the fields within.
+    // A field set omits a named field that holds an object, and lists only the fields inside it.
     if (claim === undefined && (node.owned || part.isNamed)) gone.add(element);
     else pruned.set(element, prune(part.value, part.type, node.below, claim?.below ?? emptyFieldSet));
   }
@@ -73,9 +73,9 @@ function pruneList(
   pruned: ReadonlyMap<string, unknown>,
 ): unknown[] {
   return list
-    .filter((element) => !gone.has(identity(element, type)))
+    .filter((element) => !gone.has(elementIdentity(element, type)))
     .map((element) => {
-      const name = identity(element, type);
+      const name = elementIdentity(element, type);
       return pruned.has(name) ? pruned.get(name) : element;
     });
 }

@@ -9,7 +9,7 @@ import type { KeyField } from "./field-type.ts";
 const elementsMax = 4_096;
 const elements = new Map<string, string>();
 
-export function fieldElement(name: string): string {
+export function pathElementForField(name: string): string {
   const known = elements.get(name);
   if (known !== undefined) return known;
   const element = `f:${name}`;
@@ -17,12 +17,12 @@ export function fieldElement(name: string): string {
   return element;
 }
 
-export function valueElement(value: unknown): string {
+export function pathElementForValue(value: unknown): string {
   return `v:${canonicalJson(value)}`;
 }
 
-/** Undefined where the element has none of the keys, which are in alphabetical order. */
-export function keyElement(element: unknown, keys: readonly KeyField[]): string | undefined {
+/** Returns the `k:{…}` path element of a list element; undefined if it has no key. `keys` must be sorted. */
+export function pathElementForKeys(element: unknown, keys: readonly KeyField[]): string | undefined {
   if (!isPlainObject(element)) return undefined;
   let json = "";
   for (const { name, initial } of keys) {
@@ -32,7 +32,7 @@ export function keyElement(element: unknown, keys: readonly KeyField[]): string 
   return json === "" ? undefined : `k:{${json}}`;
 }
 
-/** `.spec.containers[name="main"].image` */
+/** Formats a path for messages: `.spec.containers[name="main"].image`. */
 export function pathText(path: readonly string[]): string {
   return path.map(elementText).join("");
 }
@@ -59,7 +59,7 @@ function keyText(json: string): string {
     .join(",");
 }
 
-/** The element as it is written here, whatever its JSON's spaces and escapes; undefined for what is none. */
+/** Parses a path element and normalizes its JSON. Returns undefined if it is invalid. */
 export function readElement(text: string): string | undefined {
   const rest = text.slice(2);
   switch (text.slice(0, 2)) {
@@ -73,7 +73,7 @@ export function readElement(text: string): string | undefined {
     }
     case "v:": {
       const value = jsonOf(rest);
-      return value === undefined ? undefined : valueElement(value);
+      return value === undefined ? undefined : pathElementForValue(value);
     }
     default:
       return undefined;

@@ -1,4 +1,4 @@
-/** Server-side apply: what becomes of the live object and of its managers. Pure. */
+/** Pure functions that compute the object and its managers after a server-side apply. */
 import type { Differences } from "./compare.ts";
 import type { Conflict } from "./conflict.ts";
 import {
@@ -15,9 +15,9 @@ import type { FieldType } from "./field-type.ts";
 import { fieldsOf } from "./fields-of.ts";
 import { isSameManager, type Manager, type ManagerKey } from "./manager.ts";
 import { mergeApplied, prune } from "./merge.ts";
-import { ownsSomething, without } from "./track-update.ts";
+import { ownsSomething, withoutFields } from "./track-update.ts";
 
-/** The live object with what is applied, and without what the applier applied before and now leaves out. */
+/** Merges `applied` into the live object, and removes fields that the applier applied before but now omits. */
 export function applyConfiguration(
   live: unknown,
   applied: unknown,
@@ -33,14 +33,14 @@ export function applyConfiguration(
 }
 
 /** The fields that the apply changes and other managers own. */
-export function conflictsOf(managers: readonly Manager[], applier: ManagerKey, { changed }: Differences): Conflict[] {
+export function findConflicts(managers: readonly Manager[], applier: ManagerKey, { changed }: Differences): Conflict[] {
   return managers
     .filter((manager) => !isSameManager(manager, applier))
     .map((manager) => ({ manager, fields: intersection(manager.fields, changed) }))
     .filter(({ fields }) => fields.size > 0);
 }
 
-/** The applier comes to own exactly what it applies, beside others who want it the same. */
+/** Returns the new managers: the applier owns exactly the applied fields, and shares the unchanged ones. */
 export function trackApply(
   managers: readonly Manager[],
   applier: ManagerKey,
@@ -51,7 +51,7 @@ export function trackApply(
   const own = managers.find((manager) => isSameManager(manager, applier));
   const left = managers
     .filter((manager) => !isSameManager(manager, applier))
-    .map((manager) => without(without(manager, changed), removed))
+    .map((manager) => withoutFields(withoutFields(manager, changed), removed))
     .filter(ownsSomething);
   if (applied.size === 0) return left;
   if (own !== undefined && sameFieldSet(own.fields, applied)) return [...left, own];
@@ -60,13 +60,13 @@ export function trackApply(
 
 /** The part of `fields` that can be owned through the object itself, or through one of its subresources. */
 export function ownableFields(fields: FieldSet, subresource: string, hasStatus: boolean): FieldSet {
-  if (subresource === "status") return difference(reportable(fields), serverFields);
+  if (subresource === "status") return difference(keepStatusAndMetadata(fields), serverFields);
   return difference(hasStatus ? withoutStatus(fields) : fields, serverFields);
 }
 
 const reportableElements: ReadonlySet<string> = new Set(["f:status", "f:metadata"]);
 
-function reportable(fields: FieldSet): FieldSet {
+function keepStatusAndMetadata(fields: FieldSet): FieldSet {
   return new Map([...fields].filter(([element]) => reportableElements.has(element)));
 }
 
@@ -88,10 +88,10 @@ export const serverMetadata = new Set([
   "resourceVersion",
 ]);
 const serverFields: FieldSet = new Map([
-  ...leaves(serverNames),
-  ["f:metadata", { owned: true, below: new Map(leaves(serverMetadata)) }],
+  ...leafEntries(serverNames),
+  ["f:metadata", { owned: true, below: new Map(leafEntries(serverMetadata)) }],
 ]);
 
-function leaves(names: Iterable<string>): [string, FieldNode][] {
+function leafEntries(names: Iterable<string>): [string, FieldNode][] {
   return Array.from(names, (name) => [`f:${name}`, leafNode]);
 }

@@ -17,16 +17,16 @@ export function trackUpdate(
   if (changed.size === 0 && removed.size === 0) return managers;
   const others = managers.filter((manager) => !isSameManager(manager, writer));
   const own = managers.find((manager) => isSameManager(manager, writer));
-  const left = others.map((manager) => without(without(manager, changed), removed)).filter(ownsSomething);
+  const left = others.map((manager) => withoutFields(withoutFields(manager, changed), removed)).filter(ownsSomething);
   const before = own?.fields ?? emptyFieldSet;
   const fields = union(difference(before, removed), changed);
   if (fields.size === 0) return left;
   if (own !== undefined && sameFieldSet(before, fields)) return [...left, own];
-  return capped([...left, { ...writer, time, fields }]);
+  return mergeOldestUpdaters([...left, { ...writer, time, fields }]);
 }
 
-/** The manager without these fields; itself where it owns none of them. */
-export function without(manager: Manager, fields: FieldSet): Manager {
+/** Returns the manager without these fields, or the same object if it owns none of them. */
+export function withoutFields(manager: Manager, fields: FieldSet): Manager {
   const left = difference(manager.fields, fields);
   return sameFieldSet(left, manager.fields) ? manager : { ...manager, fields: left, entry: undefined };
 }
@@ -35,7 +35,7 @@ export function ownsSomething({ fields }: Manager): boolean {
   return fields.size > 0;
 }
 
-function capped(managers: readonly Manager[]): readonly Manager[] {
+function mergeOldestUpdaters(managers: readonly Manager[]): readonly Manager[] {
   const updaters = managers.filter(({ operation }) => operation === "Update");
   if (updaters.length <= updatersMax) return managers;
   const byAge = updaters.sort((one, other) => ((one.time ?? "") < (other.time ?? "") ? -1 : 1));

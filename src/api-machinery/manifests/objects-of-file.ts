@@ -37,12 +37,12 @@ function objectsOfDocument(file: ManifestFile, document: YamlDocument): PlacedOb
   const line = document.lineOf(contents);
   const isList = isMap(contents) && isSeq(contents.get("items")) && String(contents.get("kind")).endsWith("List");
   return manifestObjects(yamlValue(document), `${file.path}:${line}`).map((object, index) =>
-    placed(file, line, isList ? `items[${index}].` : "", object),
+    withSourcePosition(file, line, isList ? `items[${index}].` : "", object),
   );
 }
 
 /** Syntax trees are large, so the file is parsed again when a field's line is needed. */
-function placed(file: ManifestFile, line: number, prefix: string, object: PlainObject): PlacedObject {
+function withSourcePosition(file: ManifestFile, line: number, prefix: string, object: PlainObject): PlacedObject {
   const lines = new Map([["", line]]);
   const placeOf = (field = "") => {
     const path = prefix + field;

@@ -1,4 +1,4 @@
-/** The OpenAPI v2 document, which `kubectl` validates, explains and dry-runs by. */
+/** Builds the OpenAPI v2 document, which `kubectl` uses for validation, `explain` and dry runs. */
 import { bodyKinds } from "../../api/body-kinds.ts";
 import { deleteOptionsSchema } from "../../api/meta/delete-options.ts";
 import { listMetaSchema } from "../../api/meta/list-meta.ts";
@@ -12,7 +12,7 @@ import {
   reference,
 } from "./definitions.ts";
 import type { ResourceDefinitions } from "./operation.ts";
-import { type OpenApiPath, pathsOf } from "./paths.ts";
+import { buildResourcePaths, type OpenApiPath } from "./paths.ts";
 
 export interface OpenApiDocument {
   readonly swagger: "2.0";
@@ -39,7 +39,7 @@ export function buildOpenApiDocument(resources: readonly AnyResource[]): OpenApi
     const object = addDefinition(definitions, resource.schema);
     const list = resource.verbs.includes("list") ? addList(definitions, object, kindOf(resource)) : object;
     const named: ResourceDefinitions = { object, list, status, deleteOptions, ofKind };
-    return pathsOf(resource, named);
+    return buildResourcePaths(resource, named);
   });
   return {
     swagger: "2.0",
@@ -57,14 +57,14 @@ function keyOf({ group, version, kind }: GroupVersionKind): string {
   return `${group}/${version}/${kind}`;
 }
 
-/** A definition may be of several kinds: options are the same in every version of every group. */
+/** Adds a kind to a definition. A definition can have several: all groups and versions share the options. */
 function declareKind(definitions: Definitions, name: string, kind: GroupVersionKind): void {
   const known = definitions.get(name);
   const kinds = known?.["x-kubernetes-group-version-kind"] ?? [];
   definitions.set(name, { ...known, "x-kubernetes-group-version-kind": [...kinds, kind] });
 }
 
-/** DeleteOptions are of the version of the group whose objects they delete. */
+/** Returns one DeleteOptions kind for each group and version. */
 function deleteOptionsKinds(resources: readonly AnyResource[]): GroupVersionKind[] {
   const kinds = resources.map(({ group, version }) => ({ group, version, kind: "DeleteOptions" }));
   return [...new Map(kinds.map((kind) => [keyOf(kind), kind])).values()];

@@ -23,18 +23,18 @@ const alternatives: Readonly<Record<string, object>> = {
   },
 };
 
-/** By the place under `/openapi/v3`: `api/v1`, `apis/apps/v1`. */
+/** Returns the documents by their path under `/openapi/v3`, such as `api/v1` or `apis/apps/v1`. */
 export function buildOpenApiV3(document: OpenApiDocument): ReadonlyMap<string, unknown> {
-  const places = Map.groupBy(Object.entries(document.paths), ([path]) => placeOf(path));
+  const places = Map.groupBy(Object.entries(document.paths), ([path]) => groupVersionPath(path));
   return new Map(
     Array.from(places, ([place, paths]) => {
       const shared = new SharedOptions();
-      const items = Object.fromEntries(paths.map(([path, item]) => [path, pathOf(item, shared)]));
+      const items = Object.fromEntries(paths.map(([path, item]) => [path, toV3Path(item, shared)]));
       const { sections } = shared;
       const schemas = Object.fromEntries(
-        Array.from(reachable(document, { items, sections }), (name): [string, unknown] => [
+        Array.from(findReferencedDefinitions(document, { items, sections }), (name): [string, unknown] => [
           name,
-          definitionOf(document, name),
+          toV3Definition(document, name),
         ]),
       );
       const { info } = document;
@@ -43,25 +43,25 @@ export function buildOpenApiV3(document: OpenApiDocument): ReadonlyMap<string, u
   );
 }
 
-function placeOf(path: string): string {
+function groupVersionPath(path: string): string {
   const segments = path.split("/").slice(1);
   return segments.slice(0, segments[0] === "api" ? 2 : 3).join("/");
 }
 
-function pathOf({ parameters = [], ...operations }: OpenApiPath, shared: SharedOptions): object {
-  const methods = Object.entries(operations).map(([method, operation]) => [method, operationOf(operation, shared)]);
+function toV3Path({ parameters = [], ...operations }: OpenApiPath, shared: SharedOptions): object {
+  const methods = Object.entries(operations).map(([method, operation]) => [method, toV3Operation(operation, shared)]);
   return {
     ...Object.fromEntries(methods),
     ...(parameters.length > 0 && { parameters: parameters.map((parameter) => sharedParameter(parameter, shared)) }),
   };
 }
 
-function operationOf(
+function toV3Operation(
   { consumes, produces, schemes: _, parameters, responses, ...same }: OpenApiOperation,
   shared: SharedOptions,
 ): object {
   const contentOf = (types: readonly string[], schema: OpenApiSchema) =>
-    Object.fromEntries(types.map((type) => [type, { schema: schemaOf(schema) }]));
+    Object.fromEntries(types.map((type) => [type, { schema: toV3Schema(schema) }]));
   const body = parameters.find((parameter) => parameter.in === "body");
   const others = parameters.filter((parameter) => parameter !== body);
   const isPatch = same["x-kubernetes-action"] === "patch";
@@ -70,7 +70,7 @@ function operationOf(
     ...(others.length > 0 && {
       parameters: others.map((parameter) =>
         // kubectl looks for this parameter, and does not follow references.
-        isPatch && parameter.name === "fieldValidation" ? parameterOf(parameter) : sharedParameter(parameter, shared),
+        isPatch && parameter.name === "fieldValidation" ? toV3Parameter(parameter) : sharedParameter(parameter, shared),
       ),
     }),
     ...(body?.schema !== undefined && {
@@ -97,17 +97,17 @@ function nameOf({ $ref, type }: OpenApiSchema): string {
 }
 
 function sharedParameter(parameter: OpenApiParameter, shared: SharedOptions): object {
-  return shared.refer("parameters", parameter.name, parameterOf(parameter));
+  return shared.refer("parameters", parameter.name, toV3Parameter(parameter));
 }
 
-function parameterOf({ type, uniqueItems, ...same }: OpenApiParameter): object {
+function toV3Parameter({ type, uniqueItems, ...same }: OpenApiParameter): object {
   return { ...same, schema: { type, uniqueItems } };
 }
 
-function definitionOf({ definitions }: OpenApiDocument, name: string): unknown {
+function toV3Definition({ definitions }: OpenApiDocument, name: string): unknown {
   const definition = definitions[name] ?? {};
   const alternative = Object.hasOwn(alternatives, name) ? alternatives[name] : undefined;
-  if (alternative === undefined) return schemaOf(withRequiredResponseFields(definition, name));
+  if (alternative === undefined) return toV3Schema(withRequiredResponseFields(definition, name));
   return { description: definition.description, ...alternative };
 }
 
@@ -119,31 +119,31 @@ function withRequiredResponseFields(definition: OpenApiSchema, name: string): Op
     : { ...definition, required: [...(definition.required ?? []), ...answered] };
 }
 
-/** A reference has no siblings in v3: what is said besides goes around it. */
-function schemaOf({ $ref, properties, items, additionalProperties, ...same }: OpenApiSchema): object {
+/** Converts a schema to v3. There a `$ref` may have no sibling fields, so it is wrapped in `allOf`. */
+function toV3Schema({ $ref, properties, items, additionalProperties, ...same }: OpenApiSchema): object {
   if ($ref !== undefined) {
     const reference = { $ref: $ref.replace(prefix.v2, prefix.v3) };
     return Object.keys(same).length === 0 ? reference : { ...same, allOf: [reference] };
   }
   return {
     ...same,
-    ...(items !== undefined && { items: schemaOf(items) }),
-    ...(additionalProperties !== undefined && { additionalProperties: schemaOf(additionalProperties) }),
+    ...(items !== undefined && { items: toV3Schema(items) }),
+    ...(additionalProperties !== undefined && { additionalProperties: toV3Schema(additionalProperties) }),
     ...(properties !== undefined && {
-      properties: Object.fromEntries(Object.entries(properties).map(([name, member]) => [name, schemaOf(member)])),
+      properties: Object.fromEntries(Object.entries(properties).map(([name, member]) => [name, toV3Schema(member)])),
     }),
   };
 }
 
-/** The names of all definitions that `parts` refer to, and of those that these refer to, by the alphabet. */
-function reachable(document: OpenApiDocument, parts: object): string[] {
+/** Returns the sorted names of all definitions that `parts` refer to, directly or indirectly. */
+function findReferencedDefinitions(document: OpenApiDocument, parts: object): string[] {
   const found = new Set<string>();
   const queue: unknown[] = [parts];
   while (queue.length > 0) {
     for (const name of referencesIn(queue.pop())) {
       if (found.has(name)) continue;
       found.add(name);
-      queue.push(definitionOf(document, name));
+      queue.push(toV3Definition(document, name));
     }
   }
   return Array.from(found).sort();

@@ -48,14 +48,14 @@ export function addDefinition(definitions: Definitions, schema: z.core.$ZodType)
   const { definition } = unwrapped.meta;
   if (definition === undefined) throw new TypeError("the schema of a kind has a definition's name");
   if (!definitions.has(definition)) {
-    // Entered before its fields, so that its place is kept.
+    // Reserve the entry first, so that it comes before the definitions of its fields.
     definitions.set(definition, {});
-    definitions.set(definition, definitionOf(definitions, unwrapped));
+    definitions.set(definition, buildDefinition(definitions, unwrapped));
   }
   return definition;
 }
 
-function definitionOf(definitions: Definitions, schema: Unwrapped): OpenApiSchema {
+function buildDefinition(definitions: Definitions, schema: Unwrapped): OpenApiSchema {
   const { description, openapi, fields: descriptions = {} } = schema.meta;
   const described = description === undefined ? {} : { description };
   const fields = fieldsOf(schema);
@@ -71,7 +71,7 @@ function definitionOf(definitions: Definitions, schema: Unwrapped): OpenApiSchem
     const fieldDescription = descriptions[name] ?? (isImplied ? typeFields[name] : undefined);
     properties[name] = {
       ...(fieldDescription === undefined ? {} : { description: fieldDescription }),
-      ...schemaOf(definitions, field),
+      ...buildSchema(definitions, field),
     };
     if (!isOptionalField(field) && !isImplied && !mayBeOmitted(name, field)) required.push(name);
   }
@@ -85,23 +85,23 @@ function definitionOf(definitions: Definitions, schema: Unwrapped): OpenApiSchem
   };
 }
 
-function schemaOf(definitions: Definitions, schema: z.core.$ZodType): OpenApiSchema {
+function buildSchema(definitions: Definitions, schema: z.core.$ZodType): OpenApiSchema {
   const unwrapped = unwrap(schema);
   const { def, meta } = unwrapped;
   if (meta.definition !== undefined) {
-    // Whether it is one value is the definition's own.
+    // The map type belongs on the definition, not on the reference.
     const { "x-kubernetes-map-type": _, ...extensions } = mergeExtensions(unwrapped);
     return { ...reference(addDefinition(definitions, schema)), ...extensions };
   }
   if (meta.openapi !== undefined) return meta.openapi;
   if (meta.values !== undefined) {
-    const values = schemaOf(definitions, meta.values);
+    const values = buildSchema(definitions, meta.values);
     const additional = Object.keys(values).length === 0 ? {} : { additionalProperties: values };
     return { type: "object", ...additional, ...mergeExtensions(unwrapped) };
   }
   switch (def.type) {
     case "array":
-      return { type: "array", items: schemaOf(definitions, def.element), ...mergeExtensions(unwrapped) };
+      return { type: "array", items: buildSchema(definitions, def.element), ...mergeExtensions(unwrapped) };
     case "string":
     case "literal":
       return { type: "string" };

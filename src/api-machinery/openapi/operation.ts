@@ -24,7 +24,7 @@ export interface ResourceDefinitions {
   readonly list: string;
   readonly status: string;
   readonly deleteOptions: string;
-  /** Of a kind that is sent to a subresource; undefined for streams, which send none. */
+  /** Returns the definition of a subresource's request body; undefined for streams, which have none. */
   readonly ofKind: (kind: GroupVersionKind) => string | undefined;
 }
 
@@ -32,13 +32,13 @@ export interface ResourceDefinitions {
 export interface Subject {
   readonly resource: AnyResource;
   readonly kind: GroupVersionKind;
-  /** The schemas of body and answer; streams have none. */
+  /** The definition of the request and response body; undefined for streams. */
   readonly object: string | undefined;
   /** Ends the operation's id: `Status`, `ForAllNamespaces`. */
   readonly suffix: string;
 }
 
-/** Paths that take one method; streams take any. */
+/** The actions that have one HTTP method; `connect` accepts any. */
 export type MethodAction = Exclude<Action, "connect">;
 
 export const methods: Readonly<Record<MethodAction, Method>> = {
@@ -68,7 +68,7 @@ const patchTypes = [
   strategicType,
   "application/apply-patch+yaml",
 ];
-/** Clients choose the patch by what is listed. */
+/** Custom kinds omit the strategic merge patch, because clients choose a patch type from this list. */
 const customPatchTypes = patchTypes.filter((type) => type !== strategicType);
 
 export function operation(
@@ -90,8 +90,8 @@ export function operation(
     consumes: action === "patch" ? (resource.isCustom ? customPatchTypes : patchTypes) : mediaTypes,
     produces: object === undefined ? ["*/*"] : mediaTypes,
     schemes: ["https"],
-    parameters: [...bodyOf(action, object, definitions), ...queryParameters[action]],
-    responses: responsesOf(action, object, definitions),
+    parameters: [...bodyParameters(action, object, definitions), ...queryParameters[action]],
+    responses: buildResponses(action, object, definitions),
     "x-kubernetes-action": action,
     "x-kubernetes-group-version-kind": kind,
   };
@@ -113,7 +113,7 @@ function lowerFirst(name: string): string {
   return `${name.charAt(0).toLowerCase()}${name.slice(1)}`;
 }
 
-function bodyOf(
+function bodyParameters(
   action: Action,
   object: string | undefined,
   { deleteOptions }: ResourceDefinitions,
@@ -132,7 +132,7 @@ function bodyOf(
   }
 }
 
-function responsesOf(
+function buildResponses(
   action: Action,
   object: string | undefined,
   { list, status }: ResourceDefinitions,

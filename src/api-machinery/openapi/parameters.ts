@@ -11,12 +11,12 @@ export interface OpenApiParameter {
   readonly schema?: OpenApiSchema;
 }
 
-/** As `x-kubernetes-action` names it. */
+/** The values of `x-kubernetes-action`. */
 export type Action = "list" | "get" | "post" | "put" | "patch" | "delete" | "deletecollection" | "connect";
 
 type QueryType = NonNullable<OpenApiParameter["type"]>;
 
-function query(name: string, type: QueryType, description: string): OpenApiParameter {
+function queryParameter(name: string, type: QueryType, description: string): OpenApiParameter {
   return { name, in: "query", description, type, uniqueItems: true };
 }
 
@@ -36,28 +36,28 @@ export const patchParameter: OpenApiParameter = {
   schema: { type: "object" },
 };
 
-const dryRun = query("dryRun", "string", "All runs every check and changes nothing.");
+const dryRun = queryParameter("dryRun", "string", "All runs every check and changes nothing.");
 const writeParameters = [
   dryRun,
-  query("fieldManager", "string", "Who makes the change."),
-  query("fieldValidation", "string", "What becomes of unknown and repeated fields: Ignore, Warn or Strict."),
+  queryParameter("fieldManager", "string", "Who makes the change."),
+  queryParameter("fieldValidation", "string", "What becomes of unknown and repeated fields: Ignore, Warn or Strict."),
 ];
 const listParameters = [
-  query("labelSelector", "string", "Selects by labels."),
-  query("fieldSelector", "string", "Selects by fields."),
-  query("limit", "integer", "How many objects to answer at most."),
-  query("continue", "string", "Continues a list where its last part ended."),
-  query("resourceVersion", "string", "How new the answer must be."),
-  query("resourceVersionMatch", "string", "How the answer's version may differ: NotOlderThan or Exact."),
-  query("sendInitialEvents", "boolean", "Whether a watch begins with what there is."),
-  query("allowWatchBookmarks", "boolean", "Whether a watch tells how far it has come."),
-  query("timeoutSeconds", "integer", "How long the request may take."),
-  query("watch", "boolean", "Answers every change as it happens."),
+  queryParameter("labelSelector", "string", "Selects by labels."),
+  queryParameter("fieldSelector", "string", "Selects by fields."),
+  queryParameter("limit", "integer", "How many objects to answer at most."),
+  queryParameter("continue", "string", "Continues a list where its last part ended."),
+  queryParameter("resourceVersion", "string", "How new the answer must be."),
+  queryParameter("resourceVersionMatch", "string", "How the answer's version may differ: NotOlderThan or Exact."),
+  queryParameter("sendInitialEvents", "boolean", "Whether a watch begins with what there is."),
+  queryParameter("allowWatchBookmarks", "boolean", "Whether a watch tells how far it has come."),
+  queryParameter("timeoutSeconds", "integer", "How long the request may take."),
+  queryParameter("watch", "boolean", "Answers every change as it happens."),
 ];
 const deleteParameters = [
   dryRun,
-  query("gracePeriodSeconds", "integer", "How long the object may take to end."),
-  query("propagationPolicy", "string", "Orphan, Background or Foreground."),
+  queryParameter("gracePeriodSeconds", "integer", "How long the object may take to end."),
+  queryParameter("propagationPolicy", "string", "Orphan, Background or Foreground."),
 ];
 
 export const queryParameters: Readonly<Record<Action, readonly OpenApiParameter[]>> = {
@@ -65,7 +65,7 @@ export const queryParameters: Readonly<Record<Action, readonly OpenApiParameter[
   get: [],
   post: writeParameters,
   put: writeParameters,
-  patch: [...writeParameters, query("force", "boolean", "Takes fields over from other managers.")],
+  patch: [...writeParameters, queryParameter("force", "boolean", "Takes fields over from other managers.")],
   delete: deleteParameters,
   deletecollection: [...listParameters, ...deleteParameters],
   connect: [],

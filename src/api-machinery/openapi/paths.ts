@@ -25,11 +25,11 @@ const actions: Readonly<Record<Verb, MethodAction | undefined>> = {
   list: "list",
   patch: "patch",
   update: "put",
-  // A list with a parameter.
+  // A watch is a list request with a query parameter.
   watch: undefined,
 };
 /** Every path of the resource, with the parameters that its place holders name. */
-export function pathsOf(resource: AnyResource, definitions: ResourceDefinitions): [string, OpenApiPath][] {
+export function buildResourcePaths(resource: AnyResource, definitions: ResourceDefinitions): [string, OpenApiPath][] {
   const { group, version, kind, plural, namespaced, verbs, subresources } = resource;
   const root = `${group === "" ? "/api" : "/apis"}/${apiVersionOfResource(resource)}`;
   const namespaceParameters = namespaced ? [pathParameter("namespace", "The objects' namespace.")] : [];

@@ -20,7 +20,7 @@ export function orderElements(
   let next = 0;
   for (const element of named) {
     const place = rank(beforeRanks, element);
-    // What was ahead of this element stays ahead of it.
+    // Elements that came before this one stay before it.
     for (; next < unnamed.length; next += 1) {
       const other = rank(beforeRanks, unnamed[next]);
       if (place === undefined || other === undefined ? newOnes === "first" : place < other) break;

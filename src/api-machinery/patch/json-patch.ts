@@ -8,7 +8,7 @@ import { copyJson, PatchCost } from "./patch-cost.ts";
 
 const operationsMax = 10_000;
 
-/** Elements of an array are moved this many times as fast as values are copied. */
+/** Moving this many array elements costs as much as copying one value. */
 const movedElementsAtOnce = 50;
 
 /** Go's clients leave out an empty map, which Kubernetes then reads as null; the specification requires a value. */
@@ -33,8 +33,8 @@ export function applyJsonPatch(document: JsonObject, patch: unknown): unknown {
   if (!Array.isArray(patch)) throw ApiError.badRequest("not a JSON patch: it must be a list of operations");
   if (patch.length > operationsMax) throw ApiError.tooManyOperations(operationsMax, patch.length);
   refuseDeepNesting(patch);
-  // Every container is in one place only, so that operations change it where it is: copying what is around each change
-  // would make a patch as slow as its operations times the size of the document.
+  // Copy the document once, so that operations can change it in place. Copying for each operation would cost the number
+  // of operations times the size of the document.
   const root: Root = { value: copyJson(document), cost: new PatchCost() };
   // Each operation is parsed in its turn, so that a patch that fails early costs little.
   for (const [index, operation] of patch.entries()) applyOperation(root, parseOperation(operation, index));
@@ -46,14 +46,14 @@ function parseOperation(operation: unknown, index: number): Operation {
   if (parsed.success) return parsed.data;
   const [issue] = parsed.error.issues;
   if (isPlainObject(operation) && issue?.path[0] === "op")
-    throw refusal(`operation ${index}`, "op must be add, remove, replace, move, copy or test");
+    throw patchError(`operation ${index}`, "op must be add, remove, replace, move, copy or test");
   const place = [index, ...(issue?.path ?? [])].join(".");
   throw ApiError.badRequest(`not a JSON patch: operation ${place}: ${issue?.message ?? ""}`);
 }
 
 interface Root {
   value: unknown;
-  /** Of all operations so far. */
+  /** The total cost of the operations so far. */
   readonly cost: PatchCost;
 }
 
@@ -73,7 +73,7 @@ function applyOperation(root: Root, operation: Operation): void {
       changeAt(root, path, { type: "add", value: copyJson(valueAt(root.value, operation.from), root.cost) });
       break;
     case "move": {
-      if (path.startsWith(`${operation.from}/`)) throw refusal(path, "an element cannot be moved into itself");
+      if (path.startsWith(`${operation.from}/`)) throw patchError(path, "an element cannot be moved into itself");
       const value = valueAt(root.value, operation.from);
       changeAt(root, operation.from, { type: "remove" });
       changeAt(root, path, { type: "add", value });
@@ -81,7 +81,7 @@ function applyOperation(root: Root, operation: Operation): void {
     }
     case "test":
       if (operation.value === null && lacksField(root.value, path)) break;
-      if (!sameJson(valueAt(root.value, path), operation.value)) throw refusal(path, failedTest);
+      if (!sameJson(valueAt(root.value, path), operation.value)) throw patchError(path, failedTest);
   }
 }
 
@@ -120,9 +120,9 @@ function valueAt(document: unknown, pointer: string): unknown {
 function valueAtParts(document: unknown, parts: readonly string[], pointer: string): unknown {
   let value = document;
   for (const part of parts) {
-    if (Array.isArray(value)) value = value[indexAmong(value.length, part, pointer)];
+    if (Array.isArray(value)) value = value[parseIndex(value.length, part, pointer)];
     else if (isPlainObject(value) && Object.hasOwn(value, part)) value = value[part];
-    else throw refusal(pointer, "there is nothing");
+    else throw patchError(pointer, "there is nothing");
   }
   return value;
 }
@@ -131,31 +131,31 @@ function changeAt(root: Root, pointer: string, change: Change): void {
   const parts = pointerParts(pointer);
   const last = parts.pop();
   if (last === undefined) {
-    if (change.type === "remove") throw refusal(pointer, "the whole document cannot be removed");
+    if (change.type === "remove") throw patchError(pointer, "the whole document cannot be removed");
     root.value = change.value;
     return;
   }
   const container = valueAtParts(root.value, parts, pointer);
   if (Array.isArray(container)) {
-    // Whatever stands behind the place moves.
+    // An insertion or removal shifts all later elements.
     root.cost.spend(container.length / movedElementsAtOnce);
     changeElement(container, last, change, pointer);
   } else if (isPlainObject(container)) changeField(container, last, change, pointer);
-  else throw refusal(pointer, "there is nothing");
+  else throw patchError(pointer, "there is nothing");
 }
 
 function changeElement(elements: unknown[], part: string, change: Change, pointer: string): void {
   if (change.type === "add") elements.splice(insertionIndex(elements, part, pointer), 0, change.value);
   else
     elements.splice(
-      indexAmong(elements.length, part, pointer),
+      parseIndex(elements.length, part, pointer),
       1,
       ...(change.type === "replace" ? [change.value] : []),
     );
 }
 
 function changeField(fields: Record<string, unknown>, name: string, change: Change, pointer: string): void {
-  if (!Object.hasOwn(fields, name) && change.type !== "add") throw refusal(pointer, "there is nothing");
+  if (!Object.hasOwn(fields, name) && change.type !== "add") throw patchError(pointer, "there is nothing");
   if (change.type === "remove") Reflect.deleteProperty(fields, name);
   // `__proto__` is a field like any other.
   else
@@ -164,18 +164,18 @@ function changeField(fields: Record<string, unknown>, name: string, change: Chan
 
 function insertionIndex(elements: readonly unknown[], part: string, pointer: string): number {
   if (part === "-") return elements.length;
-  return indexAmong(elements.length + 1, part, pointer);
+  return parseIndex(elements.length + 1, part, pointer);
 }
 
 /** Negative indexes count from the end, as in Kubernetes; RFC 6901 has none. */
-function indexAmong(count: number, part: string, pointer: string): number {
+function parseIndex(count: number, part: string, pointer: string): number {
   const given = /^(?:0|-?[1-9]\d{0,8})$/.test(part) ? Number(part) : count;
   const index = given < 0 ? count + given : given;
-  if (index < 0 || index >= count) throw refusal(pointer, "there is no such element");
+  if (index < 0 || index >= count) throw patchError(pointer, "there is no such element");
   return index;
 }
 
-function refusal(pointer: string, why: string): ApiError {
+function patchError(pointer: string, why: string): ApiError {
   return ApiError.unprocessable("the JSON patch cannot be applied", {
     reason: "FieldValueInvalid",
     field: pointer,

@@ -1,4 +1,4 @@
-/** JSON values as patches change them: any key is an ordinary one, and nothing is nested without end. */
+/** Helpers for patching JSON values: they treat `__proto__` as an ordinary key, and limit nesting. */
 import { ApiError } from "../../api/api-error.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 import { nestingMax } from "../../api/meta/without-nulls.ts";
@@ -12,7 +12,7 @@ export function refuseDeepNesting(value: unknown, nesting = 0): void {
   else if (isPlainObject(value)) for (const field of Object.values(value)) refuseDeepNesting(field, nesting + 1);
 }
 
-/** The object as a map, to be changed and made an object again by `Object.fromEntries`, which `__proto__` survives. */
+/** Copies an object into a Map. Converting it back with `Object.fromEntries` keeps a `__proto__` key. */
 export function fieldMap(object: unknown): Map<string, unknown> {
   return new Map(isPlainObject(object) ? Object.entries(object) : []);
 }

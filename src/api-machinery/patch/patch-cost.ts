@@ -2,11 +2,11 @@
 import { ApiError } from "../../api/api-error.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
 
-/** The number of values that all copies of a patch may add together. */
+/** The number of bytes that all copy operations of one patch may add. */
 const copiedBytesMax = 3 * 1024 * 1024;
-/** Of a value in memory, whatever it holds. */
+/** The assumed memory size of any value, without its text. */
 const valueBytes = 64;
-/** Deeper than any document whose patch was read; only patches that move it into itself again and again come here. */
+/** The nesting limit. Only a patch that repeatedly copies a document into itself reaches it. */
 const nestingMax = 1_000;
 
 export class PatchCost {
@@ -21,7 +21,7 @@ export class PatchCost {
   }
 }
 
-/** The value with containers of its own. `cost` counts the work where it is bounded. Throws `ApiError` (413). */
+/** Returns a deep copy, and charges the work to `cost` if given. Throws `ApiError` (413). */
 export function copyJson(value: unknown, cost?: PatchCost, nesting = 0): unknown {
   cost?.spend(1, typeof value === "string" ? value.length : 0);
   if (nesting > nestingMax) throw ApiError.badRequest(`the patch nests the object more than ${nestingMax} levels deep`);
@@ -31,7 +31,7 @@ export function copyJson(value: unknown, cost?: PatchCost, nesting = 0): unknown
   for (const [name, field] of Object.entries(value)) {
     cost?.spend(0, name.length);
     const copied = copyJson(field, cost, nesting + 1);
-    // An assignment would make it the prototype.
+    // Assigning to `__proto__` would set the prototype.
     if (name === "__proto__")
       Object.defineProperty(copy, name, { value: copied, enumerable: true, configurable: true, writable: true });
     else copy[name] = copied;

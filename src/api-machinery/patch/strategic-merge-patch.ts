@@ -28,21 +28,21 @@ export function applyStrategicMergePatch(target: JsonObject, patch: unknown, sch
 function mergeObjects(target: unknown, patch: JsonObject, schema: Unwrapped | undefined): JsonObject {
   const mode = Object.hasOwn(patch, directive) ? patch[directive] : "merge";
   if (mode === "delete") return {};
-  if (mode !== "merge" && mode !== "replace") throw malformed(directive, `must be merge, replace or delete`);
+  if (mode !== "merge" && mode !== "replace") throw malformedPatchError(directive, `must be merge, replace or delete`);
   const merged = fieldMap(mode === "replace" ? {} : target);
-  if (Object.hasOwn(patch, retainKeys)) keepOnly(merged, listOf(patch[retainKeys], retainKeys));
+  if (Object.hasOwn(patch, retainKeys)) keepOnly(merged, requireList(patch[retainKeys], retainKeys));
   for (const [key, value] of Object.entries(patch)) {
     if (isDirective(key)) continue;
     if (value === null) merged.delete(key);
     else merged.set(key, mergeValue(merged.get(key), value, fieldSchema(schema, key)));
   }
-  // Deletions and orders may come without a change of the list that they are about.
+  // Delete and order directives also apply to lists that the patch does not otherwise contain.
   for (const [key, value] of Object.entries(patch))
-    if (key.startsWith(deletePrefix)) deleteElements(merged, key.slice(deletePrefix.length), listOf(value, key));
+    if (key.startsWith(deletePrefix)) deleteElements(merged, key.slice(deletePrefix.length), requireList(value, key));
   for (const [key, value] of Object.entries(patch))
     if (key.startsWith(orderPrefix)) {
       const field = key.slice(orderPrefix.length);
-      setOrder(merged, field, listOf(value, key), target, fieldSchema(schema, field)?.meta.mergeKey);
+      setOrder(merged, field, requireList(value, key), target, fieldSchema(schema, field)?.meta.mergeKey);
     }
   return Object.fromEntries(merged);
 }
@@ -87,7 +87,8 @@ function mergeLists(
     const mode = Object.hasOwn(change, directive) ? change[directive] : "merge";
     // An element with only `$patch: replace` replaces the whole list.
     if (mode === "replace" && !Object.hasOwn(change, key)) continue;
-    if (keyOf(change, key) === undefined) throw malformed(key, "every element of this list must have this field");
+    if (keyOf(change, key) === undefined)
+      throw malformedPatchError(key, "every element of this list must have this field");
     const identity = identityOf(change, key);
     if (mode === "delete") {
       deleted.add(identity);
@@ -103,13 +104,14 @@ function mergeLists(
   return orderElements(kept, changes.map(identify), current.map(identify), identify);
 }
 
-/** Equal for elements whose keys are equal. */
+/** Returns the element's merge key as canonical JSON, for comparisons. */
 function identityOf(element: unknown, key: string): string {
   return canonicalJson(keyOf(element, key));
 }
 
 function asElement(element: unknown, key: string): JsonObject {
-  if (!isPlainObject(element)) throw malformed(key, "every element of this list must be an object with this field");
+  if (!isPlainObject(element))
+    throw malformedPatchError(key, "every element of this list must be an object with this field");
   return element;
 }
 
@@ -151,11 +153,11 @@ function setOrder(
   fields.set(field, orderElements(list, order.map(identify), present.map(identify), identify));
 }
 
-function listOf(value: unknown, key: string): readonly unknown[] {
-  if (!Array.isArray(value)) throw malformed(key, "must be a list");
+function requireList(value: unknown, key: string): readonly unknown[] {
+  if (!Array.isArray(value)) throw malformedPatchError(key, "must be a list");
   return value;
 }
 
-function malformed(key: string, why: string): ApiError {
+function malformedPatchError(key: string, why: string): ApiError {
   return ApiError.badRequest(`the strategic merge patch is malformed: ${key}: ${why}`);
 }

@@ -7,14 +7,14 @@ export const protobufContentType = "application/vnd.kubernetes.protobuf";
 
 const magic = [0x6b, 0x38, 0x73, 0x00];
 
-/** The object as JSON would have it. Throws `MalformedProtobufError`. */
+/** Decodes the body to the object's JSON form. Throws `MalformedProtobufError`. */
 export function decodeKubernetesProtobuf(body: Uint8Array): Record<string, unknown> {
   if (magic.some((byte, at) => body[at] !== byte)) throw new MalformedProtobufError("it does not begin with k8s");
   let apiVersion = "";
   let kind = "";
   let raw: Uint8Array = new Uint8Array();
   for (const field of wireFields(body.subarray(magic.length))) {
-    if (field.number === 1) [apiVersion = "", kind = ""] = textsOf(bytesOf(field), [1, 2]);
+    if (field.number === 1) [apiVersion = "", kind = ""] = readStringFields(bytesOf(field), [1, 2]);
     else if (field.number === 2) raw = bytesOf(field);
     else if (field.number === 3 && bytesOf(field).length > 0)
       throw new MalformedProtobufError("its object has a content encoding, which is not supported");
@@ -26,8 +26,8 @@ export function decodeKubernetesProtobuf(body: Uint8Array): Record<string, unkno
   return { ...decodeMessage(schema, raw), apiVersion, kind };
 }
 
-/** The last text of each number. */
-function textsOf(message: Uint8Array, numbers: readonly number[]): string[] {
+/** Reads the string fields with these numbers. If a field repeats, the last one wins. */
+function readStringFields(message: Uint8Array, numbers: readonly number[]): string[] {
   const texts = new Map(Array.from(wireFields(message), (field) => [field.number, utf8Text(bytesOf(field))]));
   return numbers.map((number) => texts.get(number) ?? "");
 }

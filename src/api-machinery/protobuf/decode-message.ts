@@ -10,7 +10,7 @@ import { numberedFields } from "./numbered-fields.ts";
 import { readBase64, readNumber, readRawJson, readText, type ValueReader, wellKnownReaders } from "./value-readers.ts";
 import { bytesOf, MalformedProtobufError, type WireField, wireFields } from "./wire-reader.ts";
 
-/** Objects take far more memory than the bytes they come from; no honest body has as many fields. */
+/** The limit on fields in one body, since objects need far more memory than their encoding. */
 const fieldsMax = 100_000;
 /** Some schemas are recursive: the body decides how deep they go. */
 const depthMax = 100;
@@ -29,7 +29,7 @@ type Plan = ReadonlyMap<number, Take>;
 
 const plans = new WeakMap<object, Plan>();
 
-/** Whether Kubernetes has a message for what `schema` defines. */
+/** Whether Kubernetes defines a Protocol Buffers message for this schema. */
 export function hasMessage(schema: z.core.$ZodType): boolean {
   return Object.hasOwn(fieldNumbers, unwrap(schema).meta.definition ?? "");
 }
@@ -41,14 +41,14 @@ export function decodeMessage(schema: z.core.$ZodType, message: Uint8Array): Rec
 
 function readMessage(schema: Unwrapped, message: Uint8Array, reading: Reading): Record<string, unknown> {
   const found: Found = new Map();
-  takeFields(planOf(schema), found, message, reading);
+  decodeFields(getFieldDecoders(schema), found, message, reading);
   // `fromEntries` makes `__proto__` a field like any other.
   return Object.fromEntries(
     Array.from(found, ([name, value]) => [name, value instanceof Map ? Object.fromEntries(value) : value]),
   );
 }
 
-function takeFields(plan: Plan, found: Found, message: Uint8Array, reading: Reading): void {
+function decodeFields(plan: Plan, found: Found, message: Uint8Array, reading: Reading): void {
   reading.depth += 1;
   if (reading.depth > depthMax) throw new MalformedProtobufError("it is nested too deeply");
   for (const field of wireFields(message)) {
@@ -59,33 +59,33 @@ function takeFields(plan: Plan, found: Found, message: Uint8Array, reading: Read
   reading.depth -= 1;
 }
 
-function planOf(schema: Unwrapped): Plan {
+function getFieldDecoders(schema: Unwrapped): Plan {
   const known = plans.get(schema.def);
   if (known !== undefined) return known;
-  const plan = new Map(takesOf(schema, schema.meta.definition ?? ""));
+  const plan = new Map(buildFieldDecoders(schema, schema.meta.definition ?? ""));
   plans.set(schema.def, plan);
   return plan;
 }
 
-/** How the fields of `definition`, which is the schema's own or one that it shows as its own, enter an object. */
-function takesOf(schema: Unwrapped, definition: string): [number, Take][] {
+/** Returns a decoder for each field number of `definition`: the schema's own message, or an inlined one. */
+function buildFieldDecoders(schema: Unwrapped, definition: string): [number, Take][] {
   const fields = fieldsOf(schema) ?? {};
   return numberedFields(definition).flatMap(({ name, number, inlined, isOmittedAtZero }) => {
     if (inlined !== undefined) {
-      const inner = new Map(takesOf(schema, inlined));
-      const take: Take = (found, field, reading) => takeFields(inner, found, bytesOf(field), reading);
+      const inner = new Map(buildFieldDecoders(schema, inlined));
+      const take: Take = (found, field, reading) => decodeFields(inner, found, bytesOf(field), reading);
       return [[number, take]];
     }
     const member = Object.hasOwn(fields, name) ? fields[name] : undefined;
-    return member === undefined ? [] : [[number, takeOf(name, unwrap(member), isOmittedAtZero)]];
+    return member === undefined ? [] : [[number, buildFieldDecoder(name, unwrap(member), isOmittedAtZero)]];
   });
 }
 
-function takeOf(name: string, schema: Unwrapped, isOmittedAtZero: boolean): Take {
+function buildFieldDecoder(name: string, schema: Unwrapped, isOmittedAtZero: boolean): Take {
   const { def, meta } = schema;
-  if (meta.values !== undefined && !isRaw(schema)) return takeEntry(name, readerOf(unwrap(meta.values)));
-  if (def.type === "array") return takeElement(name, readerOf(unwrap(def.element)));
-  const read = readerOf(schema);
+  if (meta.values !== undefined && !isRaw(schema)) return mapEntryDecoder(name, chooseReader(unwrap(meta.values)));
+  if (def.type === "array") return listElementDecoder(name, chooseReader(unwrap(def.element)));
+  const read = chooseReader(schema);
   return (found, field, reading) => {
     const value = read(field, reading);
     const isZero = value === undefined || (isOmittedAtZero && (value === "" || value === 0 || value === false));
@@ -93,7 +93,7 @@ function takeOf(name: string, schema: Unwrapped, isOmittedAtZero: boolean): Take
   };
 }
 
-function takeElement(name: string, read: Reader): Take {
+function listElementDecoder(name: string, read: Reader): Take {
   return (found, field, reading) => {
     const list = found.get(name);
     const element = read(field, reading);
@@ -102,8 +102,8 @@ function takeElement(name: string, read: Reader): Take {
   };
 }
 
-/** An entry is a message of its own, `{ key = 1, value = 2 }`; what is absent in it is empty. */
-function takeEntry(name: string, read: Reader): Take {
+/** Decodes a map entry, which is a message `{ key = 1, value = 2 }`. A missing key or value is empty. */
+function mapEntryDecoder(name: string, read: Reader): Take {
   return (found, field, reading) => {
     let key = "";
     let value: WireField = { number: 2, type: "bytes", bytes: new Uint8Array() };
@@ -117,7 +117,7 @@ function takeEntry(name: string, read: Reader): Take {
   };
 }
 
-function readerOf(schema: Unwrapped): Reader {
+function chooseReader(schema: Unwrapped): Reader {
   const { def, meta } = schema;
   const wellKnown: ValueReader | undefined = wellKnownReaders.get(meta.definition ?? "");
   if (wellKnown !== undefined) return wellKnown;
@@ -131,15 +131,15 @@ function readerOf(schema: Unwrapped): Reader {
 
 /** A list within a list or a map is a message of its own, `{ items = 1 }`. */
 function itemsReader(element: Unwrapped): Reader {
-  const plan: Plan = new Map([[1, takeElement("items", readerOf(element))]]);
+  const plan: Plan = new Map([[1, listElementDecoder("items", chooseReader(element))]]);
   return (field, reading) => {
     const found: Found = new Map();
-    takeFields(plan, found, bytesOf(field), reading);
+    decodeFields(plan, found, bytesOf(field), reading);
     return found.get("items") ?? [];
   };
 }
 
-/** Whatever JSON there is: Kubernetes sends it as text within a message. */
+/** Whether the schema accepts any JSON. Kubernetes sends such values as text inside a message. */
 function isRaw({ def, meta }: Unwrapped): boolean {
   return def.type === "unknown" || (meta.values !== undefined && isRaw(unwrap(meta.values)));
 }

@@ -5,7 +5,7 @@ export interface NumberedField {
   /** The name in JSON. For an inlined message, the last part of its definition's name. */
   readonly name: string;
   readonly number: number;
-  /** A message whose fields JSON shows as the outer message's own. */
+  /** The definition name of an inlined message, whose fields appear directly in the outer JSON object. */
   readonly inlined: string | undefined;
   readonly isOmittedAtZero: boolean;
 }

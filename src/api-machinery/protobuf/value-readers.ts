@@ -1,8 +1,8 @@
-/** Single values on the wire, as JSON has them. */
+/** Converts single Protocol Buffers values to JSON values. */
 import { base64OfBytes } from "../../api/meta/base64.ts";
 import { bytesOf, MalformedProtobufError, utf8Text, type WireField, wireFields } from "./wire-reader.ts";
 
-/** Throws `MalformedProtobufError`. Undefined for what JSON leaves out. */
+/** Reads one value; returns undefined if JSON omits it. Throws `MalformedProtobufError`. */
 export type ValueReader = (field: WireField) => unknown;
 
 export function readText(field: WireField): string {
@@ -21,9 +21,9 @@ export function readNumber(field: WireField): number {
   return length === 8 ? view.getFloat64(0, true) : view.getFloat32(0, true);
 }
 
-/** `RawExtension` and its like: JSON in field 1. */
+/** Reads `RawExtension` and similar messages, which hold JSON text in field 1. */
 export function readRawJson(field: WireField): unknown {
-  const text = memberOf(field, 1, readText);
+  const text = readNestedField(field, 1, readText);
   if (text === undefined || text === "") return undefined;
   try {
     return JSON.parse(text);
@@ -32,31 +32,31 @@ export function readRawJson(field: WireField): unknown {
   }
 }
 
-/** The last member with the number. */
-function memberOf<T>(field: WireField, number: number, read: (member: WireField) => T): T | undefined {
+/** Reads the field with this number from a nested message. If it repeats, the last one wins. */
+function readNestedField<T>(field: WireField, number: number, read: (member: WireField) => T): T | undefined {
   let found: T | undefined;
   for (const member of wireFields(bytesOf(field))) if (member.number === number) found = read(member);
   return found;
 }
 
 function readQuantity(field: WireField): string {
-  return memberOf(field, 1, readText) ?? "0";
+  return readNestedField(field, 1, readText) ?? "0";
 }
 
-/** The first member names the one that counts. */
+/** Field 1 selects the integer (field 2) or the string (field 3). */
 function readIntOrString(field: WireField): number | string {
-  const isText = memberOf(field, 1, readNumber) === 1;
-  return isText ? (memberOf(field, 3, readText) ?? "") : (memberOf(field, 2, readNumber) ?? 0);
+  const isText = readNestedField(field, 1, readNumber) === 1;
+  return isText ? (readNestedField(field, 3, readText) ?? "") : (readNestedField(field, 2, readNumber) ?? 0);
 }
 
 const secondsMax = 8_640_000_000_000;
 
-/** With `digits` of the second's fraction. No time at all is an empty message. */
+/** Returns a reader of timestamps with `digits` decimal places. An empty message means no time. */
 function timeReader(digits: number): ValueReader {
   return (field) => {
     if (bytesOf(field).length === 0) return undefined;
-    const seconds = memberOf(field, 1, readNumber) ?? 0;
-    const nanos = memberOf(field, 2, readNumber) ?? 0;
+    const seconds = readNestedField(field, 1, readNumber) ?? 0;
+    const nanos = readNestedField(field, 2, readNumber) ?? 0;
     if (Math.abs(seconds) > secondsMax || nanos < 0 || nanos >= 1e9) {
       throw new MalformedProtobufError(`field ${field.number} is not a time`);
     }
@@ -66,7 +66,7 @@ function timeReader(digits: number): ValueReader {
   };
 }
 
-/** The types of their own that Kubernetes writes otherwise than their fields suggest, by definition. */
+/** Readers for the types that have a special JSON form, by definition name. */
 export const wellKnownReaders: ReadonlyMap<string, ValueReader> = new Map([
   ["io.k8s.apimachinery.pkg.api.resource.Quantity", readQuantity],
   ["io.k8s.apimachinery.pkg.util.intstr.IntOrString", readIntOrString],

@@ -1,13 +1,13 @@
 /** Reads the wire format of Protocol Buffers from untrusted clients: never beyond the message, and without copying. */
 
-/** A body that is not the message it claims to be. */
+/** The body is not a valid encoding of its message type. */
 export class MalformedProtobufError extends Error {
   override readonly name = "MalformedProtobufError";
 }
 
-/** A field as it stands on the wire, before anybody knows its type. */
+/** An encoded field, before the schema gives it a type. */
 export type WireField =
-  /** Signed; not exact beyond 2^53, which no schema takes. */
+  /** A signed integer. It loses precision above 2^53, but no schema accepts such values. */
   | { readonly number: number; readonly type: "varint"; readonly value: number }
   /** Little-endian, of 8 or 4 bytes. */
   | { readonly number: number; readonly type: "fixed"; readonly bytes: Uint8Array }
@@ -15,7 +15,7 @@ export type WireField =
   | { readonly number: number; readonly type: "bytes"; readonly bytes: Uint8Array };
 
 const varintBytesMax = 10;
-/** As many bytes of a number as ordinary arithmetic takes. */
+/** The number of varint bytes that can be decoded without a bigint. */
 const plainBytesMax = 4;
 
 class Cursor {
@@ -30,7 +30,7 @@ class Cursor {
     return this.#at >= this.#message.length;
   }
 
-  #byte(): number {
+  #readByte(): number {
     const byte = this.#message[this.#at];
     if (byte === undefined) throw new MalformedProtobufError("the message ends within a number");
     this.#at += 1;
@@ -40,17 +40,17 @@ class Cursor {
   varint(): number {
     let value = 0;
     for (let place = 0; place < plainBytesMax; place += 1) {
-      const byte = this.#byte();
+      const byte = this.#readByte();
       value |= (byte & 0x7f) << (7 * place);
       if (byte < 0x80) return value;
     }
-    return this.#longVarint(BigInt(value));
+    return this.#readLongVarint(BigInt(value));
   }
 
-  #longVarint(low: bigint): number {
+  #readLongVarint(low: bigint): number {
     let value = low;
     for (let place = plainBytesMax; place < varintBytesMax; place += 1) {
-      const byte = this.#byte();
+      const byte = this.#readByte();
       value |= BigInt(byte & 0x7f) << BigInt(7 * place);
       if (byte < 0x80) return Number(BigInt.asIntN(64, value));
     }
@@ -91,7 +91,7 @@ export function* wireFields(message: Uint8Array): Generator<WireField, void, und
   }
 }
 
-/** What a text, a message or bytes consist of. Throws `MalformedProtobufError`. */
+/** Returns the content of a string, bytes or message field. Throws `MalformedProtobufError` for a number. */
 export function bytesOf(field: WireField): Uint8Array {
   if (field.type === "bytes") return field.bytes;
   throw new MalformedProtobufError(`field ${field.number} must not be a number`);

@@ -19,18 +19,18 @@ const words = new Map<string, PlainValue>([
 
 export function plainValue(text: string): PlainValue {
   const word = words.get(text);
-  return word === undefined ? (numberOf(text) ?? text) : word;
+  return word === undefined ? (parseNumber(text) ?? text) : word;
 }
 
-function numberOf(text: string): number | undefined {
+function parseNumber(text: string): number | undefined {
   if (!/^[-+.\d]/.test(text)) return undefined;
   const [, sign = "", digits = ""] = /^([-+]?)(.*)$/s.exec(text.replaceAll(/(?<=[\da-f])_+/gi, "")) ?? [];
-  const size = sizeOf(digits);
+  const size = parseUnsignedNumber(digits);
   if (size === undefined) return undefined;
   return sign === "-" ? -size : size;
 }
 
-function sizeOf(digits: string): number | undefined {
+function parseUnsignedNumber(digits: string): number | undefined {
   if (/^0o?[0-7]+$/i.test(digits)) return Number.parseInt(digits.replace(/^0o?/i, ""), 8);
   if (/^0(x[\da-f]+|b[01]+)$/i.test(digits)) return Number(digits);
   if (!/^(\.\d+|\d+(\.\d*)?)(e[-+]?\d+)?$/i.test(digits)) return undefined;

@@ -15,7 +15,7 @@ import {
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 export interface YamlDocument {
-  /** Its scalars hold the text that was typed, and nothing else. */
+  /** The syntax tree. Its scalars are the source text, not yet converted to numbers or booleans. */
   readonly parsed: Document.Parsed;
   readonly targets: ReadonlyMap<Alias, Node>;
   lineOf(node: Node | null | undefined): number;
@@ -26,7 +26,7 @@ export interface YamlDocument {
  * line and column. A key may occur twice only with `keepsLast`; then the last one counts, as for kubectl.
  */
 export function parseYaml(text: string, { keepsLast = false }: { readonly keepsLast?: boolean } = {}): YamlDocument[] {
-  return refusingDepth(() => [...parsedDocuments(text, keepsLast)]);
+  return catchDeepNesting(() => [...parsedDocuments(text, keepsLast)]);
 }
 
 /** The same limit as for one API request. Each token costs kilobytes and dozens of microseconds. */
@@ -35,12 +35,12 @@ const tokensMax = 25_000;
 /** Like `parseYaml`, but yields one size-limited document at a time, so the caller can do other work in between. */
 export function* eachYamlDocument(text: string): Generator<YamlDocument> {
   const documents = parsedDocuments(text, false, limitedTokens);
-  const next = () => refusingDepth(() => documents.next());
+  const next = () => catchDeepNesting(() => documents.next());
   for (let step = next(); step.done !== true; step = next()) yield step.value;
 }
 
-/** Parser and readers follow a document's nesting with their own stack. */
-export function refusingDepth<Result>(read: () => Result): Result {
+/** Runs `read`, and reports a stack overflow from deep nesting as an `UnreadableTextError`. */
+export function catchDeepNesting<Result>(read: () => Result): Result {
   try {
     return read();
   } catch (thrown) {
@@ -82,19 +82,19 @@ function* parsedDocuments(source: string, keepsLast: boolean, tokensOf = allToke
     uniqueKeys: !keepsLast,
   });
   for (const parsed of composer.compose(tokensOf(text, lines))) {
-    if (!holdsSomething(parsed)) continue;
+    if (!hasContentOrErrors(parsed)) continue;
     const [error] = parsed.errors;
     if (error !== undefined) {
       if (error.code === "DUPLICATE_KEY") refuseRepeatedKey(parsed, lines);
       const { line, col } = lines.linePos(error.pos[0]);
-      throw new UnreadableTextError(plainWords(error.message, text.split("\n", line).at(-1) ?? ""), line, col);
+      throw new UnreadableTextError(explainSyntaxError(error.message, text.split("\n", line).at(-1) ?? ""), line, col);
     }
     const lineOf = (node: Node | null | undefined) => lines.linePos(node?.range?.[0] ?? 0).line;
-    // Where every line has one, the document is one long text.
+    // If a no-break space follows every colon, YAML parses the whole document as one string.
     const { contents } = parsed;
     if (isScalar(contents) && /:\u00A0/.test(contents.source ?? ""))
       throw new UnreadableTextError(noBreakSpace, lineOf(contents));
-    yield { parsed, targets: targetsOf(parsed), lineOf };
+    yield { parsed, targets: resolveAliases(parsed), lineOf };
   }
 }
 
@@ -125,12 +125,12 @@ function refuseRepeatedKey(document: Document.Parsed, lines: LineCounter): void 
   });
 }
 
-function holdsSomething({ contents, errors }: Document.Parsed): boolean {
+function hasContentOrErrors({ contents, errors }: Document.Parsed): boolean {
   return errors.length > 0 || !(contents === null || (isScalar(contents) && contents.source === ""));
 }
 
-/** An alias means the last node before it that has the name. */
-function targetsOf(document: Document.Parsed): Map<Alias, Node> {
+/** Maps each alias to the last preceding node with that anchor. */
+function resolveAliases(document: Document.Parsed): Map<Alias, Node> {
   const named = new Map<string, Node>();
   const targets = new Map<Alias, Node>();
   visit(document, {
@@ -147,7 +147,7 @@ function targetsOf(document: Document.Parsed): Map<Alias, Node> {
 
 const noBreakSpace = "a no-break space, as web pages have them, stands for a space: type it anew";
 
-function plainWords(message: string, line: string): string {
+function explainSyntaxError(message: string, line: string): string {
   if (line.includes("\u00A0")) return noBreakSpace;
   if (line.startsWith("```")) return "``` belongs to the page that this was copied from: delete the line";
   if (/^\s*[-\u2013\u2014]{2,}\s*$|^\s*[\u2013\u2014]\s*$/.test(line) && line.trimEnd() !== "---")

@@ -1,4 +1,4 @@
-/** Objects as YAML that kubectl and `yamlValue` read back as they were. */
+/** Writes objects as YAML that kubectl and `yamlValue` read back unchanged. */
 import { stringify } from "yaml";
 
 /** Text that version 1.1 of YAML would take for a number or a truth value, as `0400` and `yes`, is put in quotes. */

@@ -1,10 +1,10 @@
-/** The value of a YAML document: as kubectl reads it, or as a program with known settings expects it. */
+/** Converts a YAML document to a value, either as kubectl does or guided by a settings schema. */
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from "yaml";
 import type { z } from "zod";
 import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { type PlainValue, plainValue } from "./plain-value.ts";
-import { refusingDepth, type YamlDocument } from "./yaml-document.ts";
+import { catchDeepNesting, type YamlDocument } from "./yaml-document.ts";
 
 /** The number of values that aliases may add to a document. */
 const repeatedValuesMax = 50_000;
@@ -18,15 +18,15 @@ export function yamlValue(document: YamlDocument): unknown {
 }
 
 /**
- * The settings that a person wrote, for `schema` to judge: text stays as it was typed, quotes or not; one value will do
- * for a list of one; a key with nothing behind it is absent.
+ * Reads a settings file for validation by `schema`. Strings stay as typed, with or without quotes; a single value
+ * counts as a list of one; a key without a value is absent.
  */
 export function settingsValue(document: YamlDocument, schema: z.core.$ZodType): unknown {
   return read(document, unwrap(schema));
 }
 
 function read(document: YamlDocument, expected: Unwrapped | undefined): unknown {
-  return refusingDepth(() => new Reading(document).value(document.parsed.contents, expected));
+  return catchDeepNesting(() => new Reading(document).value(document.parsed.contents, expected));
 }
 
 type MaybeNode = Node | null | undefined;
@@ -43,7 +43,7 @@ class Reading {
   value(node: MaybeNode, expected: Unwrapped | undefined): unknown {
     if (this.#open.size > 0 && ++this.#repeatedValues > repeatedValuesMax)
       throw new UnreadableTextError("too many aliases: write the values out");
-    if (isAlias(node)) return this.#within(node, (target) => this.value(target, expected));
+    if (isAlias(node)) return this.#followAlias(node, (target) => this.value(target, expected));
     const element = elementSchema(expected);
     if (isSeq<Node>(node))
       return node.items.map((item) => this.value(item, element)).filter((item) => item !== undefined);
@@ -51,63 +51,64 @@ class Reading {
       const only = this.value(node, element);
       return only === undefined ? undefined : [only];
     }
-    if (isMap<Node, Node | null>(node)) return Object.fromEntries(this.#entries(node, expected));
+    if (isMap<Node, Node | null>(node)) return Object.fromEntries(this.#readEntries(node, expected));
     if (!isScalar(node)) return expected === undefined ? null : undefined;
-    return expected === undefined ? this.#scalar(node) : setting(node, expected);
+    return expected === undefined ? this.#readScalar(node) : readSetting(node, expected);
   }
 
-  /** Later entries go before earlier ones, whether they are merged or not. */
-  #entries(map: YAMLMap<Node, Node | null>, expected: Unwrapped | undefined): Map<string, unknown> {
+  /** Reads a map's entries. Later entries override earlier ones, merged (`<<`) or not. */
+  #readEntries(map: YAMLMap<Node, Node | null>, expected: Unwrapped | undefined): Map<string, unknown> {
     const entries = new Map<string, unknown>();
     for (const { key, value } of map.items) {
       if (isScalar(key) && key.type === Scalar.PLAIN && key.source === mergeKey) {
-        for (const [merged, item] of this.#merged(value, expected)) entries.set(merged, item);
+        for (const [merged, item] of this.#readMergedMaps(value, expected)) entries.set(merged, item);
         continue;
       }
-      const name = this.#key(key, expected);
+      const name = this.#readKey(key, expected);
       const item = this.value(value, fieldOf(expected, name));
       if (item !== undefined) entries.set(name, item);
     }
     return entries;
   }
 
-  /** Of several maps the first one that has a key decides. */
-  #merged(node: MaybeNode, expected: Unwrapped | undefined): Map<string, unknown> {
-    if (isAlias(node)) return this.#within(node, (target) => this.#merged(target, expected));
-    if (isMap<Node, Node | null>(node)) return this.#entries(node, expected);
-    if (isSeq<Node>(node)) return new Map(node.items.toReversed().flatMap((item) => [...this.#merged(item, expected)]));
-    throw this.#fault(node, `${mergeKey} takes in other maps, and this is none`);
+  /** Reads the maps of a merge key (`<<`). If several have the same key, the first one wins. */
+  #readMergedMaps(node: MaybeNode, expected: Unwrapped | undefined): Map<string, unknown> {
+    if (isAlias(node)) return this.#followAlias(node, (target) => this.#readMergedMaps(target, expected));
+    if (isMap<Node, Node | null>(node)) return this.#readEntries(node, expected);
+    if (isSeq<Node>(node))
+      return new Map(node.items.toReversed().flatMap((item) => [...this.#readMergedMaps(item, expected)]));
+    throw this.#errorAt(node, `${mergeKey} takes in other maps, and this is none`);
   }
 
-  #key(key: Node, expected: Unwrapped | undefined): string {
-    if (isAlias(key)) return this.#within(key, (target) => this.#key(target, expected));
-    const value = isScalar(key) ? (expected === undefined ? this.#scalar(key) : key.source) : null;
-    if (value === null || value === undefined) throw this.#fault(key, "a key must be text");
+  #readKey(key: Node, expected: Unwrapped | undefined): string {
+    if (isAlias(key)) return this.#followAlias(key, (target) => this.#readKey(target, expected));
+    const value = isScalar(key) ? (expected === undefined ? this.#readScalar(key) : key.source) : null;
+    if (value === null || value === undefined) throw this.#errorAt(key, "a key must be text");
     return String(value);
   }
 
-  #scalar(node: Scalar): PlainValue {
+  #readScalar(node: Scalar): PlainValue {
     const { source = "", tag } = node;
-    if (tag === `${coreTag}binary`) throw this.#fault(node, "!!binary is not read: give the text itself");
+    if (tag === `${coreTag}binary`) throw this.#errorAt(node, "!!binary is not read: give the text itself");
     const isTyped = tag !== undefined && typedTags.has(tag);
     const value = isTyped || (tag === undefined && node.type === Scalar.PLAIN) ? plainValue(source) : source;
-    if (isTyped && typeof value === "string") throw this.#fault(node, `${source} is not what its tag says`);
+    if (isTyped && typeof value === "string") throw this.#errorAt(node, `${source} is not what its tag says`);
     if (typeof value === "number" && !Number.isFinite(value))
-      throw this.#fault(node, `${source} is not a number in JSON`);
+      throw this.#errorAt(node, `${source} is not a number in JSON`);
     return value;
   }
 
-  #within<Result>(alias: Alias, read: (target: Node) => Result): Result {
+  #followAlias<Result>(alias: Alias, read: (target: Node) => Result): Result {
     const target = this.#document.targets.get(alias);
-    if (target === undefined) throw this.#fault(alias, `nothing before is called &${alias.source}`);
-    if (this.#open.has(target)) throw this.#fault(alias, `*${alias.source} refers to what contains it`);
+    if (target === undefined) throw this.#errorAt(alias, `nothing before is called &${alias.source}`);
+    if (this.#open.has(target)) throw this.#errorAt(alias, `*${alias.source} refers to what contains it`);
     this.#open.add(target);
     const result = read(target);
     this.#open.delete(target);
     return result;
   }
 
-  #fault(node: MaybeNode, message: string): UnreadableTextError {
+  #errorAt(node: MaybeNode, message: string): UnreadableTextError {
     return new UnreadableTextError(message, this.#document.lineOf(node));
   }
 }
@@ -116,8 +117,8 @@ function fieldOf(expected: Unwrapped | undefined, name: string): Unwrapped | und
   return expected?.def.type === "record" ? unwrap(expected.def.valueType) : fieldSchema(expected, name);
 }
 
-/** A number is one in quotes too, and text is text without them. */
-function setting({ source = "", type }: Scalar, { def }: Unwrapped): PlainValue | undefined {
+/** Converts a scalar to the type that the schema expects, whether or not it is quoted. */
+function readSetting({ source = "", type }: Scalar, { def }: Unwrapped): PlainValue | undefined {
   const value = plainValue(source);
   if (value === null && type === Scalar.PLAIN) return undefined;
   return def.type === "string" || def.type === "enum" ? source : value;

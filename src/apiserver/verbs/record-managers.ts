@@ -14,7 +14,7 @@ import {
   writeCreator,
   writeManagers,
 } from "../../api-machinery/managed-fields/manager.ts";
-import { conflictsOf, ownableFields, trackApply } from "../../api-machinery/managed-fields/track-apply.ts";
+import { findConflicts, ownableFields, trackApply } from "../../api-machinery/managed-fields/track-apply.ts";
 import { trackUpdate } from "../../api-machinery/managed-fields/track-update.ts";
 import { managerOf } from "./field-manager.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";
@@ -48,7 +48,7 @@ export function applyRecorder(
     const changes = differences(request, current, next);
     const before = readOrNone(current.metadata.managedFields);
     const known = liveManagers(request.resource, current);
-    const conflicts = conflictsOf(known, applier, { ...changes, changed: settle(changes.changed) });
+    const conflicts = findConflicts(known, applier, { ...changes, changed: settle(changes.changed) });
     if (conflicts.length > 0) throw conflictError(conflicts);
     const owned = ownableFields(applied, request.subresource ?? "", hasStatus(request.resource));
     return withManagers(next, current, before, trackApply(known, applier, owned, changes, now(context)));

@@ -36,7 +36,7 @@ export function runNamespace(name: string): Namespace {
   return namespaceResource.schema.parse({ apiVersion: "v1", kind: "Namespace", metadata: { name, labels } });
 }
 
-/** With an existing class, the claim might bind a user's volume, or leave its own volume behind. */
+/** Builds the run's own StorageClass. An existing class might bind a user's volume, or leave the test volume behind. */
 export function runStorageClass({ metadata: { name, uid } }: Namespace): StorageClass {
   const ownerReferences = [{ apiVersion: "v1", kind: "Namespace", name, uid }];
   return storageClassResource.schema.parse({
@@ -62,7 +62,7 @@ export function clientPod(place: Place, attempts: readonly string[]): Pod {
   return perlPod(place, objectName("client", place), clientProgram, [resultsPath, trySeconds, ...attempts]);
 }
 
-/** A separate pod, so that a broken disk does not hide the network results. */
+/** Builds the pod that tests a volume. It is separate, so that a broken disk does not hide the network results. */
 export function volumePod(place: Place): Pod {
   const name = objectName("volume", place);
   return perlPod(place, name, volumeProgram, ["/data"], name);

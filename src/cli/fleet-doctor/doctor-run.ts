@@ -26,7 +26,7 @@ export function isRefusal(thrown: unknown): thrown is ApiError {
 }
 
 /** Retries a request while no voter is available, until `signal` aborts. */
-export async function retried<T>(io: CliContext, request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+export async function retryRequest<T>(io: CliContext, request: () => Promise<T>, signal?: AbortSignal): Promise<T> {
   const isTemporary = (thrown: unknown) =>
     !isRefusal(thrown) && !(signal?.aborted === true && thrown === signal.reason);
   return retry(io, { everyMs: retryMs, timeoutMs: retryMsMax }, isTemporary, () => {
@@ -48,12 +48,12 @@ export class DoctorRun {
     this.#beatMs = context.io.nowMs();
   }
 
-  /** An interruption lets the request finish: the object must not appear after the clean-up. */
+  /** Creates an object. An interruption does not abort the request, or the object might appear after the clean-up. */
   create<T extends ApiObject>(resource: Resource<T>, object: T): Promise<T> {
     const { client } = this.#context;
-    return this.#ask(() =>
+    return this.#withRetries(() =>
       client.create(resource, object).catch((thrown: unknown) => {
-        // The answer to an earlier try was lost.
+        // An earlier try succeeded, but its response was lost.
         if (isAlreadyExists(thrown)) return client.get(resource, object.metadata);
         throw thrown;
       }),
@@ -62,7 +62,7 @@ export class DoctorRun {
 
   async list<T extends ApiObject>(resource: Resource<T>, namespace?: string): Promise<readonly T[]> {
     const options = namespace === undefined ? {} : { namespace };
-    return (await this.#ask(() => this.#context.client.list(resource, options, this.#signal))).items;
+    return (await this.#withRetries(() => this.#context.client.list(resource, options, this.#signal))).items;
   }
 
   /** Call it between requests, once the namespace exists. Throws `UsageError` if somebody has deleted the namespace. */
@@ -72,12 +72,14 @@ export class DoctorRun {
     this.#beatMs = io.nowMs();
     const patch = { metadata: { annotations: { [heartbeatAnnotation]: `${this.#beatMs}` } } };
     const name = this.namespace;
-    const { metadata } = await this.#ask(() => client.mergePatch(namespaceResource, { name }, patch, this.#signal));
+    const { metadata } = await this.#withRetries(() =>
+      client.mergePatch(namespaceResource, { name }, patch, this.#signal),
+    );
     if (metadata.deletionTimestamp !== undefined)
       throw new UsageError(`somebody deleted the doctor's namespace ${name} during the run: run the doctor again`);
   }
 
-  #ask<T>(request: () => Promise<T>): Promise<T> {
-    return retried(this.#context.io, request, this.#signal);
+  #withRetries<T>(request: () => Promise<T>): Promise<T> {
+    return retryRequest(this.#context.io, request, this.#signal);
   }
 }

@@ -8,7 +8,7 @@ import type { CliContext, FleetConnection } from "../cli-actions.ts";
 import { runPrefix } from "./doctor-objects.ts";
 import { DoctorRun, type RunContext } from "./doctor-run.ts";
 import { gatherEvidence } from "./gather-evidence.ts";
-import { killedRuns, listRuns, removeRuns } from "./remove-runs.ts";
+import { findKilledRuns, listRuns, removeRuns } from "./remove-runs.ts";
 
 export interface ExaminedFleet extends FleetReport {
   /** Objects of the doctor that are not removed yet. */
@@ -32,7 +32,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
       },
     );
     const own = await cleanUp(context, [name]);
-    const killed = await killedRuns(context, earlier, signal).catch((thrown: unknown) => {
+    const killed = await findKilledRuns(context, earlier, signal).catch((thrown: unknown) => {
       io.err(`Warning: cannot check for objects of earlier runs (${messageOf(thrown)}): run the doctor again\n`);
       return [];
     });
@@ -40,7 +40,7 @@ export async function examineFleet(fleet: FleetConnection, timeoutMs: number, io
   });
 }
 
-/** Never throws, so that neither the results nor the first error are lost. Returns the leftover objects. */
+/** Removes the runs and returns the leftover objects. Never throws, so that no result or earlier error is lost. */
 async function cleanUp(context: RunContext, names: readonly string[]): Promise<readonly string[]> {
   if (names.length === 0) return [];
   const { io } = context;

@@ -28,10 +28,10 @@ import {
 } from "./doctor-objects.ts";
 import { type DoctorRun, isRefusal } from "./doctor-run.ts";
 import { greetingPort, readResults, transferPort } from "./pod-programs.ts";
-import { architectureOf, boardOfNode, exitMessage, oneLine, problemOf, runningAddress } from "./read-objects.ts";
+import { architectureOf, boardOfNode, diagnosePod, exitMessage, oneLine, runningAddress } from "./read-objects.ts";
 
 const requestsAtOnce = 8;
-/** Added to the two waits: the time to create and delete the pods of a large fleet. */
+/** Extra pod lifetime beyond the two waits: the time to create and delete the pods of a large fleet. */
 const spareLifeSeconds = 900;
 
 type Pods = ReadonlyMap<string, Pod>;
@@ -131,7 +131,7 @@ async function createServices(run: DoctorRun, places: readonly Place[]): Promise
   return services;
 }
 
-/** A pod that is missing was refused or deleted. */
+/** Whether the pod has finished or is missing, because it was refused or deleted. */
 function hasEnded(pod: Pod | undefined): boolean {
   return pod === undefined || isPodFinished(pod);
 }
@@ -184,7 +184,7 @@ async function readEvidence(
   const events = await run.list(eventResource, run.namespace);
   const problem = (name: string): PodProblem => {
     const message = refusals.get(name);
-    return message === undefined ? problemOf(pods.get(name), events) : { kind: "refused", message };
+    return message === undefined ? diagnosePod(pods.get(name), events) : { kind: "refused", message };
   };
   const outcomes: Outcome[] = [];
   const podProblems = new Map<string, PodProblem>();
@@ -201,7 +201,7 @@ async function readEvidence(
     else if (errors === undefined) podProblems.set(place.board, problem(client));
     else outcomes.push(...own.map((attempt, index) => withError(attempt, errors[index])));
   }
-  return { boards: await boardsAtEnd(run, nodes), outcomes, podProblems, volumes };
+  return { boards: await rereadBoards(run, nodes), outcomes, podProblems, volumes };
 }
 
 function withError(attempt: Attempt, error: string | undefined): Outcome {
@@ -212,7 +212,7 @@ function withError(attempt: Attempt, error: string | undefined): Outcome {
  * Reads the boards again: one may have gone offline or reported a fault meanwhile. A board that came back got no pods,
  * so it keeps its old state.
  */
-async function boardsAtEnd(run: DoctorRun, nodes: readonly Node[]): Promise<readonly FleetBoard[]> {
+async function rereadBoards(run: DoctorRun, nodes: readonly Node[]): Promise<readonly FleetBoard[]> {
   const now = new Map((await run.list(nodeResource)).map((node) => [node.metadata.name, node]));
   return nodes.flatMap((node) => (isNodeReady(node) ? (now.get(node.metadata.name) ?? []) : node)).map(boardOfNode);
 }

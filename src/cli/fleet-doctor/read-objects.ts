@@ -43,7 +43,7 @@ export function architectureOf({ metadata, status }: Node): string {
   return status.nodeInfo?.architecture || (metadata.labels?.["kubernetes.io/arch"] ?? "");
 }
 
-/** The address of a pod whose program runs. */
+/** Returns the pod's IP address, but only while its container is running. */
 export function runningAddress(pod: Pod | undefined): string | undefined {
   return pod?.status.containerStatuses?.[0]?.state?.running === undefined ? undefined : pod.status.podIP;
 }
@@ -54,7 +54,7 @@ export function exitMessage(pod: Pod | undefined): string {
 }
 
 /** Explains why a pod gave no result. `events` are from its namespace; its claim has the pod's name. */
-export function problemOf(pod: Pod | undefined, events: readonly Event[]): PodProblem {
+export function diagnosePod(pod: Pod | undefined, events: readonly Event[]): PodProblem {
   if (pod === undefined) return { kind: "failed", message: "the pod was deleted before it gave a result" };
   const { terminated, waiting } = pod.status.containerStatuses?.[0]?.state ?? {};
   if (terminated?.reason === "StartError" && /perl/.test(terminated.message ?? ""))
@@ -73,7 +73,7 @@ export function problemOf(pod: Pod | undefined, events: readonly Event[]): PodPr
   return { kind: "late", message: oneLine(message) };
 }
 
-/** Keeps text from a board from controlling the terminal. */
+/** Collapses white space and control characters, so that text from a board cannot control the terminal. */
 export function oneLine(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, " ").trim();
 }

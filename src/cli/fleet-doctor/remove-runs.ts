@@ -8,7 +8,7 @@ import { isConflict, isNotFound } from "../../client/refusal.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { poll } from "../poll.ts";
 import { doctorLabel, runPrefix } from "./doctor-objects.ts";
-import { heartbeatAnnotation, type RunContext, retried } from "./doctor-run.ts";
+import { heartbeatAnnotation, type RunContext, retryRequest } from "./doctor-run.ts";
 
 /** A run whose heartbeat has not changed for this long was killed. */
 const silenceMs = 10_000;
@@ -23,13 +23,13 @@ export interface SeenRuns {
 }
 
 export async function listRuns({ client, io }: RunContext): Promise<SeenRuns> {
-  const { items } = await retried(io, () => client.list(namespaceResource, { labelSelector: doctorLabel }));
+  const { items } = await retryRequest(io, () => client.list(namespaceResource, { labelSelector: doctorLabel }));
   // The label alone may have been copied to a namespace of a user.
   return { atMs: io.nowMs(), namespaces: items.filter(({ metadata }) => metadata.name.startsWith(runPrefix)) };
 }
 
 /** Returns the runs in `before` whose heartbeat has stopped. Waits only until that is certain. */
-export async function killedRuns(
+export async function findKilledRuns(
   context: RunContext,
   before: SeenRuns,
   signal: AbortSignal,
@@ -53,7 +53,7 @@ export async function removeRuns(context: RunContext, names: readonly string[]):
       () => client.delete(namespaceResource, { name }),
       () => client.delete(storageClassResource, { name }),
     ]) {
-      await retried(io, remove).catch((thrown: unknown) => {
+      await retryRequest(io, remove).catch((thrown: unknown) => {
         // Deleting a namespace that is already terminating gives a conflict.
         if (!isNotFound(thrown) && !isConflict(thrown)) throw thrown;
       });
@@ -63,7 +63,7 @@ export async function removeRuns(context: RunContext, names: readonly string[]):
   if (pods.length === 0) return others;
   // A board removes the containers of deleted pods when it is back.
   await inParallel(pods, 8, async (pod) => {
-    await retried(io, () => client.remove(podResource, pod, { gracePeriodSeconds: 0 }));
+    await retryRequest(io, () => client.remove(podResource, pod, { gracePeriodSeconds: 0 }));
   });
   return (await waitWhileShrinking(context, names)).others;
 }
@@ -79,7 +79,7 @@ async function waitWhileShrinking(context: RunContext, names: readonly string[])
   let fewest = { count: Number.POSITIVE_INFINITY, atMs: 0 };
   let count = 0;
   return poll(io, { everyMs: () => Math.min(pollMs + 5 * count, 2_000) }, async () => {
-    const remains = await retried(io, () => listLeftovers(context, names));
+    const remains = await retryRequest(io, () => listLeftovers(context, names));
     count = remains.pods.length + remains.others.length;
     if (count < fewest.count) fewest = { count, atMs: io.nowMs() };
     return (count === 0 || io.nowMs() - fewest.atMs >= stallMs) && remains;

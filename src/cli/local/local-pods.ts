@@ -11,9 +11,9 @@ export interface LocalPod {
   /** The number of containers that should run. */
   readonly desired: number;
   readonly restarts: number;
-  /** RFC 3339. */
+  /** When the pod was created, in RFC 3339. */
   readonly createdAt: string | undefined;
-  /** Undefined on the host network, and while the pod has no sandbox. */
+  /** The pod's IP address; undefined on the host network, and while the pod has no sandbox. */
   readonly address: string | undefined;
   /** Undefined if the pod's specification cannot be read. */
   readonly labels: Readonly<Record<string, string>> | undefined;
@@ -33,7 +33,7 @@ export interface LocalLogOptions {
 }
 
 export interface RestartOptions {
-  /** By default all application containers. */
+  /** The container to restart; by default all application containers. */
   readonly container?: string;
   /** Restarts even if work is lost, or if the pod stays stopped for minutes. */
   readonly force: boolean;
@@ -49,7 +49,7 @@ export interface LocalCommand {
 export interface LocalPods {
   /** The board's name. */
   readonly node: string;
-  /** Sorted by namespace and name; of two pods with one name, the newer comes first. */
+  /** Lists the pods by namespace and name. If two have the same name, the newer comes first. */
   list(): Promise<readonly LocalPod[]>;
   log(pod: LocalPod, container: string, options: LocalLogOptions, signal: AbortSignal): AsyncIterable<Uint8Array>;
   /** Connects the command to the terminal of this process. Resolves with its exit code; kills it if `signal` aborts. */
@@ -60,9 +60,9 @@ export interface LocalPods {
 
 /** This machine as a board of the fleet that a command has tried to reach. */
 export interface BoardOfFleet {
-  /** Absent if this user may not read it. */
+  /** The board's name; absent if this user may not read it. */
   readonly name?: string;
-  /** The default namespace of that command. */
+  /** The default namespace of the failed command. */
   readonly namespace: string;
   readonly isRoot: boolean;
 }

@@ -10,7 +10,7 @@ import type { LocalCommand, LocalPod, LocalPods, RestartOptions } from "./local-
 
 export interface LocalPlace {
   readonly dataDir: string;
-  /** Undefined for all. */
+  /** Undefined means all namespaces. */
   readonly namespace?: string | undefined;
 }
 
@@ -43,7 +43,7 @@ export class LocalSession {
     this.#io = io;
   }
 
-  /** Prints a note on standard error that other boards are left out. */
+  /** Lists this board's pods, and notes on standard error that other boards are not included. */
   static async open(actions: CliActions, { dataDir, namespace }: LocalPlace, io: CliContext): Promise<LocalSession> {
     const board = await actions.localPods(dataDir, (line) => io.err(`warning: ${line}\n`));
     const pods = await board.list();
@@ -53,11 +53,11 @@ export class LocalSession {
 
   /** Lists the pods named in `words`, or all pods. */
   list(words: readonly string[], { output, selector, showLabels }: LocalListFlags): void {
-    const pods = words.length > 0 ? words.map((word) => this.#named(word)) : this.#selected(selector);
+    const pods = words.length > 0 ? words.map((word) => this.#findPod(word)) : this.#selectPods(selector);
     if (output === "json") this.#io.out(`${JSON.stringify({ board: this.#board.node, pods }, undefined, 2)}\n`);
-    else if (pods.length === 0) this.#io.err(`No pods found ${this.#place()}.\n`);
+    else if (pods.length === 0) this.#io.err(`No pods found ${this.#describeScope()}.\n`);
     else {
-      const rows = pods.map((pod) => rowOf(pod, this.#io.nowMs()));
+      const rows = pods.map((pod) => podTableRow(pod, this.#io.nowMs()));
       const view = { wide: output === "wide", showNamespace: this.#namespace === undefined, showLabels };
       this.#io.out(tableText({ columnDefinitions, rows }, { ...view, headers: true, namePrefix: "" }));
     }
@@ -66,11 +66,11 @@ export class LocalSession {
   async logs(word: string | undefined, flags: LogsFlags): Promise<void> {
     if (word === undefined && flags.selector === undefined)
       throw new UsageError("name a pod, as in `bramble local logs web-0`, or select some with -l");
-    const pods = flags.selector === undefined ? [this.#named(word ?? "")] : this.#selected(flags.selector);
-    if (pods.length === 0) throw new UsageError(`no pods match ${this.#place()}: see \`bramble local pods\``);
+    const pods = flags.selector === undefined ? [this.#findPod(word ?? "")] : this.#selectPods(flags.selector);
+    if (pods.length === 0) throw new UsageError(`no pods match ${this.#describeScope()}: see \`bramble local pods\``);
     const logs = pods.flatMap((pod) => {
       const isAll = flags.allContainers && flags.container === undefined;
-      return (isAll ? pod.containers : [containerOf(pod, flags.container)]).map((container) => ({
+      return (isAll ? pod.containers : [chooseContainer(pod, flags.container)]).map((container) => ({
         pod: pod.name,
         container,
         read: (options: LogsFlags) => this.#board.log(pod, container, options, this.#io.signal),
@@ -81,19 +81,19 @@ export class LocalSession {
 
   /** Resolves with the command's exit code. */
   exec(word: string, request: LocalCommand & { readonly container?: string }): Promise<number> {
-    const pod = this.#named(word);
-    const container = containerOf(pod, request.container);
+    const pod = this.#findPod(word);
+    const container = chooseContainer(pod, request.container);
     return this.#io.interruptible((signal) => this.#board.exec(pod, container, request, signal));
   }
 
   async restart(word: string, options: RestartOptions): Promise<void> {
-    const pod = this.#named(word);
-    if (options.container !== undefined) containerOf(pod, options.container);
+    const pod = this.#findPod(word);
+    if (options.container !== undefined) chooseContainer(pod, options.container);
     await this.#board.restart(pod, options, (line) => this.#io.err(`${line}\n`));
     this.#io.out(`Pod ${pod.namespace}/${pod.name} runs again.\n`);
   }
 
-  #named(word: string): LocalPod {
+  #findPod(word: string): LocalPod {
     const name = podNameOf(word);
     if (name === undefined) throw new UsageError(`${JSON.stringify(word)} is not a pod: see \`bramble local pods\``);
     const anywhere = this.#pods.filter((pod) => pod.name === name);
@@ -103,10 +103,10 @@ export class LocalSession {
     const choices = [...new Set(anywhere.map(({ namespace }) => `-n ${namespace}`))].join(" or ");
     if (first !== undefined) throw new UsageError(`several namespaces have a pod ${name}: choose one with ${choices}`);
     const remedy = choices === "" ? "see `bramble local pods`" : `use ${choices}`;
-    throw new UsageError(`there is no pod ${JSON.stringify(name)} ${this.#place()}: ${remedy}`);
+    throw new UsageError(`there is no pod ${JSON.stringify(name)} ${this.#describeScope()}: ${remedy}`);
   }
 
-  #selected(selector: string | undefined): readonly LocalPod[] {
+  #selectPods(selector: string | undefined): readonly LocalPod[] {
     const pods = this.#pods.filter((pod) => this.#isInNamespace(pod));
     if (selector === undefined) return pods;
     const parsed = parseLabelSelector(selector);
@@ -120,12 +120,12 @@ export class LocalSession {
     return this.#namespace === undefined || pod.namespace === this.#namespace;
   }
 
-  #place(): string {
+  #describeScope(): string {
     return this.#namespace === undefined ? "on this board" : `on this board in namespace ${this.#namespace}`;
   }
 }
 
-function rowOf(pod: LocalPod, nowMs: number) {
+function podTableRow(pod: LocalPod, nowMs: number) {
   const { namespace, name, labels = {}, running, desired, status, restarts, createdAt, address = null } = pod;
   return {
     cells: [
@@ -141,7 +141,7 @@ function rowOf(pod: LocalPod, nowMs: number) {
   };
 }
 
-function containerOf({ name, containers, defaultContainer }: LocalPod, chosen: string | undefined): string {
+function chooseContainer({ name, containers, defaultContainer }: LocalPod, chosen: string | undefined): string {
   if (chosen === undefined || containers.includes(chosen)) return chosen ?? defaultContainer;
   throw new UsageError(`pod ${name} has no container ${JSON.stringify(chosen)}: use one of ${containers.join(", ")}`);
 }

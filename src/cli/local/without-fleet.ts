@@ -7,8 +7,8 @@ import type { PlaceFlags } from "../objects/object-options.ts";
 import { LocalSession } from "./local-session.ts";
 
 /**
- * The refusals of a voter that has no majority or has not started yet. The status code is ambiguous: a board or an
- * aggregated API that does not answer has the same ones.
+ * Matches the errors of a voter that has no majority or is still starting. The status code is not enough: an
+ * unreachable board or aggregated API gives the same codes.
  */
 const votersMissing = /no leader|majority|no answer from the fleet|voter is still starting/;
 

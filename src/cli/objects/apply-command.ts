@@ -8,7 +8,7 @@ import { sameJson } from "../../lib/same-json.ts";
 import { findPruned, type PruneFlags } from "./find-pruned.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
 import { type OutputForm, printObjects } from "./output-form.ts";
-import { type PlainObject, plainObject } from "./plain-object.ts";
+import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 
 export interface ApplyFlags extends PruneFlags {
@@ -20,7 +20,7 @@ export interface ApplyFlags extends PruneFlags {
 export interface Applied {
   readonly kind: ServedKind;
   readonly shown: string;
-  /** Undefined for a new object. */
+  /** The object before the apply; undefined if it is new. */
   readonly before: PlainObject | undefined;
   readonly after: PlainObject;
 }
@@ -37,10 +37,10 @@ export async function applyObjects(
     if (!isDocument) session.io.out(`${words}\n`);
   };
   const applied: Applied[] = [];
-  for (const manifest of chosenManifests(manifests, flags)) {
+  for (const manifest of selectManifests(manifests, flags)) {
     const each = await applyObject(session, manifest, applied, flags);
     applied.push(each);
-    tell(each.shown, outcome(each, flags.dryRun));
+    tell(each.shown, describeOutcome(each, flags.dryRun));
   }
   const objects = applied.map(({ after }) => after);
   if (isDocument) session.io.out(printObjects(objects, flags.output, objects.length === 1));
@@ -63,7 +63,7 @@ export async function applyObjects(
 }
 
 /** Returns the manifests that the selector matches. Throws `UsageError` before anything is changed. */
-export function chosenManifests(manifests: readonly PlainObject[], flags: PruneFlags): readonly PlainObject[] {
+export function selectManifests(manifests: readonly PlainObject[], flags: PruneFlags): readonly PlainObject[] {
   const { prune, all, selector = "" } = flags;
   if (prune && all === (selector.trim() !== ""))
     throw new UsageError("--prune needs either -l with labels that only these manifests use, or --all");
@@ -71,18 +71,18 @@ export function chosenManifests(manifests: readonly PlainObject[], flags: PruneF
   if (!parsed.ok) throw new UsageError(`--selector ${JSON.stringify(selector)} cannot be read: ${parsed.message}`);
   const chosen = manifests.filter(({ metadata }) => matchesRequirements(parsed.requirements, metadata.labels));
   if (chosen.length === 0) throw new UsageError(`no object of the manifests has the labels ${selector}: add them`);
-  for (const manifest of chosen) nameOf(manifest);
+  for (const manifest of chosen) requireName(manifest);
   return chosen;
 }
 
-/** Throws `ConflictError` where other managers own fields that would change. */
+/** Applies one manifest. Throws `ConflictError` if other managers own fields that would change. */
 export async function applyObject(
   session: ObjectSession,
   manifest: PlainObject,
   earlier: readonly Applied[],
   flags: Pick<ApplyFlags, "dryRun" | "forceConflicts" | "fieldManager">,
 ): Promise<Applied> {
-  const name = nameOf(manifest);
+  const name = requireName(manifest);
   const kind = session.kinds.ofObject(manifest.apiVersion, manifest.kind);
   const shown = shownName(kind, name);
   const namespace = manifest.metadata.namespace ?? session.namespace;
@@ -100,15 +100,15 @@ export async function applyObject(
     },
     body: manifest,
   });
-  if (reply.status === 409) throw conflictOf(ApiError.fromReply(reply.status, reply.body), shown);
+  if (reply.status === 409) throw toConflictError(ApiError.fromReply(reply.status, reply.body), shown);
   // A dry run has not created the namespace that an earlier manifest describes.
   const awaitsNamespace =
     flags.dryRun && reply.status === 404 && earlier.some(({ after }) => isNamespace(after, namespace));
-  const after = awaitsNamespace ? manifest : plainObject(successBody(reply));
-  return { kind, shown, before: found.status === 404 ? undefined : plainObject(successBody(found)), after };
+  const after = awaitsNamespace ? manifest : parsePlainObject(successBody(reply));
+  return { kind, shown, before: found.status === 404 ? undefined : parsePlainObject(successBody(found)), after };
 }
 
-function nameOf({ kind, metadata: { name } }: PlainObject): string {
+function requireName({ kind, metadata: { name } }: PlainObject): string {
   if (name === undefined) throw new UsageError(`a ${kind} without metadata.name cannot be applied: name it`);
   return name;
 }
@@ -117,23 +117,24 @@ function isNamespace({ apiVersion, kind, metadata }: PlainObject, name: string |
   return apiVersion === "v1" && kind === "Namespace" && metadata.name === name;
 }
 
-function outcome({ before, after }: Applied, isDryRun: boolean): string {
+function describeOutcome({ before, after }: Applied, isDryRun: boolean): string {
   if (before === undefined) return "created";
   // A dry run keeps the resource version, so there a new version only means that another client has written.
   const isSameVersion = before.metadata.resourceVersion === after.metadata.resourceVersion;
-  if (isDryRun && !isSameVersion) return sameJson(desired(before), desired(after)) ? "unchanged" : "configured";
+  if (isDryRun && !isSameVersion)
+    return sameJson(withoutStatusFields(before), withoutStatusFields(after)) ? "unchanged" : "configured";
   return isSameVersion && (!isDryRun || sameJson(before, after)) ? "unchanged" : "configured";
 }
 
 /** Returns the object without the fields that a status update changes. */
-function desired({ status: _status, metadata, ...rest }: PlainObject) {
+function withoutStatusFields({ status: _status, metadata, ...rest }: PlainObject) {
   const { resourceVersion: _version, managedFields: _managers, ...kept } = metadata;
   return { ...rest, metadata: kept };
 }
 
 export class ConflictError extends UsageError {}
 
-function conflictOf(error: ApiError, shown: string): Error {
+function toConflictError(error: ApiError, shown: string): Error {
   return new ConflictError(
     `${shown}: ${error.message}; take the fields over with --force-conflicts, or leave them out of the manifest`,
     { cause: error },

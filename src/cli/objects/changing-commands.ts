@@ -20,16 +20,16 @@ import {
 type DeleteFileFlags = Omit<FileFlags, "filename"> & Partial<FileFlags>;
 
 export function addChangingCommands(program: Command, open: Open, input: InputFormat): void {
-  manifestsCommand(program.command("apply").description(`create or update objects from ${input.files}`), input)
+  addManifestOptions(program.command("apply").description(`create or update objects from ${input.files}`), input)
     .addOption(dryRunOption())
     .addOption(outputOption())
     .action(async (given: Flags & FileFlags & Parameters<typeof applyObjects>[2]) => {
       const session = await open(given);
-      const flags = serverDryRun(given);
+      const flags = normalizeDryRun(given);
       for (const { objects, pruning } of await input.batches(session, { ...flags, isPreview: flags.dryRun }))
         await applyObjects(session, objects, { ...flags, ...pruning });
     });
-  manifestsCommand(
+  addManifestOptions(
     program.command("diff").description("show what apply would change; exit with 1 if anything would"),
     input,
   )
@@ -73,7 +73,7 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       const { objects, ignoreNotFound } =
         filename === undefined ? { objects: [], ignoreNotFound: false } : await input.toDelete({ ...flags, filename });
       await deleteObjects(await open(flags), words, objects, {
-        ...serverDryRun(flags),
+        ...normalizeDryRun(flags),
         ...(ignoreNotFound && { ignoreNotFound }),
       });
     });
@@ -88,13 +88,13 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       .option("--all", "all objects of the kind", false)
       .addOption(dryRunOption())
       .action(async (words: string[], flags: Flags & Parameters<typeof markObjects>[3]) =>
-        markObjects(await open(flags), mark, words, serverDryRun(flags)),
+        markObjects(await open(flags), mark, words, normalizeDryRun(flags)),
       );
   }
 }
 
 /** `diff` takes the options of `apply`, so that one command line serves both. */
-function manifestsCommand(command: Command, input: InputFormat): Command {
+function addManifestOptions(command: Command, input: InputFormat): Command {
   return input
     .addOptions(namespacedCommand(command))
     .requiredOption("-f, --filename <files...>", `${input.files}: files, directories, or - for standard input`)
@@ -111,7 +111,7 @@ function manifestsCommand(command: Command, input: InputFormat): Command {
     .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
 }
 
-/** Commander gives the word after `--dry-run`, or true. */
-function serverDryRun<T extends { readonly dryRun: unknown }>(flags: T): T & { readonly dryRun: boolean } {
+/** Converts `--dry-run` to a boolean. Commander passes the option's argument, or true if it has none. */
+function normalizeDryRun<T extends { readonly dryRun: unknown }>(flags: T): T & { readonly dryRun: boolean } {
   return { ...flags, dryRun: flags.dryRun !== false && flags.dryRun !== "none" };
 }

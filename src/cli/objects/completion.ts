@@ -11,16 +11,16 @@ export function shellValue(text: string): Shell {
   throw new UsageError(`${JSON.stringify(text)} is not a supported shell: use one of ${shells.join(", ")}`);
 }
 
-/** The words that may follow: commands, or the values of an argument, by the words before them, and the options of each. */
+/** The completions for one command: its subcommands or argument values, and its options. */
 interface Words {
-  /** `rollout`, or empty for the program itself. */
+  /** The command's words, such as `rollout`; empty for the program itself. */
   readonly path: string;
   readonly commands: readonly string[];
   readonly options: readonly string[];
 }
 
 export function completionScript(program: Command, shell: Shell): string {
-  const words = wordsOf(program, "");
+  const words = collectCompletions(program, "");
   switch (shell) {
     case "bash":
       return bashScript(words);
@@ -31,7 +31,7 @@ export function completionScript(program: Command, shell: Shell): string {
   }
 }
 
-function wordsOf(command: Command, path: string): Words[] {
+function collectCompletions(command: Command, path: string): Words[] {
   const { commands, registeredArguments } = command;
   const options = command.options.flatMap(({ long }) => (long === null || long === undefined ? [] : long));
   const choices = registeredArguments[0]?.argChoices ?? [];
@@ -40,10 +40,10 @@ function wordsOf(command: Command, path: string): Words[] {
     commands: [...commands.flatMap((each) => [each.name(), ...each.aliases()]), ...choices],
     options,
   };
-  return [own, ...commands.flatMap((each) => wordsOf(each, `${path} ${each.name()}`.trim()))];
+  return [own, ...commands.flatMap((each) => collectCompletions(each, `${path} ${each.name()}`.trim()))];
 }
 
-/** Kinds, boards and names of objects are asked of the fleet when the word before them wants one. */
+/** Builds the bash script. It completes kinds, boards and object names by querying the fleet. */
 function bashScript(words: readonly Words[]): string {
   const cases = words.map(
     ({ path, commands, options }) =>

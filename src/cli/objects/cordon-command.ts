@@ -1,12 +1,12 @@
 /** `bramble cordon` and `uncordon`: whether new pods may be scheduled on a board. */
 import type { ObjectSession } from "./object-session.ts";
-import { type PlainObject, plainObject } from "./plain-object.ts";
+import { type PlainObject, parsePlainObject } from "./plain-object.ts";
 
 const nodes = "/api/v1/nodes";
 
 export async function setSchedulable(session: ObjectSession, board: string, schedulable: boolean): Promise<void> {
   const path = `${nodes}/${encodeURIComponent(board)}`;
-  const node = plainObject(await session.ask({ method: "GET", path }));
+  const node = parsePlainObject(await session.ask({ method: "GET", path }));
   const done = schedulable ? "uncordoned" : "cordoned";
   if (isCordoned(node) === !schedulable) {
     session.io.out(`node/${board} already ${done}\n`);

@@ -3,7 +3,7 @@ import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { poll } from "../poll.ts";
 import type { ObjectSession } from "./object-session.ts";
-import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
+import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 import { parseTargets } from "./targets.ts";
 
@@ -47,7 +47,7 @@ export async function deleteObjects(
   for (const target of deleted) await waitUntilGone(session, target);
 }
 
-/** The uid of what goes, where the answer tells it. */
+/** Deletes one object. Returns its uid if the response has one, or "absent" for an ignored 404. */
 async function deleteOne(
   session: ObjectSession,
   target: DeletionTarget,
@@ -71,11 +71,11 @@ async function deleteOne(
   const shown = `${kind.group === "" ? kind.singular : `${kind.singular}.${kind.group}`} "${name}"`;
   session.io.out(`${shown} ${flags.force ? "force deleted" : "deleted"}${flags.dryRun ? " (server dry run)" : ""}\n`);
   return typeof body === "object" && body !== null && "metadata" in body && "kind" in body && body.kind !== "Status"
-    ? plainObject(body).metadata.uid
+    ? parsePlainObject(body).metadata.uid
     : undefined;
 }
 
-/** Another object with the same name is not the deleted one. */
+/** Waits until the object is gone, or replaced by a new object with the same name. */
 async function waitUntilGone(
   session: ObjectSession,
   target: DeletionTarget & { readonly uid: string | undefined },
@@ -84,7 +84,7 @@ async function waitUntilGone(
   await poll(session.io, { everyMs: askEveryMs }, async () => {
     const reply = await session.reply({ method: "GET", path });
     if (reply.status === 404) return true;
-    const { uid } = plainObject(successBody(reply)).metadata;
+    const { uid } = parsePlainObject(successBody(reply)).metadata;
     return target.uid !== undefined && uid !== target.uid;
   });
 }
@@ -102,7 +102,7 @@ async function targetsOfArguments(
     targets.map(async ({ kind, name }): Promise<DeletionTarget[]> => {
       if (name !== undefined) return [{ kind, name, namespace: session.namespace }];
       const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
-      const list = plainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query }));
+      const list = parsePlainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query }));
       return list.items.map(({ metadata }) => ({ kind, name: metadata.name ?? "", namespace: metadata.namespace }));
     }),
   );

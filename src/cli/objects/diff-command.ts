@@ -1,6 +1,6 @@
 /** `bramble diff`: shows what `bramble apply` would change, from a dry run on the server. */
 import { messageOf } from "../../lib/errors.ts";
-import { type Applied, type ApplyFlags, applyObject, ConflictError, chosenManifests } from "./apply-command.ts";
+import { type Applied, type ApplyFlags, applyObject, ConflictError, selectManifests } from "./apply-command.ts";
 import { ExitCode } from "./exit-code.ts";
 import { findPruned } from "./find-pruned.ts";
 import type { ObjectSession } from "./object-session.ts";
@@ -9,7 +9,7 @@ import type { PlainObject } from "./plain-object.ts";
 /** The exit status, as with kubectl and diff: 0 for no differences, 1 for some, and this for an error. */
 export const diffFailed = 2;
 
-/** `compare` returns whether there are differences. */
+/** Runs `compare`, which returns whether there are differences, and turns the result into diff's exit status. */
 export async function withDiffStatus(compare: () => Promise<boolean>): Promise<void> {
   const differs = await compare().catch((error: unknown) => {
     throw new ExitCode(diffFailed, `bramble: ${messageOf(error).replaceAll("\n", " ")}`);
@@ -25,7 +25,7 @@ export async function diffObjects(
 ): Promise<boolean> {
   const { objectDiff } = await import("./object-diff.ts");
   const applied: Applied[] = [];
-  for (const manifest of chosenManifests(manifests, flags)) {
+  for (const manifest of selectManifests(manifests, flags)) {
     const dryRun = (forceConflicts: boolean) =>
       applyObject(session, manifest, applied, { ...flags, dryRun: true, forceConflicts });
     applied.push(

@@ -7,11 +7,11 @@ import { messageOf, UsageError } from "../../lib/errors.ts";
 import { poll } from "../poll.ts";
 import { setSchedulable } from "./cordon-command.ts";
 import type { ObjectSession } from "./object-session.ts";
-import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
+import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-object.ts";
 
 export interface DrainFlags extends DrainChoices {
   readonly gracePeriod?: number;
-  /** 0 for as long as it takes. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number;
 }
 
@@ -31,7 +31,7 @@ export interface Drain {
 const retryEvictionMs = 2_000;
 const askEveryMs = 250;
 
-/** Throws `UsageError`: for pods that a person must decide about, having evicted none, and for those that did not go. */
+/** Throws `UsageError` before any eviction if a pod needs an extra flag, and afterwards if a pod is still there. */
 export async function drainBoard(
   session: ObjectSession,
   board: string,
@@ -44,9 +44,10 @@ export async function drainBoard(
     path: "/api/v1/pods",
     query: { fieldSelector: `spec.nodeName=${board}` },
   });
-  const { evict, leave, refuse } = planDrain(plainList(list).items, flags);
+  const { evict, leave, refuse } = planDrain(parsePlainList(list).items, flags);
   if (refuse.length > 0) throw new UsageError(`${board} cannot be drained: ${refuse.map(obstacleText).join("; ")}`);
-  if (leave.length > 0) session.io.err(`Warning: ignoring pods of DaemonSets: ${leave.map(shownPod).join(", ")}\n`);
+  if (leave.length > 0)
+    session.io.err(`Warning: ignoring pods of DaemonSets: ${leave.map(namespacedPodName).join(", ")}\n`);
   const deadlineMs = flags.timeoutMs === 0 ? Number.POSITIVE_INFINITY : session.io.nowMs() + flags.timeoutMs;
   const left = new Map(evict.map((pod) => [pod.metadata.uid, pod]));
   const take = (pods: readonly Pod[]) =>
@@ -82,10 +83,10 @@ const obstacles: Readonly<Record<keyof DrainChoices, string>> = {
 };
 
 function obstacleText({ pod, choice }: DrainObstacle<PlainObject>): string {
-  return `${shownPod(pod)} ${obstacles[choice]}`;
+  return `${namespacedPodName(pod)} ${obstacles[choice]}`;
 }
 
-function shownPod({ metadata }: PlainObject): string {
+function namespacedPodName({ metadata }: PlainObject): string {
   return `${metadata.namespace}/${metadata.name}`;
 }
 
@@ -104,7 +105,7 @@ async function evictAndWait(
   const timeoutMs = deadlineMs - session.io.nowMs();
   await poll(session.io, { everyMs: askEveryMs, timeoutMs, timeoutError }, async () => {
     const reply = await session.reply({ method: "GET", path });
-    return reply.status === 404 || plainObject(successBody(reply)).metadata.uid !== uid;
+    return reply.status === 404 || parsePlainObject(successBody(reply)).metadata.uid !== uid;
   });
   session.io.out(`pod/${name} evicted\n`);
 }
@@ -125,7 +126,7 @@ async function evict(
     if (reply.status < 400 || reply.status === 404) return true;
     const refusal = ApiError.fromReply(reply.status, reply.body);
     if (reply.status !== 429) throw refusal;
-    const why = whyNotYet(refusal);
+    const why = describeEvictionRefusal(refusal);
     if (session.io.nowMs() + retryEvictionMs > deadlineMs)
       throw new UsageError(`${namespace}/${name} cannot be evicted yet: ${why}`);
     if (why !== told) session.io.err(`Waiting to evict pod ${namespace}/${name}: ${why}\n`);
@@ -134,7 +135,7 @@ async function evict(
   });
 }
 
-/** The message, and the budget's own numbers, which are the cause of it. */
-function whyNotYet({ message, details }: ApiError): string {
+/** Returns the error message with its causes, which give the disruption budget's numbers. */
+function describeEvictionRefusal({ message, details }: ApiError): string {
   return [message, ...(details?.causes ?? []).flatMap((cause) => cause.message ?? [])].join(" ");
 }

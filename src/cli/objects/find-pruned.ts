@@ -3,7 +3,7 @@ import { planPrune, sourceAnnotation } from "../../api/rules/manifests/plan-prun
 import { successBody } from "../../client/reply.ts";
 import { inParallel } from "../../lib/in-parallel.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
-import { type PlainObject, plainList } from "./plain-object.ts";
+import { type PlainObject, parsePlainList } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 
 export interface PruneFlags {
@@ -53,7 +53,7 @@ export async function findPruned(
       query: selector ? { labelSelector: selector } : {},
     });
     if (reply.status === 403) hidden.add(kind.plural);
-    for (const live of reply.status === 403 ? [] : plainList(successBody(reply)).items)
+    for (const live of reply.status === 403 ? [] : parsePlainList(successBody(reply)).items)
       if (wasApplied(live, fieldManager))
         candidates.push({ kind, live, shown: shownName(kind, live.metadata.name ?? "") });
   });

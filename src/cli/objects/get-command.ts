@@ -1,11 +1,11 @@
-/** `bramble get`: objects as tables or as they are, once or as they change. */
+/** `bramble get`: prints objects as tables, JSON or YAML, and can watch for changes. */
 import { ApiError } from "../../api/api-error.ts";
 import { successBody } from "../../client/reply.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { podNameOf } from "../local/local-session.ts";
 import { type ObjectSession, shownName, tableAccept } from "./object-session.ts";
 import { type OutputForm, printObjects } from "./output-form.ts";
-import { plainList, plainObject } from "./plain-object.ts";
+import { parsePlainList, parsePlainObject } from "./plain-object.ts";
 import type { ServedKind } from "./served-kinds.ts";
 import { parseTable, type ShownTable, type TableView, tableText } from "./table-text.ts";
 import { parseTargets, type Target } from "./targets.ts";
@@ -29,7 +29,7 @@ export async function getObjects(session: ObjectSession, words: readonly string[
     throw new UsageError(`${named[0]?.kind.plural} cannot be listed: see \`bramble api-resources --verbs list\``);
   const { output } = flags;
   if (output === "json" || output === "yaml") {
-    const objects = (await Promise.all(targets.map((target) => objectsOf(session, target, flags)))).flat();
+    const objects = (await Promise.all(targets.map((target) => fetchObjects(session, target, flags)))).flat();
     const single = targets.length === 1 && targets[0]?.name !== undefined;
     if (objects.length > 0 || !single) session.io.out(printObjects(objects, output, single));
     return;
@@ -39,7 +39,7 @@ export async function getObjects(session: ObjectSession, words: readonly string[
       Map.groupBy(targets, ({ kind }) => kind),
       async ([kind, alike]) => ({
         kind,
-        table: joined(await Promise.all(alike.map((target) => tableOf(session, target, flags)))),
+        table: concatTables(await Promise.all(alike.map((target) => fetchTable(session, target, flags)))),
       }),
     ),
   );
@@ -54,7 +54,8 @@ export async function getObjects(session: ObjectSession, words: readonly string[
     session.io.out(rowsText(session, kind, table, flags, tables.length > 1));
   }
   const [first] = targets;
-  if (flags.watch && first !== undefined) await follow(session, first, tables[0]?.table ?? joined([]), flags);
+  if (flags.watch && first !== undefined)
+    await watchChanges(session, first, tables[0]?.table ?? concatTables([]), flags);
 }
 
 /**
@@ -69,29 +70,31 @@ export function localPodNames(words: readonly string[], flags: GetFlags): readon
   return words.every((word) => word.includes("/") && podNameOf(word) !== undefined) ? words : undefined;
 }
 
-async function objectsOf(session: ObjectSession, target: Target, flags: GetFlags) {
+async function fetchObjects(session: ObjectSession, target: Target, flags: GetFlags) {
   const path = session.pathOf(target);
   if (target.name !== undefined) {
     const reply = await session.reply({ method: "GET", path });
     if (reply.status === 404 && flags.ignoreNotFound) return [];
-    return [plainObject(await session.ask({ method: "GET", path }))];
+    return [parsePlainObject(await session.ask({ method: "GET", path }))];
   }
   const objects = [];
   let next: string | undefined = "";
   while (next !== undefined) {
-    const list = plainList(await session.ask({ method: "GET", path, query: { ...selection(flags), ...page(next) } }));
+    const list = parsePlainList(
+      await session.ask({ method: "GET", path, query: { ...selectorQuery(flags), ...pageQuery(next) } }),
+    );
     objects.push(...list.items);
     next = list.metadata.continue || undefined;
   }
   return objects;
 }
 
-async function tableOf(session: ObjectSession, target: Target, flags: GetFlags): Promise<ShownTable> {
+async function fetchTable(session: ObjectSession, target: Target, flags: GetFlags): Promise<ShownTable> {
   const path = session.pathOf(target);
   let whole: ShownTable | undefined;
   let next: string | undefined = "";
   while (next !== undefined) {
-    const query = target.name === undefined ? { ...selection(flags), ...page(next) } : {};
+    const query = target.name === undefined ? { ...selectorQuery(flags), ...pageQuery(next) } : {};
     const reply = await session.reply({ method: "GET", path, query, accept: tableAccept });
     if (reply.status === 404 && flags.ignoreNotFound && target.name !== undefined) return parseTable({ rows: [] });
     const table = parseTable(successBody(reply));
@@ -101,8 +104,8 @@ async function tableOf(session: ObjectSession, target: Target, flags: GetFlags):
   return whole ?? parseTable({ rows: [] });
 }
 
-/** The rows of tables that have the same columns; one without rows may lack them. */
-function joined(tables: readonly ShownTable[]): ShownTable {
+/** Concatenates tables that have the same columns. An empty table may have no column definitions. */
+function concatTables(tables: readonly ShownTable[]): ShownTable {
   const rows = tables.flatMap((table) => table.rows);
   return {
     ...(tables.find(({ columnDefinitions }) => columnDefinitions.length > 0) ?? parseTable({ rows: null })),
@@ -110,13 +113,13 @@ function joined(tables: readonly ShownTable[]): ShownTable {
   };
 }
 
-/** Prints each change as a row, until the process is told to stop. */
-async function follow(session: ObjectSession, target: Target, table: ShownTable, flags: GetFlags): Promise<void> {
+/** Prints each change as a row, until the user interrupts the command. */
+async function watchChanges(session: ObjectSession, target: Target, table: ShownTable, flags: GetFlags): Promise<void> {
   const collection = session.pathOf({ kind: target.kind, name: undefined });
   const fieldSelector = target.name === undefined ? flags.fieldSelector : `metadata.name=${target.name}`;
   const resourceVersion = table.metadata?.resourceVersion ?? table.rows[0]?.object?.metadata.resourceVersion ?? "0";
   const query = {
-    ...selection({ ...flags, ...(fieldSelector !== undefined && { fieldSelector }) }),
+    ...selectorQuery({ ...flags, ...(fieldSelector !== undefined && { fieldSelector }) }),
     watch: "true",
     resourceVersion,
   };
@@ -157,13 +160,16 @@ function rowsText(
   return tableText(table, view);
 }
 
-function selection({ selector, fieldSelector }: Pick<GetFlags, "selector" | "fieldSelector">): Record<string, string> {
+function selectorQuery({
+  selector,
+  fieldSelector,
+}: Pick<GetFlags, "selector" | "fieldSelector">): Record<string, string> {
   return {
     ...(selector !== undefined && { labelSelector: selector }),
     ...(fieldSelector !== undefined && { fieldSelector }),
   };
 }
 
-function page(token: string): Record<string, string> {
+function pageQuery(token: string): Record<string, string> {
   return { limit: String(pageSize), ...(token !== "" && { continue: token }) };
 }

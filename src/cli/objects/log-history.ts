@@ -8,7 +8,7 @@ import { parseTarget } from "./targets.ts";
 
 export interface HistoryFlags extends LogsFlags {
   readonly history: boolean;
-  /** Milliseconds before now. */
+  /** The end of the period, in milliseconds before now. */
   readonly until?: number;
 }
 
@@ -19,7 +19,7 @@ interface Line {
   readonly run: LogRun;
 }
 
-/** A voter has 128 streams for all of its clients. Further overlapping runs are printed one after the other. */
+/** Limits open logs, since a voter has 128 streams for all clients. Further runs are printed one after another. */
 const openMax = 32;
 const chunkLength = 32 * 1024;
 
@@ -29,9 +29,9 @@ export async function findRuns(session: ObjectSession, word: string, flags: Hist
   const { kind, name } = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
   const filter: RunFilter = {
     ...(kind.plural === "pods" ? { pod: name } : { resource: kind.plural, name }),
-    ...period(session, flags),
+    ...timeRange(session, flags),
   };
-  const answer = await session.ask({ method: "GET", path: logRunsPath(namespace), query: queryOf(filter) });
+  const answer = await session.ask({ method: "GET", path: logRunsPath(namespace), query: toQuery(filter) });
   const { runs, missing, isCut } = logRunsSchema.parse(answer);
   if (missing.length > 0)
     io.err(`warning: logs on ${missing.join(", ")} are missing: offline, or of an earlier release\n`);
@@ -55,9 +55,9 @@ export function requireHistoryFlags(word: string | undefined, { follow, previous
   return word;
 }
 
-/** `--tail` applies to each run. */
+/** Prints the logs of the runs, merged by time. `--tail` applies to each run. */
 export async function printRuns(session: ObjectSession, runs: readonly LogRun[], flags: HistoryFlags): Promise<void> {
-  const { untilMs } = period(session, flags);
+  const { untilMs } = timeRange(session, flags);
   const until = untilMs === undefined ? "~" : new Date(untilMs).toISOString();
   const hasPrefix = flags.prefix || new Set(runs.map(({ pod, container }) => `${pod}/${container}`)).size > 1;
   let out = "";
@@ -68,7 +68,7 @@ export async function printRuns(session: ObjectSession, runs: readonly LogRun[],
     [out, left] = ["", left - bytes.length];
   };
   try {
-    for await (const { time, text, run } of inTimeOrder(runs, (each) => linesOf(session, each, flags))) {
+    for await (const { time, text, run } of mergeByTime(runs, (each) => readRunLines(session, each, flags))) {
       if (time <= until)
         out += `${hasPrefix ? `[pod/${run.pod}/${run.container}] ` : ""}${flags.timestamps ? `${time} ` : ""}${text}\n`;
       if (out.length >= chunkLength) flush();
@@ -80,7 +80,7 @@ export async function printRuns(session: ObjectSession, runs: readonly LogRun[],
 }
 
 /** Opens a run only when its start is reached, so that a week of Jobs needs one stream at a time. */
-async function* inTimeOrder(
+async function* mergeByTime(
   runs: readonly LogRun[],
   read: (run: LogRun) => AsyncGenerator<Line>,
 ): AsyncGenerator<Line> {
@@ -115,7 +115,7 @@ async function* inTimeOrder(
   }
 }
 
-async function* linesOf(session: ObjectSession, run: LogRun, flags: HistoryFlags): AsyncGenerator<Line> {
+async function* readRunLines(session: ObjectSession, run: LogRun, flags: HistoryFlags): AsyncGenerator<Line> {
   const { fleet, io, namespace = "" } = session;
   const query = {
     node: run.node,
@@ -123,7 +123,7 @@ async function* linesOf(session: ObjectSession, run: LogRun, flags: HistoryFlags
     run: run.run,
     timestamps: true,
     tailLines: flags.tail,
-    sinceMs: period(session, flags).sinceMs,
+    sinceMs: timeRange(session, flags).sinceMs,
   };
   const decoder = new TextDecoder();
   const lineOf = (line: string): Line => ({
@@ -133,25 +133,25 @@ async function* linesOf(session: ObjectSession, run: LogRun, flags: HistoryFlags
   });
   let rest = "";
   try {
-    for await (const chunk of fleet.text(logRunsPath(namespace), queryOf(query), io.signal)) {
+    for await (const chunk of fleet.text(logRunsPath(namespace), toQuery(query), io.signal)) {
       const lines = decoder.decode(chunk, { stream: true }).split("\n");
       lines[0] = rest + lines[0];
       rest = lines.pop() ?? "";
       for (const line of lines) yield lineOf(line);
     }
   } catch (thrown) {
-    // The log was removed to meet the budget after it was listed.
+    // The board deleted this log after it was listed, to stay within its size limit.
     if (!isNotFound(thrown)) throw thrown;
     io.err(`warning: ${messageOf(thrown)}\n`);
   }
   if (rest !== "") yield lineOf(rest);
 }
 
-function period({ io }: ObjectSession, { sinceMs, until }: HistoryFlags): Pick<RunFilter, "sinceMs" | "untilMs"> {
+function timeRange({ io }: ObjectSession, { sinceMs, until }: HistoryFlags): Pick<RunFilter, "sinceMs" | "untilMs"> {
   return { sinceMs: sinceMs && io.nowMs() - sinceMs, untilMs: until && io.nowMs() - until };
 }
 
-function queryOf(values: Readonly<Record<string, string | number | boolean | undefined>>): Record<string, string> {
+function toQuery(values: Readonly<Record<string, string | number | boolean | undefined>>): Record<string, string> {
   return Object.fromEntries(
     Object.entries(values).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]])),
   );

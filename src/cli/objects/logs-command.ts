@@ -3,7 +3,7 @@ import { z } from "zod";
 import { UsageError } from "../../lib/errors.ts";
 import type { CliContext } from "../cli-actions.ts";
 import type { ObjectSession } from "./object-session.ts";
-import { type PlainObject, plainList, plainObject } from "./plain-object.ts";
+import { type PlainObject, parsePlainList, parsePlainObject } from "./plain-object.ts";
 import { parseTarget } from "./targets.ts";
 
 export interface LogsFlags {
@@ -29,7 +29,7 @@ const selectorSchema = z.looseObject({
   spec: z.looseObject({ selector: z.object({ matchLabels: z.record(z.string(), z.string()) }) }),
 });
 const streamsMax = 20;
-/** As many lines as kubectl shows of several pods at once. */
+/** The default `--tail` when a selector matches several containers, as in kubectl. */
 const tailOfMany = 10;
 
 /** The log of one container, from the fleet or from this board. */
@@ -47,8 +47,8 @@ export async function findLogs(
   words: readonly string[],
   flags: LogsFlags,
 ): Promise<readonly ContainerLog[]> {
-  const logs = (await podsMeant(session, words, flags)).flatMap((pod) =>
-    containersOf(pod, flags).map((container) => fleetLog(session, pod, container)),
+  const logs = (await findTargetPods(session, words, flags)).flatMap((pod) =>
+    chooseContainers(pod, flags).map((container) => fleetLog(session, pod, container)),
   );
   if (logs.length === 0) throw new NoPodsError("no pods match: see `bramble get pods`");
   return logs;
@@ -66,7 +66,7 @@ export async function printLogs(logs: readonly ContainerLog[], flags: LogsFlags,
   else for (const log of logs) await print(log);
 }
 
-async function podsMeant(
+async function findTargetPods(
   session: ObjectSession,
   words: readonly string[],
   flags: LogsFlags,
@@ -74,14 +74,14 @@ async function podsMeant(
   const kind = session.kinds.find("pods");
   if (kind === undefined) throw new UsageError("the fleet's API does not offer the resource pods");
   const list = async (labelSelector: string) =>
-    plainList(
+    parsePlainList(
       await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }), query: { labelSelector } }),
     ).items;
   const [word] = words;
   if (flags.selector !== undefined) return list(flags.selector);
   if (word === undefined) throw new UsageError("name a pod, as in `bramble logs web-0`, or select some with -l");
   const target = parseTarget(session.kinds, word.includes("/") ? [word] : ["pods", word]);
-  const object = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const object = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   if (target.kind.plural === "pods") return [object];
   // A CronJob's pods belong to its Jobs; the boards' log history has the last one.
   if (target.kind.plural === "cronjobs") return [];
@@ -93,7 +93,7 @@ async function podsMeant(
   );
 }
 
-function containersOf(pod: PlainObject, { container, allContainers }: LogsFlags): string[] {
+function chooseContainers(pod: PlainObject, { container, allContainers }: LogsFlags): string[] {
   const { containers, initContainers = [] } = podSchema.parse(pod).spec;
   if (container !== undefined) return [container];
   const names = containers.map(({ name }) => name);
@@ -104,10 +104,10 @@ function containersOf(pod: PlainObject, { container, allContainers }: LogsFlags)
 function fleetLog({ fleet, io }: ObjectSession, { metadata }: PlainObject, container: string): ContainerLog {
   const { namespace = "", name: pod = "" } = metadata;
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/log`;
-  return { pod, container, read: (flags) => fleet.text(path, { container, ...queryOf(flags) }, io.signal) };
+  return { pod, container, read: (flags) => fleet.text(path, { container, ...logQuery(flags) }, io.signal) };
 }
 
-function queryOf(flags: LogsFlags): Record<string, string> {
+function logQuery(flags: LogsFlags): Record<string, string> {
   return {
     ...(flags.follow && { follow: "true" }),
     ...(flags.previous && { previous: "true" }),

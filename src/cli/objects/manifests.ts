@@ -12,8 +12,8 @@ const standardInput = 0;
 /** Reads the files in the given order. Throws a `UsageError` that names the file. */
 export function readManifests(paths: readonly string[], recursive = false): PlainObject[] {
   requirePaths(paths);
-  const files = paths.flatMap((path) => filesOf(path, recursive));
-  const manifests = files.flatMap((file) => objectsIn(bytesOf(file), shownPath(file)));
+  const files = paths.flatMap((path) => listManifestFiles(path, recursive));
+  const manifests = files.flatMap((file) => parseManifestFile(readManifestFile(file), shownPath(file)));
   if (manifests.length === 0) throw noObjectsError(paths);
   return manifests;
 }
@@ -30,7 +30,7 @@ export function noObjectsError(paths: readonly string[]): UsageError {
   );
 }
 
-export function filesOf(path: string, recursive: boolean): string[] {
+export function listManifestFiles(path: string, recursive: boolean): string[] {
   if (path === "-") return [path];
   if (/^https?:\/\//i.test(path))
     throw new UsageError(`bramble cannot read URLs: use \`curl -fsSL ${path} | bramble apply -f -\``);
@@ -49,16 +49,16 @@ export function shownPath(path: string): string {
   return path === "-" ? "standard input" : path;
 }
 
-export function bytesOf(path: string): Uint8Array {
-  return explained(shownPath(path), () => readFileSync(path === "-" ? standardInput : path));
+export function readManifestFile(path: string): Uint8Array {
+  return withFileNameInErrors(shownPath(path), () => readFileSync(path === "-" ? standardInput : path));
 }
 
-export function objectsIn(bytes: Uint8Array, shown: string): PlainObject[] {
-  const documents = explained(shown, () => parseYaml(textOfBytes(bytes)).map(yamlValue));
+export function parseManifestFile(bytes: Uint8Array, shown: string): PlainObject[] {
+  const documents = withFileNameInErrors(shown, () => parseYaml(textOfBytes(bytes)).map(yamlValue));
   return documents.flatMap((value, index) => manifestObjects(value, `${shown}, document ${index + 1}`));
 }
 
-function explained<Result>(shown: string, read: () => Result): Result {
+function withFileNameInErrors<Result>(shown: string, read: () => Result): Result {
   try {
     return read();
   } catch (cause) {

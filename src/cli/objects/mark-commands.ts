@@ -1,7 +1,7 @@
 /** `bramble label` and `annotate`: `key=value` sets a value, `key-` removes it. */
 import { UsageError } from "../../lib/errors.ts";
 import { type ObjectSession, shownName } from "./object-session.ts";
-import { plainList, plainObject } from "./plain-object.ts";
+import { parsePlainList, parsePlainObject } from "./plain-object.ts";
 import { parseTargets } from "./targets.ts";
 
 export interface MarkFlags {
@@ -24,7 +24,7 @@ export async function markObjects(
   words: readonly string[],
   flags: MarkFlags,
 ): Promise<void> {
-  const { objects, changes } = split(words);
+  const { objects, changes } = splitObjectsAndChanges(words);
   if (changes.size === 0) throw new UsageError("name a change: `place=kitchen` sets a value, `place-` removes it");
   for (const { kind, name } of parseTargets(session.kinds, objects)) {
     if (name === undefined && flags.selector === undefined && !flags.all)
@@ -32,7 +32,7 @@ export async function markObjects(
     const query = flags.selector === undefined ? {} : { labelSelector: flags.selector };
     const names =
       name === undefined
-        ? plainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query })).items.map(
+        ? parsePlainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name }), query })).items.map(
             ({ metadata }) => metadata.name ?? "",
           )
         : [name];
@@ -48,7 +48,7 @@ async function markOne(
   flags: MarkFlags,
 ): Promise<void> {
   const path = session.pathOf(target);
-  const { metadata } = plainObject(await session.ask({ method: "GET", path }));
+  const { metadata } = parsePlainObject(await session.ask({ method: "GET", path }));
   const current = metadata[mark] ?? {};
   for (const [key, value] of changes) {
     const has = Object.hasOwn(current, key) ? current[key] : undefined;
@@ -67,8 +67,8 @@ async function markOne(
   );
 }
 
-/** Objects come first, changes after them. */
-function split(words: readonly string[]): { objects: string[]; changes: Map<string, string | null> } {
+/** Splits the arguments into object names, which come first, and changes. */
+function splitObjectsAndChanges(words: readonly string[]): { objects: string[]; changes: Map<string, string | null> } {
   const isChange = (word: string) => /=/.test(word) || /^[^/]*[^-/]-$/.test(word) || /\/[^/]+-$/.test(word);
   const first = words.findIndex(isChange);
   const objects = first === -1 ? [...words] : words.slice(0, first);

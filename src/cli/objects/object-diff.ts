@@ -12,8 +12,8 @@ const hiddenAnnotations = ["kubectl.kubernetes.io/last-applied-configuration", s
 
 /** Empty if nothing differs. `before` is undefined for a new object, and `after` for one that is pruned. */
 export function objectDiff(shown: string, before: PlainObject | undefined, after: PlainObject | undefined): string {
-  const live = textOf(before, after, "before");
-  const merged = textOf(after, before, "after");
+  const live = renderForDiff(before, after, "before");
+  const merged = renderForDiff(after, before, "after");
   if (live === merged) return "";
   const namespace = (before ?? after)?.metadata.namespace;
   const name = namespace === undefined ? shown : `${namespace}/${shown}`;
@@ -26,13 +26,16 @@ export function objectDiff(shown: string, before: PlainObject | undefined, after
 }
 
 /** Renders the object with sorted keys, and without the fields that the server sets. */
-function textOf(object: PlainObject | undefined, other: PlainObject | undefined, side: string): string {
+function renderForDiff(object: PlainObject | undefined, other: PlainObject | undefined, side: string): string {
   if (object === undefined) return "";
   const { status: _status, metadata, ...rest } = object;
   const { managedFields: _m, resourceVersion: _r, generation: _g, uid: _u, creationTimestamp: _c, ...own } = metadata;
   const annotations = Object.entries(own.annotations ?? {}).filter(([key]) => !hiddenAnnotations.includes(key));
   const isSecret = object.apiVersion === "v1" && object.kind === "Secret";
-  const masks = (isSecret ? ["data", "stringData"] : []).map((key) => [key, masked(object[key], other?.[key], side)]);
+  const masks = (isSecret ? ["data", "stringData"] : []).map((key) => [
+    key,
+    maskSecretValues(object[key], other?.[key], side),
+  ]);
   const shown = {
     ...rest,
     ...Object.fromEntries(masks),
@@ -42,7 +45,7 @@ function textOf(object: PlainObject | undefined, other: PlainObject | undefined,
 }
 
 /** Masks values as kubectl does: a changed value gets a different mask on each side. */
-function masked(values: unknown, others: unknown, side: string): unknown {
+function maskSecretValues(values: unknown, others: unknown, side: string): unknown {
   if (!isPlainObject(values)) return values === undefined ? undefined : "***";
   const maskOf = (key: string) => {
     const other = isPlainObject(others) ? ownValue(others, key) : undefined;

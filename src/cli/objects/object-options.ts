@@ -20,7 +20,7 @@ export function sessionOpener(actions: CliActions, io: CliContext): Open {
   return async (flags) => ObjectSession.open(await actions.connect(flags), io, flags);
 }
 
-/** A command in a namespace. */
+/** Adds the connection options and `--namespace` to a command. */
 export function namespacedCommand(command: Command, allNamespaces = false): Command {
   administratorOptions(command).option(
     "-n, --namespace <namespace>",

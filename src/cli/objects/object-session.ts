@@ -13,7 +13,7 @@ export class ObjectSession {
   readonly fleet: FleetConnection;
   readonly kinds: ServedKinds;
   readonly io: CliContext;
-  /** Undefined for all. */
+  /** Undefined means all namespaces. */
   readonly namespace: string | undefined;
 
   private constructor(fleet: FleetConnection, kinds: ServedKinds, io: CliContext, namespace: string | undefined) {
@@ -36,23 +36,23 @@ export class ObjectSession {
     return this.fleet.api;
   }
 
-  /** Where a target is, in the namespace that is meant unless it says another one. */
+  /** Returns the API path of a target, by default in the session's namespace. */
   pathOf({ kind, name }: Target, namespace = this.namespace): string {
     const within = kind.namespaced ? namespace : undefined;
     return name === undefined ? collectionPath(kind, within) : objectPath(kind, { namespace: within, name });
   }
 
-  /** The body of the answer; throws the `ApiError` of a refusal. Warnings go to standard error. */
+  /** Sends a request and returns the response body, or throws `ApiError`. Warnings go to standard error. */
   async ask(request: ApiRequest): Promise<unknown> {
     return successBody(await this.reply(request));
   }
 
-  /** The answer, refusal or not. */
+  /** Sends a request and returns the response, even if it is an error. */
   async reply(request: ApiRequest): Promise<ApiReply> {
-    return this.#heard(await this.api.request(request), request.path);
+    return this.#handleReply(await this.api.request(request), request.path);
   }
 
-  #heard(reply: ApiReply, path: string): ApiReply {
+  #handleReply(reply: ApiReply, path: string): ApiReply {
     for (const warning of reply.warnings ?? []) this.io.err(`Warning: ${warning}\n`);
     return reply.status === 404 ? withNamespace(reply, path) : reply;
   }
@@ -67,7 +67,7 @@ function withNamespace(reply: ApiReply, path: string): ApiReply {
   return { ...reply, body: { ...body, message: `${message} in namespace ${namespace}` } };
 }
 
-/** `pod/web-0`, `daemonset.apps/web`: as kubectl names an object. */
+/** Formats an object's name as kubectl does: `pod/web-0`, `daemonset.apps/web`. */
 export function shownName(kind: ServedKind, name: string): string {
   return `${kind.group === "" ? kind.singular : `${kind.singular}.${kind.group}`}/${name}`;
 }

@@ -7,7 +7,7 @@ export function naturalValue(text: string): number {
   throw new UsageError(`${JSON.stringify(text)} is not a number of 0 or more`);
 }
 
-/** `90s`, or `0` for no limit. */
+/** Returns a parser for a duration such as `90s`, or `0` for no limit. */
 export function optionalDuration(option: string): (text: string) => number {
   const duration = durationValue(option);
   return (text) => (text === "0" || text === "0s" ? 0 : duration(text));

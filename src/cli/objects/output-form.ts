@@ -1,4 +1,4 @@
-/** In which form objects are printed: as a table, or as what they are. */
+/** The output formats for objects: a table, names, JSON or YAML. */
 import { yamlText } from "../../api-machinery/yaml/yaml-text.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { PlainObject } from "./plain-object.ts";
@@ -12,7 +12,7 @@ export function outputFormValue(text: string): OutputForm {
   throw new UsageError(`--output ${JSON.stringify(text)} is unknown: use one of ${outputForms.join(", ")}`);
 }
 
-/** One object, or several as a `List`, in text that `apply -f -` takes back. */
+/** Formats one object, or several as a `List`, so that `apply -f -` can read the text again. */
 export function printObjects(objects: readonly PlainObject[], form: "json" | "yaml", single: boolean): string {
   const [first] = objects;
   const whole =

@@ -19,17 +19,17 @@ export interface PlainList {
   readonly items: readonly PlainObject[];
 }
 
-/** Parses an answer that is an object. */
-export function plainObject(body: unknown): PlainObject {
+/** Parses a response that is one object. */
+export function parsePlainObject(body: unknown): PlainObject {
   return plainObjectSchema.parse(body);
 }
 
-/** Parses an answer that is a list, and adds kind and version to its items. */
-export function plainList(body: unknown): PlainList {
+/** Parses a response that is a list, and adds kind and version to its items. */
+export function parsePlainList(body: unknown): PlainList {
   const list = plainListSchema.parse(body);
   const itemKind = list.kind?.replace(/List$/, "");
   const items = list.items.map((item) =>
-    plainObject({ apiVersion: list.apiVersion, kind: itemKind, ...(item as object) }),
+    parsePlainObject({ apiVersion: list.apiVersion, kind: itemKind, ...(item as object) }),
   );
   return { metadata: list.metadata, items };
 }

@@ -43,13 +43,13 @@ const groupListSchema = z.object({
 export class ServedKinds {
   readonly #kinds: readonly ServedKind[];
 
-  /** In the order in which a word is looked up: the first group, and its first version, wins. */
+  /** `kinds` are in lookup order: the first group, and its first version, wins. */
   constructor(kinds: readonly ServedKind[]) {
     this.#kinds = kinds;
   }
 
   static async discover(api: ApiTransport): Promise<ServedKinds> {
-    const { groups } = groupListSchema.parse(await read(api, "/apis"));
+    const { groups } = groupListSchema.parse(await fetchDiscovery(api, "/apis"));
     const served = [
       { group: "", version: "v1", path: "/api/v1" },
       ...groups.flatMap(({ name, versions }) =>
@@ -58,7 +58,7 @@ export class ServedKinds {
     ];
     const lists = await Promise.all(
       served.map(async ({ group, version, path }) => {
-        const { resources } = resourceListSchema.parse(await read(api, path));
+        const { resources } = resourceListSchema.parse(await fetchDiscovery(api, path));
         return resources
           .filter(({ name }) => !name.includes("/"))
           .map(
@@ -78,17 +78,17 @@ export class ServedKinds {
     return new ServedKinds(lists.flat());
   }
 
-  /** What `pods`, `po`, `Pod`, `deployments.apps` or `deployments.v1.apps` means. */
+  /** Finds a kind by any of its names: `pods`, `po`, `Pod`, `deployments.apps` or `deployments.v1.apps`. */
   find(word: string): ServedKind | undefined {
     const [name = "", ...qualifiers] = word.toLowerCase().split(".");
     const qualifier = qualifiers.join(".");
     return this.#kinds.find(
       (kind) =>
-        isCalled(kind, name) && ["", kind.group, kind.version, `${kind.version}.${kind.group}`].includes(qualifier),
+        hasName(kind, name) && ["", kind.group, kind.version, `${kind.version}.${kind.group}`].includes(qualifier),
     );
   }
 
-  /** The kinds that a word means: one by its name, or all of a category. Throws `UsageError` for an unknown one. */
+  /** Returns the kind with this name, or all kinds of this category. Throws `UsageError` if there is none. */
   named(word: string): readonly ServedKind[] {
     const kind = this.find(word);
     if (kind !== undefined) return [kind];
@@ -111,7 +111,7 @@ export class ServedKinds {
     throw new UsageError(`the fleet does not serve ${kind} of ${apiVersion}: ${hint}see \`bramble api-resources\``);
   }
 
-  /** Each kind that is listed with verbs once, in the version that its name means, where it allows all of `verbs`. */
+  /** Returns the preferred version of each kind that has verbs and allows all of `verbs`. */
   preferred(verbs: readonly string[] = []): readonly ServedKind[] {
     return this.#kinds.filter(
       (kind) =>
@@ -122,10 +122,10 @@ export class ServedKinds {
   }
 }
 
-function isCalled({ plural, singular, shortNames, kind }: ServedKind, word: string): boolean {
+function hasName({ plural, singular, shortNames, kind }: ServedKind, word: string): boolean {
   return [plural, singular, kind.toLowerCase(), ...shortNames].includes(word);
 }
 
-async function read(api: ApiTransport, path: string): Promise<unknown> {
+async function fetchDiscovery(api: ApiTransport, path: string): Promise<unknown> {
   return successBody(await api.request({ method: "GET", path }));
 }

@@ -31,13 +31,13 @@ export function parseTable(body: unknown): ShownTable {
 }
 
 export interface TableView {
-  /** All columns, not only those of first rank. */
+  /** Shows all columns, not only those of priority 0. */
   readonly wide: boolean;
-  /** With each row's namespace in front. */
+  /** Shows the namespace as the first column. */
   readonly showNamespace: boolean;
   readonly showLabels: boolean;
   readonly headers: boolean;
-  /** Put before each name, as in `pod/`. */
+  /** A prefix for each name, such as `pod/`. */
   readonly namePrefix: string;
 }
 

@@ -12,7 +12,7 @@ export interface Target {
 export function parseTargets(kinds: ServedKinds, words: readonly string[]): Target[] {
   const [first, ...names] = words;
   if (first === undefined) throw new UsageError("name the objects with their kind, as in `pod web-0` or `pod/web-0`");
-  if (first.includes("/")) return words.map((word) => slashed(kinds, word));
+  if (first.includes("/")) return words.map((word) => parseKindSlashName(kinds, word));
   const meant = first.split(",").flatMap((word) => kinds.named(word));
   if (names.length === 0) return meant.map((kind) => ({ kind, name: undefined }));
   if (names.some((name) => name.includes("/")))
@@ -20,7 +20,7 @@ export function parseTargets(kinds: ServedKinds, words: readonly string[]): Targ
   return meant.flatMap((kind) => names.map((name) => ({ kind, name })));
 }
 
-/** One object, named. Throws `UsageError`. */
+/** Parses exactly one named object. Throws `UsageError`. */
 export function parseTarget(kinds: ServedKinds, words: readonly string[]): Target & { readonly name: string } {
   const [word = ""] = words;
   if (words.length === 1 && !word.includes("/") && kinds.find(word) === undefined)
@@ -30,7 +30,7 @@ export function parseTarget(kinds: ServedKinds, words: readonly string[]): Targe
   return { ...target, name: target.name };
 }
 
-function slashed(kinds: ServedKinds, word: string): Target {
+function parseKindSlashName(kinds: ServedKinds, word: string): Target {
   const [type = "", name, ...rest] = word.split("/");
   if (name === undefined || name === "" || rest.length > 0)
     throw new UsageError(`${JSON.stringify(word)} is not KIND/NAME, as in pod/web-0`);

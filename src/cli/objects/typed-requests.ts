@@ -8,7 +8,7 @@ import { collectionPath, objectPath } from "../../client/resource-path.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { retry } from "../poll.ts";
 import type { ObjectSession } from "./object-session.ts";
-import { plainList } from "./plain-object.ts";
+import { parsePlainList } from "./plain-object.ts";
 
 export const askEveryMs = 500;
 /** Time for a voter to restart, or for the voters to elect a leader. */
@@ -30,7 +30,9 @@ export async function list<T extends ApiObject>(
   resource: Resource<T>,
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly T[]> {
-  const { items } = plainList(await session.ask({ method: "GET", path: collectionPath(resource, undefined), query }));
+  const { items } = parsePlainList(
+    await session.ask({ method: "GET", path: collectionPath(resource, undefined), query }),
+  );
   return items.map((item) => resource.schema.parse(item));
 }
 
@@ -45,7 +47,7 @@ export async function patch(
 }
 
 /** Retries an idempotent request while no voter is available. */
-export async function insist<T>(session: ObjectSession, request: () => Promise<T>): Promise<T> {
+export async function retryUntilVoterAnswers<T>(session: ObjectSession, request: () => Promise<T>): Promise<T> {
   const isTemporary = (thrown: unknown) => !(thrown instanceof ApiError && thrown.code < 500);
   return retry(session.io, { everyMs: askEveryMs, timeoutMs: voterMsMax }, isTemporary, request);
 }

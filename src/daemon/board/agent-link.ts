@@ -5,7 +5,7 @@ import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
 import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 
-/** A lost board is noticed after one and a half intervals. */
+/** The MQTT keep-alive on a metered link. A lost board is noticed after one and a half intervals. */
 const meteredKeepAliveSeconds = 60;
 
 /** The board's link to its home voter. It connects after `setVoters`. */

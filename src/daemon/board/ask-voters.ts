@@ -5,8 +5,8 @@ import type { Board } from "../../platform/board/board.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 
 /**
- * Asks the voters, one after the other, in the board's own name, and returns the first answer. `brokers` are theirs,
- * `10.99.0.2:8883`. A refusal that any other voter would repeat ends the asking; otherwise the last one's is thrown.
+ * Posts a request to each voter in turn with the board's certificate, and returns the first success. `brokers` look
+ * like `10.99.0.2:8883`. Throws at once on a 403, and otherwise the last voter's error.
  */
 export async function askVoters(
   { identity, credentials }: Pick<Board, "identity" | "credentials">,
@@ -24,7 +24,7 @@ export async function askVoters(
       throw ApiError.fromReply(reply.status, reply.body);
     } catch (error) {
       signal.throwIfAborted();
-      if (isFinal(error)) throw error;
+      if (isFinalRefusal(error)) throw error;
       refusal = error;
     } finally {
       transport.close();
@@ -33,7 +33,7 @@ export async function askVoters(
   throw refusal;
 }
 
-/** Every voter would refuse this. */
-export function isFinal(error: unknown): boolean {
+/** Whether every other voter would refuse the request too. */
+export function isFinalRefusal(error: unknown): boolean {
   return error instanceof ApiError && error.code === 403;
 }

@@ -26,8 +26,8 @@ function identityPath(dataDir: string): string {
 type RunMember = (options: RunOptions, stop: AbortSignal) => Promise<void>;
 
 /**
- * Runs the board with `run` while it has manifests and no fleet. `stopped`: the process was asked to stop; otherwise the
- * board can run as a member of its fleet.
+ * Runs the board with `run` while it has static pod manifests but no fleet. Returns `stopped` if the process was asked
+ * to stop, or `joined` if the board can now run in its fleet.
  */
 export async function runAlone(options: RunOptions, run: RunMember): Promise<"stopped" | "joined"> {
   const path = await openBoardAlone(options);
@@ -43,7 +43,10 @@ export async function runAlone(options: RunOptions, run: RunMember): Promise<"st
   return "joined";
 }
 
-/** The directory of such a board, made if it is new; undefined if the board has a fleet, or no manifests. */
+/**
+ * Returns the data directory for running without a fleet, creating it if needed. Undefined with a fleet or no
+ * manifests.
+ */
 export async function openBoardAlone({
   dataDir,
   staticPods,
@@ -56,11 +59,11 @@ export async function openBoardAlone({
   }
   const { path: folder, url } = staticPods;
   if (url === undefined && (folder === undefined || !existsSync(folder))) return undefined;
-  if (!existsSync(identityPath(path))) await found(path);
+  if (!existsSync(identityPath(path))) await createStandaloneFleet(path);
   return path;
 }
 
-async function found(path: string): Promise<void> {
+async function createStandaloneFleet(path: string): Promise<void> {
   const { node, address } = describeBoard({}, thisMachine);
   const founder = { fleet, node, address, ports: defaultPorts, podCidr: defaultPodCidr, bootstrap: false };
   const files = await foundingFiles({ ...founder, voterId: newVoterId(node) }, await createFleetAuthority(fleet));
@@ -70,7 +73,7 @@ async function found(path: string): Promise<void> {
   const metadata = { name: node, uid: node, resourceVersion: "1" };
   await slice.replace([{ apiVersion: "v1", kind: "Node", metadata, spec: { podCIDR }, status: {} }]);
   await slice.close();
-  // Last, since it shows that everything is there.
+  // Write the identity last, because its presence marks the directory as complete.
   const identity = { formatVersion: 1 as const, ...founder, voters: [], members: [] };
   await new FleetDirectory(path).write({ identity, pki: files.pki });
 }

@@ -7,7 +7,7 @@ export const membershipService = defineService<VoterMembership>("membership");
 /** The voters' control brokers. */
 export const votersFeed = defineLatest<readonly string[]>("voters", []);
 
-/** Further addresses at which a voter may be. */
+/** Possible addresses of voters, found by searching the LAN. */
 export const votersOnLanFeed = defineLatest<readonly string[]>("voters on the LAN", []);
 
 /** The original board's address, if this board is a clone. */

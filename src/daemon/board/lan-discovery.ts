@@ -11,15 +11,15 @@ import { lanOf } from "../../platform/lan/lan-socket.ts";
 import { seekVoters } from "../../platform/lan/seek-voters.ts";
 import { type FleetKey, serviceOf } from "../../platform/lan/voter-records.ts";
 
-/** Resolves when the signal aborts; never rejects. */
+/** Answers boards that search the LAN for a voter, until the signal aborts. Never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal): Promise<void> {
   const options = lanOptions(board);
   const { address, ports } = board.identity;
   if (options !== undefined) await answerBoards({ ...options, voter: `${address}:${ports.mqtt}` }, signal);
 }
 
-/** Likewise. `onFound` hears of control brokers that may be voters'. */
-export async function seekOnLan(
+/** Searches the LAN for voters until the signal aborts, and passes their brokers to `onFound`. Never rejects. */
+export async function searchLanForVoters(
   board: Board,
   search: { readonly isLost: () => boolean; readonly onFound: (brokers: readonly string[]) => void },
   signal: AbortSignal,
@@ -29,16 +29,16 @@ export async function seekOnLan(
 }
 
 /**
- * Control brokers that may be voters' of the fleet, asked for on the LAN that `address` of this board is on; undefined where
- * it cannot be asked.
+ * Searches the LAN of `address` for control brokers that may belong to the fleet's voters. Resolves with undefined if
+ * the search is impossible.
  */
 export type AskLan = (address: string, fleet: FleetKey) => Promise<readonly string[] | undefined>;
 
 export const askLan: AskLan = (address, fleet) =>
   votersOnLan(lanOf(address), serviceOf(fleet), systemClock).catch(() => undefined);
 
-/** API servers that may be voters' of the fleet, `192.168.1.11:6443`, where they have the usual `port`. */
-export async function serversOnLan(address: string, fleet: FleetKey, port: number): Promise<readonly string[]> {
+/** Searches the LAN for possible voters, and returns their API addresses, assuming that they use `port`. */
+export async function findApiServersOnLan(address: string, fleet: FleetKey, port: number): Promise<readonly string[]> {
   const brokers = (await askLan(address, fleet)) ?? [];
   return brokers.map((broker) => `${hostOf(broker)}:${port}`);
 }

@@ -7,7 +7,7 @@ import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 
-/** The identity comes last: after a loss of power in between, all of it is done again. */
+/** Writes the new address to the board's files. The identity is last, so that a power cut repeats all steps. */
 export async function moveBoard(directory: FleetDirectory, identity: BoardIdentity, address: string): Promise<void> {
   const { ports, voterId } = identity;
   const former = `${identity.address}:${ports.mqtt}`;

@@ -18,7 +18,7 @@ export interface CertificateOptions {
   readonly voters: () => readonly string[];
 }
 
-/** Signed by this board where it can, otherwise by a voter that it asks; without the CA's. */
+/** Returns a new certificate, without the CA's. This board signs it if it has the CA key; otherwise a voter does. */
 export async function nextCertificate(
   { board, membership, voters }: CertificateOptions,
   signal: AbortSignal,
@@ -26,7 +26,7 @@ export async function nextCertificate(
   const { identity } = membership;
   const { fleet, node, address, voterId } = identity;
   const csrPem = await csrOfKey(node, board.credentials.current.keyPem);
-  const authority = await ownAuthority({ board, membership });
+  const authority = await findLocalAuthority({ board, membership });
   if (authority !== undefined) {
     return authority.signBoard({ csrPem, fleet, node, address, ...(voterId !== undefined && { voter: voterId }) });
   }
@@ -40,8 +40,8 @@ export async function nextCertificate(
   return renewAnswerSchema.parse(answer).certificatePem;
 }
 
-/** A voter that has no state yet asks the others as any board does. */
-async function ownAuthority({ board, membership }: Pick<CertificateOptions, "board" | "membership">) {
+/** Returns the CA if this board has its key. A voter without state does not, and asks other voters instead. */
+async function findLocalAuthority({ board, membership }: Pick<CertificateOptions, "board" | "membership">) {
   try {
     return await membership.authority();
   } catch (error) {
@@ -51,8 +51,8 @@ async function ownAuthority({ board, membership }: Pick<CertificateOptions, "boa
 }
 
 /**
- * The administrator's kubeconfig of a voter, which the `bramble` command uses and people copy from: made where there is none,
- * and anew when it ends or the voters are elsewhere. Returns whether it is as it should be.
+ * Writes the administrator's kubeconfig on a voter if it is missing, about to expire, or lists outdated voters. Returns
+ * whether it is now up to date.
  */
 export async function keepAdministrator(
   { board, membership }: CertificateOptions,
@@ -63,7 +63,7 @@ export async function keepAdministrator(
   const text = await directory.readAdminKubeconfig();
   const path = directory.adminKubeconfigPath;
   const present = text === undefined ? undefined : readKubeconfig(text, path);
-  // A person has replaced it with a token.
+  // A user has replaced the certificate with a token, so leave the file alone.
   if (present !== undefined && present.certificatePem === undefined) return true;
   const voters = membership.members
     .map((member) => ({
@@ -82,7 +82,7 @@ export async function keepAdministrator(
   };
   const credentials = isGood
     ? { certificatePem, keyPem }
-    : await (await ownAuthority({ board, membership }))?.signAdmin();
+    : await (await findLocalAuthority({ board, membership }))?.signAdmin();
   if (credentials === undefined) return false;
   await directory.replaceAdminKubeconfig(writeKubeconfig({ ...place, ...credentials }));
   return true;

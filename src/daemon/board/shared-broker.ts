@@ -6,7 +6,7 @@ import type { Board } from "../../platform/board/board.ts";
 import type { TlsCredentials } from "../../platform/mqtt/tls-credentials.ts";
 import type { SharedBroker } from "../../protocol/join-exchange.ts";
 
-/** What a link to the fleet's shared broker needs; undefined where the voters have brokers of their own. */
+/** Returns the settings for connecting to the fleet's shared broker; undefined if each voter has its own. */
 export function sharedBrokerOf({
   identity,
   credentials,
@@ -17,7 +17,7 @@ export function sharedBrokerOf({
   if (sharedBroker === undefined) return undefined;
   const broker = parseEndpoint(sharedBroker.url.slice("mqtts://".length));
   if (broker === undefined) throw new UsageError(`identity.json: ${sharedBroker.url} is not the URL of a broker`);
-  // The broker may be the site's, with a certificate of the site's own CA; voters are the fleet's all the same.
+  // The broker's certificate may come from another CA; voters are still verified with the fleet's CA.
   const { caPem } = credentials.current;
   const forBroker = (): TlsCredentials => ({ ...credentials.current, caPem: sharedBroker.caPem ?? caPem });
   let shown = forBroker();

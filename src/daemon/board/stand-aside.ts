@@ -27,7 +27,7 @@ export async function idleAsClone(
   signal: AbortSignal,
 ): Promise<void> {
   const context = { node, clock, log, health: new HealthTable(clock) };
-  const fault = refusal(node, (await readFile(cloneMarkPath, "utf8")).trim(), cloneMarkPath);
+  const fault = cloneFault(node, (await readFile(cloneMarkPath, "utf8")).trim(), cloneMarkPath);
   log.error("this board is a clone of another one, and runs no pods", { message: fault.message, remedy: fault.remedy });
   context.health.set("identity", [fault]);
   const reconcile = async () => {
@@ -47,7 +47,7 @@ export async function idleAsClone(
   context.health.stop();
 }
 
-function refusal(node: string, first: string, markPath: string): Fault {
+function cloneFault(node: string, first: string, markPath: string): Fault {
   return {
     reason: "IdentityRefused",
     message: `this machine is a copy of the board ${node} at ${first}, as with a cloned card; the fleet keeps that one, and this one runs no pods`,

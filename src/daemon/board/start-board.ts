@@ -15,7 +15,7 @@ import type { VoterMembership } from "../voter/voter-membership.ts";
 import { openAgentLink } from "./agent-link.ts";
 import { membershipService } from "./board-services.ts";
 
-/** Disposing of it leaves the pods running. */
+/** A started board. Disposing of it leaves the pods running. */
 export interface RunningBoard extends AsyncDisposable {
   readonly services: BoardServices;
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import { type AddressQuestion, nextAddress } from "./watch-address.ts";
+import { type AddressQuestion, waitForNewAddress } from "./watch-address.ts";
 
 /** A board at 192.168.1.11 whose interface `eth0` changes as a test says. */
 function watched(question: Partial<AddressQuestion> = {}, uptimeSeconds = 10_000) {
@@ -20,7 +20,7 @@ function watched(question: Partial<AddressQuestion> = {}, uptimeSeconds = 10_000
     onSeen: () => {},
     ...question,
   };
-  void nextAddress(source, clock, asked, stopping.signal).then((address) => found.push(address));
+  void waitForNewAddress(source, clock, asked, stopping.signal).then((address) => found.push(address));
   const pass = async (seconds: number) => {
     for (let second = 0; second < seconds; second += 1) {
       for (let turns = 0; turns < 5; turns += 1) await new Promise((resolve) => setImmediate(resolve));

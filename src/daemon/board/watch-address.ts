@@ -9,19 +9,18 @@ import type { Interfaces } from "../../platform/host/network/own-address.ts";
 import { presentAddress } from "../../platform/host/network/present-address.ts";
 
 const checkEveryMs = 2 * pulseMs;
-/** A cable that is plugged in again brings the former address back within this time. */
+/** How long a new address must last. A reconnected cable brings the old address back within this time. */
 const steadyMsMin = 5_000;
-/** While a board boots, its interfaces get their addresses one after the other. */
+/** The longer wait during boot, when interfaces get their addresses one after the other. */
 const steadyMsAfterBoot = 30_000;
 const bootSeconds = 120;
-/** For a board whose address does not keep still. */
+/** The longest wait, for a board whose address keeps changing. */
 const steadyMsMax = 300_000;
 
 export interface AddressSource {
   interfaces(): Interfaces;
-  /** `/proc/net/route` */
+  /** The content of `/proc/net/route`. */
   routes(): string;
-  /** Since the machine's start. */
   uptimeSeconds(): number;
 }
 
@@ -33,7 +32,7 @@ export const ownAddresses: AddressSource = {
 
 export interface AddressQuestion {
   readonly identity: Pick<BoardIdentity, "address" | "voterId" | "sharedBroker">;
-  /** The board waits for an address: its former one will do as well. */
+  /** True if the board has no address now, so that its old address also ends the wait. */
   readonly isWaiting: boolean;
   /** How many times the address has changed recently. */
   readonly changes: () => number;
@@ -44,8 +43,8 @@ export interface AddressQuestion {
   readonly onSeen: () => void;
 }
 
-/** Resolves with the address that the board is to go on with, or undefined once the signal aborts. */
-export async function nextAddress(
+/** Waits until the board has a stable new address, and returns it. Returns undefined once the signal aborts. */
+export async function waitForNewAddress(
   source: AddressSource,
   clock: Clock,
   { identity, isWaiting, changes, onSeen }: AddressQuestion,

@@ -15,7 +15,7 @@ import { clockFloorMs } from "../../platform/pki/validity.ts";
 import { type AskLan, askLan } from "../board/lan-discovery.ts";
 import { isVoterOnly, readMembership } from "./membership-facts.ts";
 
-/** The board that is looked at; this machine, unless a test says otherwise. */
+/** The board to examine: this machine, except in tests. */
 export interface ExaminedBoard {
   readonly root: HostRoot;
   readonly processContext: ProcessContext;
@@ -30,7 +30,7 @@ const thisBoard: ExaminedBoard = {
   askLan,
 };
 
-/** Changes nothing unless `fix` is asked for; what has been fixed once is not fixed again. */
+/** Runs the checks. With `fix`, applies each safe fix once and checks again; otherwise changes nothing. */
 export async function examineBoard(
   { dataDir, name, ports, podCidr, serviceCidr = defaultServiceCidr, fix }: DoctorOptions,
   progress: (line: string) => void,
@@ -42,7 +42,7 @@ export async function examineBoard(
     return Math.max(clockFloorMs, (text === undefined ? undefined : parseClockFloor(text)) ?? 0);
   };
   const voterOnly = await isVoterOnly(root, dataDir);
-  // It takes a while, and no fix changes it.
+  // Read only once: it is slow, and no fix changes it.
   const membership = voterOnly ? undefined : await readMembership(root, dataDir, ask);
   const look = async () => {
     const facts = await gatherHostFacts(root, { wanted, nowMs: nowMs(), floorMs: await floorMs() }, processContext);

@@ -11,11 +11,11 @@ type Identity = FleetFiles["identity"];
 export interface Founder
   extends Pick<Identity, "fleet" | "node" | "address" | "ports" | "podCidr" | "serviceCidr" | "sharedBroker"> {
   readonly voterId: VoterId;
-  /** Whether its log begins empty; a restored one begins with the snapshot. */
+  /** Whether the Raft log starts empty; in a restored fleet it starts from the snapshot. */
   readonly bootstrap: boolean;
 }
 
-/** The founder's certificate and the administrator's kubeconfig come with new keys. */
+/** Creates the first voter's identity, its certificate and the administrator's kubeconfig, with new keys. */
 export async function foundingFiles(founder: Founder, pems: AuthorityPems): Promise<Omit<FleetFiles, "caKeyPem">> {
   const { fleet, node, address, ports, voterId, serviceCidr } = founder;
   const { caPem } = pems;

@@ -14,7 +14,7 @@ import { createKeyAndCsr, isCertificateOf } from "../../platform/pki/board-key.t
 import { type JoinAnswer, type JoinRequest, joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
 import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
 
-/** Throws `UsageError`, with nothing changed on this board, for everything that keeps it from joining. */
+/** Joins the fleet. On failure, throws `UsageError` and leaves this board unchanged. */
 export async function joinFleet(options: JoinOptions, machine: Machine = thisMachine): Promise<NewBoard> {
   const { server, token, voter, dataDir, ports, labels } = options;
   const directory = new FleetDirectory(dataDir);
@@ -62,7 +62,7 @@ async function askToJoin(server: string, caPem: string, body: JoinRequest): Prom
   const transport = new HttpsTransport({ server, caPem });
   try {
     const reply = await transport.request({ method: "POST", path: joinPath, body });
-    if (reply.status >= 400) throw refused(ApiError.fromReply(reply.status, reply.body), body.node);
+    if (reply.status >= 400) throw explainJoinRefusal(ApiError.fromReply(reply.status, reply.body), body.node);
     const answer = joinAnswerSchema.safeParse(reply.body);
     if (answer.success) return answer.data;
     throw new UsageError(
@@ -73,7 +73,7 @@ async function askToJoin(server: string, caPem: string, body: JoinRequest): Prom
   }
 }
 
-function refused(cause: ApiError, node: string): UsageError {
+function explainJoinRefusal(cause: ApiError, node: string): UsageError {
   const { code, message } = cause;
   switch (code) {
     case 401:

@@ -6,13 +6,13 @@ import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 import { type RunCommand, runCommand } from "../../platform/host/run-command.ts";
 import { hasServiceUnit } from "../../platform/host/service-unit.ts";
 import { leavePath } from "../../protocol/operations-exchange.ts";
-import { askVoters, isFinal } from "../board/ask-voters.ts";
+import { askVoters, isFinalRefusal } from "../board/ask-voters.ts";
 import { readVoterRecord } from "../voter/voter-record.ts";
 import { requireStopped, resetBoard } from "./reset.ts";
 
 const answerMsMax = 30_000;
 
-/** The board must not be a voter any more. Throws `UsageError`, with the board still in its fleet, where no voter answers. */
+/** Leaves the fleet; the board must not be a voter. If no voter answers, throws `UsageError` and stays in the fleet. */
 export async function leaveFleet(
   { dataDir, keepsPods = false }: LeaveOptions,
   progress: (line: string) => void,
@@ -20,7 +20,7 @@ export async function leaveFleet(
 ): Promise<void> {
   const directory = new FleetDirectory(dataDir);
   const identity = await directory.readIdentity();
-  await stopHere(directory, progress, run);
+  await ensureBrambleStopped(directory, progress, run);
   progress("leaving the fleet");
   const credentials = new BoardCredentials(await directory.readPki());
   const record = await readVoterRecord(dataDir);
@@ -31,8 +31,8 @@ export async function leaveFleet(
     const request = { path: leavePath, body: {} };
     await askVoters({ identity, credentials }, brokers, request, AbortSignal.timeout(answerMsMax));
   } catch (cause) {
-    // An earlier attempt was interrupted after the fleet had removed the board.
-    if (!isFinal(cause)) {
+    // A 403 is fine: an earlier, interrupted attempt has already removed the board.
+    if (!isFinalRefusal(cause)) {
       throw new UsageError(
         `the fleet could not remove this board (${messageOf(cause)}): start bramble again and repeat this when a voter is reachable, or run \`bramble reset --yes\` here and \`bramble boards remove ${identity.node}\` on a voter`,
         { cause },
@@ -43,7 +43,11 @@ export async function leaveFleet(
   await resetBoard({ dataDir, keepsPods });
 }
 
-async function stopHere(directory: FleetDirectory, progress: (line: string) => void, run: RunCommand): Promise<void> {
+async function ensureBrambleStopped(
+  directory: FleetDirectory,
+  progress: (line: string) => void,
+  run: RunCommand,
+): Promise<void> {
   try {
     await requireStopped(directory);
   } catch (error) {

@@ -9,12 +9,12 @@ import { knownItems, parseIpListing } from "../../platform/host/network/parse-ip
 import type { AskLan } from "../board/lan-discovery.ts";
 import { parseVoterRecord, voterRecordFile } from "../voter/voter-record.ts";
 
-/** What `ip -json address` says of each interface; `dynamic` is what the kernel will take back. */
+/** An interface in the output of `ip -json address`. A `dynamic` address is leased and can expire. */
 const interfaceSchema = z.object({
   addr_info: knownItems(z.object({ local: z.string(), dynamic: z.boolean().optional() })),
 });
 
-/** Undefined where the board is no voter, or its fleet meets at a shared broker. */
+/** Returns undefined if the board is not a voter, or its fleet uses a shared broker. */
 export async function readMembership(
   root: HostRoot,
   dataDir: string,
@@ -45,7 +45,7 @@ function readIdentity(text: string | undefined): BoardIdentity | undefined {
   try {
     return text === undefined ? undefined : parseIdentity(text, "");
   } catch {
-    // Another check says so.
+    // Another check reports an invalid identity file.
     return undefined;
   }
 }

@@ -14,12 +14,12 @@ export interface Machine {
 
 export const thisMachine: Machine = { hostname, interfaces: networkInterfaces };
 
-/** Throws `UsageError` where the board's name or address was not given and cannot be read off it. */
+/** Returns the board's name and address, as given or else detected. Throws `UsageError` if detection fails. */
 export function describeBoard({ name, address }: Pick<NewBoardOptions, "name" | "address">, machine: Machine) {
   return { node: name ?? hostLabel(machine.hostname()), address: address ?? ownAddress(machine.interfaces()) };
 }
 
-/** A voter that lost its disk must not be taken for the one it was, so its id is never the same twice. */
+/** Creates a random voter id, so that a voter that lost its disk is never mistaken for its former self. */
 export function newVoterId(node: string): VoterId {
   return `${node}.${randomHex(4)}` as VoterId;
 }

@@ -13,8 +13,8 @@ import { type BoardPki, FleetDirectory } from "../../platform/host/fleet-directo
 import { readHealthRecord } from "../../platform/host/health-record.ts";
 import { standingPath, standingSchema } from "../../protocol/operations-exchange.ts";
 import { type Overview, overviewPath, overviewSchema } from "../../protocol/telemetry/overview.ts";
-import { isFinal } from "../board/ask-voters.ts";
-import { serversOnLan } from "../board/lan-discovery.ts";
+import { isFinalRefusal } from "../board/ask-voters.ts";
+import { findApiServersOnLan } from "../board/lan-discovery.ts";
 
 const nodeSchema = z.object({
   status: z
@@ -32,7 +32,7 @@ export async function readOwnHealth(dataDir: string): Promise<readonly HealthRow
   return identity && readHealthRecord(directoryRoot("/"), identity.node);
 }
 
-/** Asks one voter after the other. Throws `UsageError` where the board has no fleet, or no voter of it answers. */
+/** Asks each voter in turn for this board's Node. Throws `UsageError` if there is no fleet, or no voter answers. */
 export async function readOwnNode(dataDir: string, { withOverview = false } = {}): Promise<OwnNode> {
   const directory = new FleetDirectory(dataDir);
   const identity = await directory.readIdentity();
@@ -43,9 +43,9 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
   const others = voters.map((broker) => `${hostOf(broker)}:${ports.api}`);
   const servers = async function* () {
     yield* new Set([...own, ...others]);
-    // All of them may have moved since the board joined.
+    // All voters may have new addresses by now, so search the LAN too.
     if (voterId !== undefined || sharedBroker !== undefined) return;
-    yield* await serversOnLan(address, { fleet, caPem: pki.caPem }, ports.api);
+    yield* await findApiServersOnLan(address, { fleet, caPem: pki.caPem }, ports.api);
   };
   let refusal: unknown;
   for await (const server of servers()) {
@@ -59,8 +59,8 @@ export async function readOwnNode(dataDir: string, { withOverview = false } = {}
       const overview = withOverview ? await readOverview(transport) : undefined;
       return { ...own, ready: ready?.status === "True", reason: ready?.message ?? "", overview };
     } catch (error) {
-      // Every voter would say the same: the board was removed.
-      if (isFinal(error)) throw new UsageError(messageOf(error), { cause: error });
+      // The board was removed from the fleet, so every voter would refuse it.
+      if (isFinalRefusal(error)) throw new UsageError(messageOf(error), { cause: error });
       // Prefers an API error to a connection error, because it may name the missing voters.
       if (!(refusal instanceof ApiError)) refusal = error;
     } finally {

@@ -5,13 +5,12 @@ import { podsWithFiles } from "../../agent/pod/pods-with-files.ts";
 import type { Mounts } from "../../agent/ports/files.ts";
 import { removePlaces } from "../../agent/volumes/sub-path.ts";
 
-/** Containers that stay use them. */
+/** The folders that containers still need if the pods are kept. */
 const ofPods = ["pods", "volumes"];
 
 /**
- * Unmounts what was mounted for pods, and removes the data directory unless `keepsData`. With `keepsPods`, their mounts,
- * files and volumes stay. Rejects, before anything is removed, where something is mounted still: it may be a directory of
- * the board's owner that pods used.
+ * Unmounts the pods' mounts, and removes the data directory unless `keepsData`. With `keepsPods`, their mounts, files
+ * and volumes stay. Rejects before removing anything if a mount remains: it may be one of the user's directories.
  */
 export async function removeData(
   {
@@ -32,7 +31,7 @@ export async function removeData(
   if (!keepsData) await emptyDirectory(dataDir);
 }
 
-/** Also removes the directory itself, if possible. */
+/** Removes the directory's content, and the directory itself if possible. */
 export async function emptyDirectory(dataDir: string): Promise<void> {
   for (const name of await readdir(dataDir)) await rm(join(dataDir, name), { recursive: true, force: true });
   await rm(dataDir, { recursive: true }).catch((thrown: NodeJS.ErrnoException) => {

@@ -24,7 +24,7 @@ import { DamagedStateError } from "../../store/layout.ts";
 import { serverRemovals, serviceDirectories } from "../lists/removals.ts";
 import { emptyDirectory, removeData } from "./remove-data.ts";
 
-/** Throws `UsageError`, having changed nothing, where there is no fleet, where it runs, or where no engine answers. */
+/** Throws `UsageError`, before any change, if the board has no fleet, bramble is running, or the engine does not answer. */
 export async function resetBoard({ dataDir, keepsData = false, keepsPods = false }: ResetOptions): Promise<void> {
   const directory = new FleetDirectory(dataDir);
   const { ports, voterOnly } = await directory.readIdentity();
@@ -45,7 +45,7 @@ export async function removeServers(dataDir: string, listenPort: number): Promis
   await removeNetwork({ dataDir, listenPort, clock: systemClock, log: silentLogger });
 }
 
-/** Throws `UsageError` while `bramble run` uses the directory: a running board holds its slice. */
+/** Throws `UsageError` if `bramble run` is using the directory, which its lock on the slice database shows. */
 export async function requireStopped(directory: FleetDirectory): Promise<void> {
   const { path: dataDir } = directory;
   if ((await directory.findIdentity())?.voterOnly) return requireVoterStopped(dataDir);

@@ -16,7 +16,7 @@ import { LevelStateBackend } from "../../platform/level/level-state-backend.ts";
 import { bootstrapFromSnapshot } from "../../replication/bootstrap-from-snapshot.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import type { Mutation, StoreReader } from "../../store/types.ts";
-import { serversOnLan } from "../board/lan-discovery.ts";
+import { findApiServersOnLan } from "../board/lan-discovery.ts";
 import { snapshotAmendments } from "../lists/snapshot-amendments.ts";
 import { fleetKeyKey } from "../voter/fleet-key.ts";
 import { quarantine } from "../voter/quarantine.ts";
@@ -33,7 +33,7 @@ interface NewVoter {
   readonly voterId: VoterId;
 }
 
-/** Throws `UsageError`, having founded nothing, for a damaged file, and where a fleet would travel back in time. */
+/** Restores the fleet. Throws `UsageError`, and creates nothing, if the file is damaged or the fleet is still running. */
 export async function restoreFleet(
   options: RestoreOptions,
   progress: (line: string) => void,
@@ -50,10 +50,10 @@ export async function restoreFleet(
   const voter: NewVoter = { fleet: options.fleet ?? header.fleet, node, address, voterId: newVoterId(node) };
   if (voter.fleet === header.fleet) {
     // Voters may have moved since the snapshot was taken.
-    await requireNobodyThere(header, await serversOnLan(address, header, ports.api));
+    await requireFleetNotRunning(header, await findApiServersOnLan(address, header, ports.api));
   }
 
-  // Remainders of an interrupted attempt or of a former fleet.
+  // Move aside any data left by an interrupted attempt or a former fleet.
   await quarantine(dataDir, Date.now());
   let files: FleetFiles | undefined;
   try {
@@ -64,7 +64,7 @@ export async function restoreFleet(
       term: header.term,
       member: { id: voter.voterId, node, address: `${address}:${ports.mqtt}` },
       async change(reader) {
-        files = await certify(reader, header, voter, options, keys);
+        files = await createVoterFiles(reader, header, voter, options, keys);
         const record = JSON.stringify(recordOf(files.pki.certificatePem));
         return [{ type: "put", key: boardRecordKey(node), value: record }, ...(await amend(reader, node, keys))];
       },
@@ -83,8 +83,8 @@ async function amendSnapshot(reader: StoreReader): Promise<readonly Mutation[]> 
   return (await Promise.all(snapshotAmendments.map((amend) => amend(reader)))).flat();
 }
 
-/** Certified by the CA whose key is in the state. */
-async function certify(
+/** Creates the new voter's files, with certificates signed by the CA key in the snapshot. */
+async function createVoterFiles(
   reader: StoreReader,
   { caPem, podCidr, serviceCidr }: SnapshotHeader,
   voter: NewVoter,
@@ -106,8 +106,8 @@ async function certify(
   return foundingFiles({ ...voter, ports, ...ranges, bootstrap: false }, { caPem, caKeyPem });
 }
 
-/** A running fleet has later changes, which the snapshot would undo. */
-async function requireNobodyThere(
+/** Throws `UsageError` if the fleet is still running, because the restore would undo its later changes. */
+async function requireFleetNotRunning(
   { fleet, caPem, apiServers }: SnapshotHeader,
   serversFound: readonly string[],
 ): Promise<void> {

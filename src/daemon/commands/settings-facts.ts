@@ -34,7 +34,7 @@ async function readBoard(dataDir: string): Promise<SettingsFacts> {
   }
 }
 
-/** For a missing path, checks its parent. The board runs as root, but this check may not. */
+/** Returns why a path, or its parent if it is missing, is not writable. Ignores EACCES: the board runs as root. */
 async function whyNotWritable(path: string, expected: "file" | "directory"): Promise<string | undefined> {
   try {
     if ((await stat(path)).isDirectory() && expected === "file") return "it is a directory";

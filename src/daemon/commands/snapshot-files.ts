@@ -17,7 +17,7 @@ import { decodeSnapshot } from "../../store/snapshot-codec.ts";
 
 const progressBytes = 16 * 1024 * 1024;
 
-/** Throws `UsageError`, leaving no file, where there is one of this name or the snapshot does not arrive whole. */
+/** Saves a snapshot. Throws `UsageError`, and writes no file, if `path` exists or the download is incomplete. */
 export async function saveSnapshot(
   files: AdministratorFiles,
   path: string,
@@ -28,9 +28,9 @@ export async function saveSnapshot(
   const aside = `${path}.part`;
   try {
     const { byteCount, chunks } = await transport.download(snapshotPath);
-    await writeSecretly(aside, chunks, (bytes) => progress(bytes, byteCount));
-    const summary = summaryOf(await readSnapshot(aside));
-    // First the keys: a snapshot without them is of no use.
+    await writePrivateFile(aside, chunks, (bytes) => progress(bytes, byteCount));
+    const summary = summarizeSnapshot(await readSnapshot(aside));
+    // Save the keys first, because the snapshot is useless without them.
     await saveKeys(transport, keysPath(path));
     await rename(aside, path);
     await syncDirectory(dirname(path));
@@ -46,7 +46,7 @@ export async function saveSnapshot(
   }
 }
 
-/** Where the keys of a snapshot's secrets lie: beside it, in a file that can be kept elsewhere. */
+/** The path of a snapshot's encryption keys. They have their own file, so that they can be stored elsewhere. */
 function keysPath(path: string): string {
   return `${path}.keys`;
 }
@@ -59,7 +59,7 @@ async function saveKeys(transport: ApiTransport, path: string): Promise<void> {
   if (keys !== undefined) await replaceKeys(path, keys);
 }
 
-/** Moves different keys at `path` to `<path>.<number>`: their snapshot may still exist elsewhere. */
+/** Writes the keys. Different keys already at `path` move to `<path>.<number>`, as their snapshot may still exist. */
 export async function replaceKeys(path: string, keys: string): Promise<void> {
   if (existsSync(path) && (await readFile(path, "utf8")) !== keys) {
     let number = 1;
@@ -69,7 +69,7 @@ export async function replaceKeys(path: string, keys: string): Promise<void> {
   await writeDurably(path, keys);
 }
 
-/** Undefined for a snapshot of a fleet that had none. Throws `UsageError` where the file is there and is none. */
+/** Reads a snapshot's keys; undefined if there is no key file. Throws `UsageError` if the file is invalid. */
 export async function readKeys(path: string): Promise<string | undefined> {
   try {
     const text = await readFile(keysPath(path), "utf8");
@@ -82,10 +82,10 @@ export async function readKeys(path: string): Promise<string | undefined> {
 }
 
 export async function inspectSnapshot(path: string): Promise<SnapshotSummary> {
-  return summaryOf(await readSnapshot(path));
+  return summarizeSnapshot(await readSnapshot(path));
 }
 
-/** Throws `UsageError` where the file cannot be read, or is not as it was written. */
+/** Throws `UsageError` if the file is unreadable or damaged. */
 export async function readSnapshot(path: string): Promise<SnapshotFile> {
   try {
     return decodeSnapshotFile(await readFile(path));
@@ -95,7 +95,7 @@ export async function readSnapshot(path: string): Promise<SnapshotFile> {
   }
 }
 
-function summaryOf({ header, state }: SnapshotFile): SnapshotSummary {
+function summarizeSnapshot({ header, state }: SnapshotFile): SnapshotSummary {
   const { fleet, voter, time, version, revision, appliedIndex, stateSha256 } = header;
   const bytes = state.byteLength;
   return {
@@ -111,7 +111,7 @@ function summaryOf({ header, state }: SnapshotFile): SnapshotSummary {
   };
 }
 
-/** By resource, `apps/daemonsets`; the fleet's own keys are not objects. */
+/** Counts the API objects by resource, such as `apps/daemonsets`. Bramble's internal keys are skipped. */
 function countObjects(state: Uint8Array): Record<string, number> {
   const there = new Map<string, boolean>();
   for (const { key, type } of decodeSnapshot(state).versions) there.set(key, type === "put");
@@ -125,8 +125,8 @@ function countObjects(state: Uint8Array): Record<string, number> {
   return Object.fromEntries(Object.entries(counts).sort());
 }
 
-/** Secrets are in it, and the CA's key. */
-async function writeSecretly(path: string, chunks: AsyncIterable<Uint8Array>, progress: (bytes: number) => void) {
+/** Writes a file that only its owner can read, because a snapshot contains Secrets and the CA's key. */
+async function writePrivateFile(path: string, chunks: AsyncIterable<Uint8Array>, progress: (bytes: number) => void) {
   await rm(path, { force: true });
   const file = await open(path, "wx", 0o600);
   try {

@@ -14,7 +14,7 @@ import { blockedUnits, serviceDirectories } from "../lists/removals.ts";
 import { removeData } from "./remove-data.ts";
 import { resetBoard } from "./reset.ts";
 
-/** Where `install.sh` puts them on a system without dpkg, and the configuration on every one. */
+/** The paths that `install.sh` uses on a system without dpkg. The configuration folder is the same everywhere. */
 const placed = {
   starter: "usr/local/bin/bramble",
   program: "usr/local/lib/bramble",
@@ -29,7 +29,7 @@ const placed = {
 /** Every data directory that was ever used contains one of these names. */
 const ownNames = ["identity.json", "pki", "raft", "state", "slice", "pods", "alone", "native", "clock.json"];
 
-/** `progress` hears of each step before it is taken. Throws `UsageError` where the board's pods cannot be removed. */
+/** Calls `progress` before each step. Throws `UsageError` if the board's pods cannot be removed. */
 export async function uninstallBramble(
   { dataDir, purge }: UninstallOptions,
   progress: (line: string) => void,
@@ -40,17 +40,17 @@ export async function uninstallBramble(
   if (existsSync(join(root, "run/systemd/system")) && (await succeeds(run, ["systemctl", "cat", "bramble.service"]))) {
     progress("stopping the service");
     await run(["systemctl", "disable", "--now", "bramble.service"]);
-    // After the service, which it would ask to end the pods. Earlier releases lack it.
+    // Stop this unit second, or it would ask the service to end the pods. Earlier releases do not have it.
     await succeeds(run, ["systemctl", "disable", "--now", "bramble-pods.service"]);
   }
-  if (await isOfAFleet(dataDir)) {
+  if (await belongsToFleet(dataDir)) {
     progress(
       `removing the board's pods and networks${purge ? ` and ${dataDir}` : `; what its volumes hold stays in ${dataDir}`}`,
     );
     await resetBoard({ dataDir, keepsData: !purge });
   } else {
     const alone = join(dataDir, "alone");
-    if (await isOfAFleet(alone)) {
+    if (await belongsToFleet(alone)) {
       progress("removing the board's static pods and networks");
       await resetBoard({ dataDir: alone });
     }
@@ -68,15 +68,15 @@ export async function uninstallBramble(
   const ofCapabilities = serviceDirectories.map((directory) => join(root, directory));
   for (const directory of [path("program"), ...ofCapabilities, path("dropIns"), path("configuration")])
     await rm(directory, { recursive: true, force: true });
-  // It stays if other units are in it.
+  // The folder stays if it contains other units.
   await rmdir(dirname(path("podsEnabled"))).catch(() => {});
-  for (const unit of blockedUnits) await letStartAgain(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);
+  for (const unit of blockedUnits) await unblockUnit(join(root, `etc/systemd/system/${unit}.service.d`), unit, run);
   if (existsSync(join(root, "run/systemd/system"))) await run(["systemctl", "daemon-reload"]);
-  // Another's files may be in it, and then it stays.
+  // The directory stays if it contains other files.
   if (purge) await rmdir(dataDir).catch(() => {});
 }
 
-/** A mistyped `--data-dir` has no identity, just like the directory of a board that has left its fleet. */
+/** Refuses to purge a directory without any of bramble's files: `--data-dir` is probably mistyped. */
 async function requireOwnDirectory(dataDir: string): Promise<void> {
   if (dataDir === defaultDataDir || !existsSync(dataDir)) return;
   const names = (await readdir(dataDir)).filter((name) => name !== "lost+found");
@@ -86,15 +86,15 @@ async function requireOwnDirectory(dataDir: string): Promise<void> {
   );
 }
 
-/** Nobody needs the service now, so it is disabled, and its owner can enable it. The package does the same. */
-async function letStartAgain(dropIns: string, unit: string, run: RunCommand): Promise<void> {
+/** Disables another package's service and removes the drop-in that blocked it. The Debian package does the same. */
+async function unblockUnit(dropIns: string, unit: string, run: RunCommand): Promise<void> {
   if (!existsSync(join(dropIns, "bramble.conf"))) return;
   await succeeds(run, ["systemctl", "disable", `${unit}.service`]);
   await rm(join(dropIns, "bramble.conf"));
-  // It stays if somebody else's files are in it.
+  // The folder stays if it contains other drop-ins.
   await rmdir(dropIns).catch(() => {});
 }
 
-async function isOfAFleet(dataDir: string): Promise<boolean> {
+async function belongsToFleet(dataDir: string): Promise<boolean> {
   return (await new FleetDirectory(dataDir).findIdentity()) !== undefined;
 }

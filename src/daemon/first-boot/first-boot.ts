@@ -19,7 +19,7 @@ const retries = { delayMsMin: 2_000, delayMsMax: 60_000 };
 const finalCodes = new Set([401, 403, 409]);
 
 export interface FirstBootBoard {
-  /** `/`; the tests' systems lie elsewhere. */
+  /** The root of the file system: `/`, except in tests. */
   readonly systemRoot: string;
   readonly run: RunCommand;
   join(options: JoinOptions): Promise<NewBoard>;
@@ -31,9 +31,8 @@ export interface FirstBootBoard {
 }
 
 /**
- * Resolves once the board is part of its fleet and the secrets are off the boot partition. A fleet that does not answer
- * is asked again for as long as it takes. Throws `UsageError`, having written the same to `bramble-error.txt`, for what
- * a person must mend.
+ * Resolves once the board has joined and the secrets are removed from the boot partition. Retries forever if the fleet
+ * does not answer. If the user must fix something, writes it to `bramble-error.txt` and throws `UsageError`.
  */
 export async function firstBoot(
   { bootDir, dataDir }: FirstBootOptions,
@@ -48,7 +47,7 @@ export async function firstBoot(
       cause,
     });
   });
-  // Power may have gone between joining and this: then only the rest is left to do.
+  // After a power cut, the board may have joined already; then only the remaining steps run.
   const isMember = await access(join(dataDir, "identity.json")).then(
     () => true,
     () => false,
@@ -69,7 +68,7 @@ export async function firstBoot(
     );
 }
 
-/** Windows hides the `.txt` that its editor adds. */
+/** Suggests what to do about a missing file. Windows may have added a hidden `.txt` to its name. */
 async function missingHint(bootDir: string): Promise<string> {
   const names = await readdir(bootDir).catch(() => []);
   const meant = names.find((name) => /^bramble\.ya?ml/i.test(name));
@@ -101,7 +100,7 @@ async function setUpAndJoin(
   progress(`${joined.node} at ${joined.address} has joined the fleet ${joined.fleet}`);
 }
 
-/** A password that was left empty is a valid file: the network may be open. */
+/** Returns a hint if the Wi-Fi password is missing. That is no error, because the network may be open. */
 function networkHints({ wifi }: BootFile): readonly string[] {
   if (wifi === undefined || wifi.password !== undefined) return [];
   return [`${bootFileName} has no password for the Wi-Fi network ${wifi.network}: add one unless the network is open`];
@@ -116,10 +115,10 @@ async function setUp(file: BootFile, hostName: string, { systemRoot, run }: Firs
   await run(["hostname", hostName]);
   if (file.network !== undefined) {
     await run(["networkctl", "reload"]);
-    // The cable's link keeps its former addresses otherwise.
+    // Without a restart, the wired interface keeps its old addresses.
     await run(["systemctl", "restart", "systemd-networkd.service"]);
   }
-  // Not waited for: the board is still starting, and the unit may have its turn only after this one.
+  // Do not wait: during boot, systemd may start that unit only after this one has finished.
   if (file.wifi !== undefined) {
     await run(["systemctl", "enable", "--now", "--no-block", "wpa_supplicant@wlan0.service"]);
   }
@@ -156,7 +155,7 @@ class ErrorFile {
     this.#progress = progress;
   }
 
-  /** Writes only new messages, to spare the card of a board without a network. */
+  /** Writes the message only if it has changed, to limit wear on the SD card. */
   async write(message: string, details: readonly string[] = []): Promise<void> {
     const text = [message, ...details.map((detail) => `  - ${detail}`), ""].join("\n");
     if (text === this.#last) return;

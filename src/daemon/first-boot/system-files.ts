@@ -1,15 +1,15 @@
-/** The system files of a Debian board, made from `bramble.yaml`. Pure but for the hash. */
+/** Builds the system files of a Debian board from `bramble.yaml`. Does no I/O. */
 import { pbkdf2Sync } from "node:crypto";
 import type { BootFile, WifiNetwork, WiredNetwork } from "../../cli/boot-file.ts";
 
 export interface SystemFile {
-  /** Absolute. */
+  /** An absolute path. */
   readonly path: string;
   readonly text: string;
   readonly mode: number;
 }
 
-/** The name that the card was not given: the same file may serve many boards. `machineId` is 32 hex digits. */
+/** Returns the configured host name, or one made from the machine id, so that many boards can share one file. */
 export function hostNameOf(file: BootFile, machineId: string): string {
   return file.hostName ?? `bramble-${machineId.slice(0, 6)}`;
 }
@@ -29,7 +29,7 @@ export function systemFiles(file: BootFile, hostName: string): SystemFile[] {
   return files;
 }
 
-/** Where wpa_supplicant's unit for `wlan0` looks. */
+/** The configuration file that wpa_supplicant's unit for `wlan0` reads. */
 const wifiPath = "/etc/wpa_supplicant/wpa_supplicant-wlan0.conf";
 
 function wiredText({ address, gateway, dns }: WiredNetwork): string {
@@ -45,7 +45,7 @@ function wiredText({ address, gateway, dns }: WiredNetwork): string {
   ].join("\n");
 }
 
-/** Names and keys as hex digits: no character of theirs can end the line or the string they stand in. */
+/** Writes the SSID and the key in hex, so that no character in them can break the file's syntax. */
 function wifiText({ country, network, password }: WifiNetwork): string {
   const key = password === undefined ? "key_mgmt=NONE" : `psk=${preSharedKey(network, password)}`;
   return [
@@ -59,7 +59,7 @@ function wifiText({ country, network, password }: WifiNetwork): string {
   ].join("\n");
 }
 
-/** IEEE 802.11, annex J.4: what WPA2 makes of a password, so that the password itself is kept nowhere. */
+/** Derives the WPA2 key (IEEE 802.11, annex J.4), so that the password itself is not stored. */
 function preSharedKey(network: string, password: string): string {
   return pbkdf2Sync(password, network, 4096, 32, "sha1").toString("hex");
 }

@@ -1,4 +1,4 @@
-/** The board that this process runs on, as its first boot needs it. */
+/** The real system, as `firstBoot` uses it. */
 
 import { setTimeout as pause } from "node:timers/promises";
 import { defaultPorts } from "../../cli/shared-options.ts";

@@ -23,15 +23,15 @@ export class BoardAgent extends Agent {
   override createConnection(options: Options, onCreated?: (error: Error | null, socket: Duplex) => void) {
     if (options.pod === undefined) return super.createConnection(options);
     assert(onCreated !== undefined, "an agent's connection may come later");
-    this.#throughBoard(options, options.pod).then(
+    this.#connectThroughBoard(options, options.pod).then(
       (socket) => onCreated(null, socket),
       (error: Error) => Reflect.apply(onCreated, undefined, [error]),
     );
     return undefined;
   }
 
-  async #throughBoard(options: Options, { board, ...pod }: NonNullable<Options["pod"]>): Promise<Duplex> {
-    // Kept connections outlive their requests. A stream fails by itself when its board does not answer.
+  async #connectThroughBoard(options: Options, { board, ...pod }: NonNullable<Options["pod"]>): Promise<Duplex> {
+    // No request's signal is used: kept-alive connections outlive requests, and a stream fails if its board is silent.
     const { signal } = new AbortController();
     const stream = await this.#boards.open(board, { type: "connect", ...pod, port: Number(options.port) }, signal);
     const overStream = { ...options, socket: boardSocket(stream) };

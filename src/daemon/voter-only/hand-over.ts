@@ -49,7 +49,7 @@ async function tryHandOver(store: Store, signal: AbortSignal): Promise<void> {
   if (successor !== undefined) await store.transferLeadership(successor.id, signal);
 }
 
-/** The voter with the longest log among those that answer. */
+/** Chooses the reachable voter with the longest log. */
 export function chooseSuccessor(boards: readonly Member[], progress: MemberProgress): Member | undefined {
   const held = ({ id }: Member) => progress.matchIndex.get(id) ?? 0;
   return boards

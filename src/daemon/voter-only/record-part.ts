@@ -7,7 +7,7 @@ import { sameJson } from "../../lib/same-json.ts";
 import { bramble } from "../../platform/host/release.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 
-/** The record is checked because a user may delete it. The check itself writes nothing. */
+/** How often the record is checked, since a user may delete it. An unchanged record is not rewritten. */
 const checkEveryMs = 60_000;
 const withoutLeaderMs = 500;
 

@@ -38,8 +38,8 @@ export async function askForMembership(board: Board, brokers: readonly string[],
   return { voterId, board: { ...board, identity: admitted } };
 }
 
-/** Whether `voterId` is still valid. Throws if none of `brokers` can tell. */
-export async function askStanding(
+/** Asks the other voters whether `voterId` is still a member. Throws if none of them answers. */
+export async function fetchMembershipStatus(
   board: Board,
   brokers: readonly string[],
   voterId: VoterId,

@@ -4,10 +4,10 @@ import type { Board } from "../../platform/board/board.ts";
 import { RotatingFile } from "../../platform/disk/rotating-file.ts";
 
 const mebibyte = 1024 * 1024;
-/** 32 MB in all: a log must not fill a card that the fleet's state is on. */
+/** 32 MB in total, so that the log cannot fill the disk that holds the fleet's state. */
 const bounds = { bytesMax: 8 * mebibyte, filesMax: 4, pendingBytesMax: mebibyte };
 
-/** Undefined where none is kept. Throws `UsageError` where the file cannot be written. */
+/** Returns undefined if no audit log is configured. Throws `UsageError` if the file cannot be written. */
 export async function openAuditFile({ audit, environment }: Pick<Board, "audit" | "environment">) {
   if (audit === undefined) return undefined;
   try {

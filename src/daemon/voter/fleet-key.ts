@@ -9,10 +9,10 @@ import { type FleetAuthority, openFleetAuthority } from "../../platform/pki/flee
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { revision } from "../../store/types.ts";
 
-/** Outside `/registry/`, so no API request reaches it. */
+/** The store key of the CA's private key. It is outside `/registry/`, so no API request can read it. */
 export const fleetKeyKey = "/bramble/ca";
 
-/** Reads the key for one use; it does not stay in memory. */
+/** Opens the CA with its key from the store. The key is not cached in memory. */
 export async function openStoredAuthority(
   store: Pick<ReplicatedStore, "reader">,
   caPem: string,
@@ -42,7 +42,7 @@ export async function handOverFleetKey(store: ReplicatedStore, directory: FleetD
   await directory.removeCaKey();
 }
 
-/** The founding voter did not join, so nobody has recorded which key its name belongs to. */
+/** Records the first voter's own public key. Other boards' keys are recorded when they join. */
 export async function recordOwnKey(store: ReplicatedStore, node: string, certificatePem: string): Promise<void> {
   const key = boardRecordKey(node);
   if ((await store.reader.get(key)) !== undefined) return;

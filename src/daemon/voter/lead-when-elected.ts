@@ -39,7 +39,7 @@ export interface LeaderOptions {
 const identity = { user: "system:bramble-controller", groups: ["system:masters"] };
 const retry = { delayMsMin: 200, delayMsMax: 5_000 };
 
-/** From now on, whenever this voter leads, until stopped. */
+/** Runs the leader's work in every term in which this voter leads, until `stop` is called. */
 export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void> } {
   const stopping = new AbortController();
   let term: Promise<void> = Promise.resolve();
@@ -63,7 +63,7 @@ export function leadWhenElected(options: LeaderOptions): { stop(): Promise<void>
   };
 }
 
-/** Ends when the signal aborts; rejects on a bug alone. */
+/** Runs the leader's work for one term, until the signal aborts. Rejects only on a bug. */
 async function leadTerm(options: LeaderOptions, term: number, signal: AbortSignal): Promise<void> {
   if (signal.aborted) return;
   const { board, api, presence, metrics } = options;
@@ -73,7 +73,7 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
   const environment = { ...board.environment, log: board.environment.log.with({ room: "controllers", term }) };
   environment.log.info("leading");
   const client = new ApiClient(apiServer.asTransport(identity, term));
-  await untilDone(options, signal, async () => {
+  await retryUntilSuccess(options, signal, async () => {
     await ensurePrimary(store, keyring);
     await handOverFleetKey(store, board.directory);
     await recordOwnKey(store, board.identity.node, board.credentials.current.certificatePem);
@@ -126,7 +126,11 @@ function apiServersOf({ state: { store }, board }: LeaderOptions, signal: AbortS
   };
 }
 
-async function untilDone({ board }: LeaderOptions, signal: AbortSignal, attempt: () => Promise<void>): Promise<void> {
+async function retryUntilSuccess(
+  { board }: LeaderOptions,
+  signal: AbortSignal,
+  attempt: () => Promise<void>,
+): Promise<void> {
   const { clock, random, log } = board.environment;
   for (let failures = 0; !signal.aborted; failures += 1) {
     try {

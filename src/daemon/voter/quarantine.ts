@@ -25,7 +25,7 @@ export async function quarantine(dataDir: string, nowMs: number): Promise<string
   while (earlier.includes(name)) name += "+";
   const place = join(all, name);
   await makeDirectories(place, 0o700);
-  // The log last: while it is there, the next start does the same again.
+  // Move the log last: while it is still there, the next start repeats the quarantine.
   for (const part of parts) {
     await rename(join(dataDir, part), join(place, part)).catch(ignoreMissing);
   }

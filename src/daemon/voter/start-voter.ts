@@ -1,4 +1,4 @@
-/** A voter's share of its board's process: its ports and links first, then its state, its API and its work. */
+/** Starts the voter in a board's process: first its ports and links, then its state, API and background work. */
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { ApiClient } from "../../client/api-client.ts";
@@ -16,7 +16,7 @@ import { startVoterWork, type VoterWork } from "./voter-work.ts";
 
 export interface Voter {
   readonly store: ReplicatedStore;
-  /** As an administrator in this process. */
+  /** An in-process API client with administrator rights. */
   readonly client: ApiClient;
   /** Further addresses of control brokers to try. */
   setFound(brokers: readonly string[]): void;
@@ -25,8 +25,8 @@ export interface Voter {
 }
 
 /**
- * Throws `UsageError` where a port is taken or the disk says that this voter must join anew. A start that fails closes
- * what it has opened: the board may start the voter again under another id, in the same process.
+ * Throws `UsageError` if a port is taken, or if the stored data requires a new join. A failed start closes everything,
+ * because the board may start the voter again under another id, in the same process.
  */
 export async function startVoter(board: Board, id: VoterId, fail: (error: unknown) => void): Promise<Voter> {
   const opened = new AsyncDisposableStack();
@@ -45,13 +45,13 @@ async function startParts(
   opened: AsyncDisposableStack,
 ): Promise<Voter> {
   const { identity, directory, environment } = board;
-  // Apart, since these close first when the voter stops: then it receives no more requests.
+  // Ports have their own stack, because they close first on a stop, so that no more requests arrive.
   const ports = opened.use(new AsyncDisposableStack());
 
   const audit = await openAuditFile(board);
   opened.defer(async () => audit?.sink.close());
   const keyring = await openKeyring(directory);
-  // All ports before the state: where one is taken, this start has changed nothing.
+  // Open all ports before the state, so that nothing has changed if one is in use.
   const removed = new RemovedBoards();
   const http = await openHttp(board, removed, ports);
   const links = await openVoterLinks(board, id, removed);

@@ -30,19 +30,22 @@ import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { type SilentSince, trackVoterSilence } from "./heard-voters.ts";
 import { voterStreamCarrier } from "./voter-carriers.ts";
-import { tellInvited } from "./voter-invitations.ts";
+import { setVoterInvitation } from "./voter-invitations.ts";
 import type { VoterLinks } from "./voter-links.ts";
 import type { VoterState } from "./voter-state.ts";
 
 export interface VoterApi {
   readonly server: ApiServer;
-  /** As an administrator in this process. */
+  /** An in-process API client with administrator rights. */
   readonly client: ApiClient;
   readonly boardStreams: VoterStreams;
   readonly silentSince: SilentSince;
 }
 
-/** Takes the API's port; clients are asked to come again until `serveVoterApi`. Throws `UsageError` where it is taken. */
+/**
+ * Listens on the API port; clients must retry until `serveVoterApi` is called. Throws `UsageError` if the port is in
+ * use.
+ */
 export async function openHttp(
   { identity, credentials, environment: { clock, log } }: Board,
   removed: RemovedBoards,
@@ -107,7 +110,7 @@ interface HttpParts extends Pick<OperationsOptions, "overview"> {
   readonly metrics: MetricRegistry;
 }
 
-/** From now on `http` answers. */
+/** Starts answering requests on `http`. */
 export async function serveVoterApi(
   board: Board,
   { keyring, replicated, store }: VoterState,
@@ -152,7 +155,7 @@ export async function serveVoterApi(
       keyring,
       caPem,
       version: bramble.version,
-      tellInvited: (node, isInvited) => tellInvited(client, node, isInvited),
+      tellInvited: (node, isInvited) => setVoterInvitation(client, node, isInvited),
       deleteNode: (node) => deleteNode(client, node),
     }),
     metrics,
@@ -162,7 +165,7 @@ export async function serveVoterApi(
   });
 }
 
-/** For a voter-only machine, deletes its record instead. */
+/** Deletes a board's Node, or the ConfigMap that represents a voter-only machine. */
 async function deleteNode(client: ApiClient, name: string): Promise<void> {
   try {
     const record = await client.find(configMapResource, voterOnlyRecordName(name));

@@ -1,4 +1,4 @@
-/** Messages between voters beside consensus: streams and measurements. Only members of the fleet take part. */
+/** Carries streams and measurements between voters, outside Raft. Messages from non-members are ignored. */
 import type { VoterStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import type { VoterTelemetryCarrier } from "../../protocol/telemetry/carriers.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";

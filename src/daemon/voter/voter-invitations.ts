@@ -13,7 +13,7 @@ const nodeSchema = z.object({
   metadata: z.object({ name: z.string(), annotations: z.record(z.string(), z.string()).optional() }),
 });
 
-export async function tellInvited(client: ApiClient, node: string, isInvited: boolean): Promise<void> {
+export async function setVoterInvitation(client: ApiClient, node: string, isInvited: boolean): Promise<void> {
   const annotations = { [annotation]: isInvited ? invited : null };
   await client.mergePatch(nodeResource, { name: node }, { metadata: { annotations } });
 }

@@ -3,7 +3,7 @@ import { Keyring, parseKeyring } from "../../apiserver/encryption/keyring.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
 
-/** Empty where there is no file. Throws `UsageError` where it cannot be used. */
+/** Returns an empty keyring if the file is missing. Throws `UsageError` if it is invalid. */
 export async function openKeyring(directory: FleetDirectory): Promise<Keyring> {
   const text = await directory.readEncryptionKeys();
   const write = (next: string) => directory.writeEncryptionKeys(next);
@@ -14,7 +14,7 @@ export async function openKeyring(directory: FleetDirectory): Promise<Keyring> {
   }
 }
 
-/** A voter that cannot read Secrets would keep its boards waiting for them: it must not go on. */
+/** The fatal error of a voter that cannot decrypt Secrets: its boards would wait for them forever. */
 export function missingKeyError({ path }: FleetDirectory, keyId: string): UsageError {
   return new UsageError(
     `${path}/encryption.keys lacks the key ${keyId} that the fleet's secrets are encrypted with: ` +

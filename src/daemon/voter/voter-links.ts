@@ -18,15 +18,15 @@ import { sharedBrokerOf } from "../board/shared-broker.ts";
 export interface VoterLinks {
   readonly transport: VoterTransport;
   readonly boards: BoardLinks & BoardStreamCarrier & BoardTelemetryCarrier;
-  /** The connection to a broker that the fleet shares, where it does. */
+  /** The connection to the fleet's shared broker, if it uses one. */
   readonly shared?: SharedVoterLink;
   /** How many times in a row the kernel has resent a packet to each voter without an answer; undefined if unknown. */
   readonly repeatsTo?: (voters: readonly string[]) => Promise<ReadonlyMap<string, number>>;
-  /** Where the broker is, `10.99.0.1:8883`. */
+  /** The broker's address, such as `10.99.0.1:8883`. */
   readonly broker: string;
-  /** Boards are turned away until now. */
+  /** Starts accepting boards; until this call they are refused. */
   serveBoards(): void;
-  /** Further addresses of control brokers to try; absent where all of them meet at a shared one. */
+  /** Sets further broker addresses to try. Absent if the fleet uses a shared broker. */
   readonly setFound?: (brokers: readonly string[]) => void;
   close(): Promise<void>;
 }

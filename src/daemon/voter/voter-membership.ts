@@ -16,8 +16,8 @@ import { AbsentAddressError } from "../../platform/mqtt/broker-listener.ts";
 import type { FleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { DamagedVoterError, type Member, type VoterId } from "../../replication/ports.ts";
 import { DamagedStateError } from "../../store/layout.ts";
-import { isFinal } from "../board/ask-voters.ts";
-import { askForMembership, askStanding } from "./ask-for-membership.ts";
+import { isFinalRefusal } from "../board/ask-voters.ts";
+import { askForMembership, fetchMembershipStatus } from "./ask-for-membership.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { quarantine } from "./quarantine.ts";
 import type { Voter } from "./start-voter.ts";
@@ -75,7 +75,7 @@ export class VoterMembership {
     this.#voter?.setFound(brokers);
   }
 
-  /** The voters as this one knows them; empty on any other board. */
+  /** The members according to the local voter; empty if this board is not a voter. */
   get members(): readonly Member[] {
     return this.#voter?.store.members ?? [];
   }
@@ -85,7 +85,7 @@ export class VoterMembership {
     return this.#voter?.client;
   }
 
-  /** The fleet's CA, where this board is a voter that knows its key. */
+  /** Opens the fleet's CA; undefined if this board is not a voter. */
   async authority(): Promise<FleetAuthority | undefined> {
     const { credentials, environment, identity } = this.#board;
     if (this.#voter === undefined) return undefined;
@@ -98,8 +98,8 @@ export class VoterMembership {
     const { voterId } = this.#board.identity;
     if (voterId === undefined) return undefined;
     const { signal } = this.#stopping;
-    const others = await this.#others();
-    const standing = await askStanding(this.#board, others, voterId, signal).catch(() => undefined);
+    const others = await this.#otherVoterBrokers();
+    const standing = await fetchMembershipStatus(this.#board, others, voterId, signal).catch(() => undefined);
     return standing?.timeMs;
   }
 
@@ -130,11 +130,11 @@ export class VoterMembership {
         return;
       }
       if (!isDamaged(error)) throw error;
-      const others = await this.#others();
-      if (others.length === 0) throw noOtherVoters(error);
+      const others = await this.#otherVoterBrokers();
+      if (others.length === 0) throw noOtherVotersError(error);
       const place = await quarantine(directory.path, environment.clock.nowMs());
       environment.log.warn("voter data is damaged: quarantined, requesting a new voter id", {
-        reason: reasonOf(error),
+        reason: damageReason(error),
         former: voterId,
         quarantine: place,
         others,
@@ -162,7 +162,7 @@ export class VoterMembership {
         return;
       } catch (error) {
         if (signal.aborted || isDamaged(error)) throw error;
-        if (isFinal(error)) {
+        if (isFinalRefusal(error)) {
           await this.#becomeBoard(messageOf(error));
           this.#rejoining = undefined;
           return;
@@ -176,12 +176,12 @@ export class VoterMembership {
   async #start(voterId: VoterId): Promise<void> {
     // Imported late: a voter's code is large, and most boards are not voters.
     const { startVoter } = await import("./start-voter.ts");
-    const voter = await startVoter(this.#board, voterId, (error) => this.#failed(error));
+    const voter = await startVoter(this.#board, voterId, (error) => this.#handleFailure(error));
     this.#voter = voter;
     useQuickCompilers();
     voter.setFound(this.#found);
     const { clock } = this.#board.environment;
-    const ask = () => this.#checkStanding(voter, voterId).catch((error: unknown) => this.#failed(error));
+    const ask = () => this.#checkStanding(voter, voterId).catch((error: unknown) => this.#handleFailure(error));
     this.#endWatch = watchMembership({ store: voter.store, clock, ask });
   }
 
@@ -189,11 +189,11 @@ export class VoterMembership {
   async #checkStanding(voter: Voter, voterId: VoterId): Promise<void> {
     const { signal } = this.#stopping;
     const { directory, environment } = this.#board;
-    const others = await this.#others();
+    const others = await this.#otherVoterBrokers();
     const asked = [...others, ...this.#found];
-    const standing = await askStanding(this.#board, asked, voterId, signal).catch((error: unknown) =>
+    const standing = await fetchMembershipStatus(this.#board, asked, voterId, signal).catch((error: unknown) =>
       // The whole board was removed from the fleet.
-      isFinal(error) ? { isMember: false, hasMembership: false } : undefined,
+      isFinalRefusal(error) ? { isMember: false, hasMembership: false } : undefined,
     );
     if (standing === undefined || standing.isMember || signal.aborted) return;
     this.#endWatch();
@@ -209,7 +209,7 @@ export class VoterMembership {
     if (!identity.voterOnly) environment.log.info("no longer a voter; the board keeps running its pods", { reason });
     if (identity.voterId === undefined) return;
     const { voterId: _, ...rest } = identity;
-    const voters = await this.#others();
+    const voters = await this.#otherVoterBrokers();
     const plain = { ...rest, voters: Array.from(voters), members: [], bootstrap: false };
     await directory.replace(plain, credentials.current.certificatePem);
     await directory.removeEncryptionKeys();
@@ -218,14 +218,14 @@ export class VoterMembership {
     this.onRemoved();
   }
 
-  /** Damaged data is quarantined, so that the next start does not use it. */
-  #failed(error: unknown): void {
+  /** Handles a fatal error. Quarantines damaged data first, so that the next start does not use it. */
+  #handleFailure(error: unknown): void {
     const { directory, environment } = this.#board;
     if (!isDamaged(error) && !(error instanceof TerminalError)) {
       this.#fail(error);
       return;
     }
-    this.#others()
+    this.#otherVoterBrokers()
       .then((others) => (others.length > 0 ? quarantine(directory.path, environment.clock.nowMs()) : undefined))
       .then(
         () => this.#fail(error),
@@ -233,8 +233,8 @@ export class VoterMembership {
       );
   }
 
-  /** Control brokers of the other voters, as far as this board knows. */
-  async #others(): Promise<readonly string[]> {
+  /** Returns the last known control brokers of the other voters. */
+  async #otherVoterBrokers(): Promise<readonly string[]> {
     const { identity, directory } = this.#board;
     const record = await readVoterRecord(directory.path);
     const known = record?.others ?? [...identity.voters, ...identity.members.map(({ address }) => address)];
@@ -247,14 +247,14 @@ function isDamaged(error: unknown): boolean {
   return error instanceof DamagedVoterError || error instanceof DamagedStateError;
 }
 
-function noOtherVoters(cause: unknown): UsageError {
+function noOtherVotersError(cause: unknown): UsageError {
   return new UsageError(
-    `${reasonOf(cause)}. This fleet has no other voter to copy the state from: restore a snapshot in another directory with \`bramble snapshot restore\``,
+    `${damageReason(cause)}. This fleet has no other voter to copy the state from: restore a snapshot in another directory with \`bramble snapshot restore\``,
     { cause },
   );
 }
 
-/** Only the reason: the board itself follows the advice in the message. */
-function reasonOf(error: unknown): string {
+/** Returns the error's reason without its advice, which the board follows automatically. */
+function damageReason(error: unknown): string {
   return error instanceof DamagedVoterError || error instanceof DamagedStateError ? error.reason : messageOf(error);
 }

@@ -2,7 +2,7 @@ import type { PresenceChannel } from "../../boards/presence/presence-reporter.ts
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
 import type { VoterLinks } from "./voter-links.ts";
 
-/** Presence beside consensus: to the leader on its own broker, to oneself without a detour. */
+/** Sends presence messages to the leader, outside Raft. On the leader itself they are delivered directly. */
 export class VoterPresence implements PresenceChannel {
   readonly #self: VoterId;
   readonly #transport: VoterTransport;

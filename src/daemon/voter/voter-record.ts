@@ -1,6 +1,6 @@
 /**
- * A record beside a voter's log: that the voter has had a log, and who the other voters were. If the record exists
- * without a log, the log was lost, with every promise in it.
+ * A file which records that this voter has had a Raft log, and who the other voters were. If the file exists without a
+ * log, the log was lost, and the voter's votes and acknowledgements with it.
  */
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { writeDurably } from "../../platform/host/write-durably.ts";
 import { lastIndex } from "../../raft/log.ts";
 import type { ReplicatedVoter } from "../../replication/replicated-voter.ts";
 
-/** In the data directory. */
+/** The file's name in the data directory. */
 export const voterRecordFile = "voter.json";
 
 const recordSchema = z.object({
@@ -20,28 +20,28 @@ const recordSchema = z.object({
 });
 type VoterRecord = z.infer<typeof recordSchema>;
 
-/** Undefined where no voter has run here, or the file cannot be understood. */
+/** Returns undefined if no voter has run here, or if the file is invalid. */
 export async function readVoterRecord(dataDir: string): Promise<VoterRecord | undefined> {
-  return parseVoterRecord(await readFile(pathOf(dataDir), "utf8").catch(() => ""));
+  return parseVoterRecord(await readFile(voterRecordPath(dataDir), "utf8").catch(() => ""));
 }
 
 export function parseVoterRecord(text: string): VoterRecord | undefined {
   return jsonAs(recordSchema, text);
 }
 
-/** Keeps the record right from now on: written when the voter first holds an entry, and when the members change. */
+/** Keeps the record up to date: writes it once the log has an entry, and whenever the members change. */
 export function keepVoterRecord(store: ReplicatedVoter, dataDir: string): void {
   let written = "";
   let writing: Promise<void> = Promise.resolve();
   const keep = () => {
-    // A newcomer has promised nothing before it holds something.
+    // A new voter with an empty log has nothing to lose yet.
     if (lastIndex(store.raft.log) === 0) return;
     const others = store.members.filter(({ id }) => id !== store.self).map(({ address }) => address);
     const record: VoterRecord = { voterId: store.self, others };
     const text = `${JSON.stringify(record)}\n`;
     if (text === written) return;
     written = text;
-    writing = writing.then(() => writeUnlessSame(pathOf(dataDir), text));
+    writing = writing.then(() => writeUnlessSame(voterRecordPath(dataDir), text));
   };
   keep();
   store.onMembers(keep);
@@ -52,6 +52,6 @@ async function writeUnlessSame(path: string, text: string): Promise<void> {
   if (present !== text) await writeDurably(path, text);
 }
 
-function pathOf(dataDir: string): string {
+function voterRecordPath(dataDir: string): string {
   return join(dataDir, voterRecordFile);
 }

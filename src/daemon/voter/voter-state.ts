@@ -15,7 +15,7 @@ import { keepVoterRecord, readVoterRecord } from "./voter-record.ts";
 export interface VoterState {
   readonly id: VoterId;
   readonly keyring: Keyring;
-  /** With its secrets encrypted. */
+  /** The replicated state as stored, with encrypted secrets. */
   readonly replicated: ReplicatedVoter;
   /** The same state with its secrets in clear text. */
   readonly store: ReplicatedStore;
@@ -28,7 +28,7 @@ export interface VoterStateOptions {
   readonly fail: (error: unknown) => void;
 }
 
-/** Throws `DamagedVoterError` or `DamagedStateError` with everything closed again. */
+/** Opens the log and the database. On damage, closes them and throws `DamagedVoterError` or `DamagedStateError`. */
 export async function openVoterState(
   board: Board,
   id: VoterId,

@@ -32,11 +32,11 @@ export interface VoterTelemetryOptions {
   readonly shared?: VoterLinks["shared"];
   readonly client: ApiClient;
   readonly silentSince: SilentSince;
-  /** Of `client`, and not yet run. */
+  /** The informers of `client`, which must not have started yet. */
   readonly informers: SharedInformers;
 }
 
-/** Throws `UsageError` where the port is taken. Readers wait until `access` can decide about them. */
+/** Starts the broker; readers wait until `access` resolves. Throws `UsageError` if the port is in use. */
 export async function openTelemetryBroker(
   board: Board,
   { access, removed }: { readonly access: Promise<ApiServer["access"]>; readonly removed: RemovedBoards },
@@ -96,7 +96,7 @@ export function registerVerdictMetrics(metrics: MetricRegistry, telemetry: Pick<
   metrics.gauge("bramble_problems", "Entries of attention.", () => current().attention.length);
 }
 
-/** The way in for browsers. */
+/** Creates the service through which browsers connect to the telemetry broker. */
 export function telemetryService(
   { credentials, telemetry: { serverNames } }: Board,
   connections: TelemetryBroker,
@@ -173,7 +173,7 @@ export function leadTelemetryWhenElected(
   signal.addEventListener("abort", unsubscribe, { once: true });
 }
 
-/** Only the leader publishes there, while it is connected. */
+/** Creates the outlet to the shared broker. Only a connected leader publishes to it. */
 function openSharedOutlet(
   link: NonNullable<VoterLinks["shared"]>,
   store: ReplicatedStore,

@@ -1,4 +1,4 @@
-/** What a voter does unasked: it looks after its boards, publishes telemetry, follows new keys, and leads when elected. */
+/** A voter's background work: serving its boards, publishing telemetry, following new keys, and leading when elected. */
 
 import { ApiError } from "../../api/api-error.ts";
 import { followKeys } from "../../apiserver/encryption/follow-keys.ts";
@@ -35,7 +35,7 @@ export type VoterWork = Pick<OperationsOptions, "overview">;
 
 const syncMsMax = 5_000;
 
-/** Ends with `signal`; disposing of `opened` waits for that. */
+/** Runs until `signal` aborts. Disposing of `opened` waits for the work to end. */
 export function startVoterWork(
   board: Board,
   { state, api, links, telemetry, metrics, removed, fail }: VoterWorkOptions,

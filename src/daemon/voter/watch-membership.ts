@@ -7,17 +7,17 @@ import type { ReplicatedStore } from "../../replication/ports.ts";
 
 /** Longer than an election, so that a mere change of the leader causes no requests. */
 const leaderlessMs = 5_000;
-/** A fleet without its majority cannot answer, for as long as that lasts. */
+/** The interval between retries. A fleet without a majority cannot answer, perhaps for a long time. */
 const againMs = 30_000;
 
 export interface MembershipWatch {
   readonly store: Pick<ReplicatedStore, "onLeadership">;
   readonly clock: Clock;
-  /** Must not reject. */
+  /** Asks the other voters whether this one is still a member. Must not reject. */
   readonly ask: () => Promise<void>;
 }
 
-/** Calls `ask` again and again for as long as no leader is heard. Returns a function that ends this. */
+/** Calls `ask` repeatedly while there is no known leader. Returns a function that stops watching. */
 export function watchMembership({ store, clock, ask }: MembershipWatch): () => void {
   let cancel = () => {};
   let isLeaderless = false;

@@ -8,7 +8,7 @@ import type { Manifest } from "./read-manifests.ts";
 import { ServedKinds } from "./served-kinds.ts";
 
 export interface ApplyOptions {
-  /** For manifests without a namespace. */
+  /** The namespace for manifests that name none. */
   readonly namespace: string;
   readonly isDryRun: boolean;
   /** Takes over fields that other managers own. */
@@ -51,27 +51,32 @@ export class Applier {
   /** `all` contains every manifest of the text. Throws only if the voter does not answer. */
   async apply(manifest: Manifest, all: readonly Manifest[], options: ApplyOptions): Promise<Outcome> {
     const { apiVersion, kind, name, namespace = options.namespace } = manifest;
-    const needs = options.isDryRun ? neededFirst(manifest, namespace, all) : undefined;
+    const needs = options.isDryRun ? findPrerequisite(manifest, namespace, all) : undefined;
     try {
       const path = await this.#kinds.pathOf(apiVersion, kind, namespace, name);
       if (path === undefined) {
         if (needs !== undefined) return { type: "later", needs };
         return refused([{ line: manifest.line, message: `The kind ${kind} does not exist in ${apiVersion}.` }]);
       }
-      const before = await this.#read(path);
-      const { body: after, warnings } = await this.#api.ask(requestFor(manifest, path, options));
+      const before = await this.#fetchObject(path);
+      const { body: after, warnings } = await this.#api.ask(buildApplyRequest(manifest, path, options));
       if (before === undefined) return { type: "created", changes: [], warnings };
-      const changes = changesBetween(before, after).map((change) => (kind === "Secret" ? concealed(change) : change));
+      const changes = changesBetween(before, after).map((change) =>
+        kind === "Secret" ? maskSecretChange(change) : change,
+      );
       return { type: changes.length === 0 ? "unchanged" : "changed", changes, warnings };
     } catch (error) {
       if (!(error instanceof RefusedError)) throw error;
       if (error.code === notFound && needs !== undefined) return { type: "later", needs };
-      return refused(faultsOf(error, manifest), error.code === conflict && options.editedVersion === undefined);
+      return refused(
+        errorToLineFaults(error, manifest),
+        error.code === conflict && options.editedVersion === undefined,
+      );
     }
   }
 
-  /** Undefined if the object does not exist, or if the user may not read it. */
-  async #read(path: string): Promise<KubeReply["body"] | undefined> {
+  /** Fetches an object; undefined if it does not exist, or if the user may not read it. */
+  async #fetchObject(path: string): Promise<KubeReply["body"] | undefined> {
     try {
       return (await this.#api.ask({ method: "GET", path })).body;
     } catch (error) {
@@ -81,7 +86,7 @@ export class Applier {
   }
 }
 
-function requestFor(manifest: Manifest, path: string, options: ApplyOptions): KubeRequest {
+function buildApplyRequest(manifest: Manifest, path: string, options: ApplyOptions): KubeRequest {
   const { isDryRun, isForced, editedVersion } = options;
   const query = { fieldManager, fieldValidation: "Strict", ...(isDryRun && { dryRun: "All" }) };
   const { body } = manifest;
@@ -94,7 +99,11 @@ function requestFor(manifest: Manifest, path: string, options: ApplyOptions): Ku
 }
 
 /** The namespace or CustomResourceDefinition that the manifest needs, if the same text creates it. */
-function neededFirst({ kind, apiVersion }: Manifest, namespace: string, all: readonly Manifest[]): string | undefined {
+function findPrerequisite(
+  { kind, apiVersion }: Manifest,
+  namespace: string,
+  all: readonly Manifest[],
+): string | undefined {
   const first = all.find((other) => {
     if (other.kind === "Namespace") return other.name === namespace;
     if (other.kind !== "CustomResourceDefinition" || !isPlainObject(other.body["spec"])) return false;
@@ -104,7 +113,7 @@ function neededFirst({ kind, apiVersion }: Manifest, namespace: string, all: rea
   return first && `${first.kind} ${first.name}`;
 }
 
-function faultsOf({ message, causes }: RefusedError, manifest: Manifest): readonly Fault[] {
+function errorToLineFaults({ message, causes }: RefusedError, manifest: Manifest): readonly Fault[] {
   const unknown = Array.from(message.matchAll(/(?:unknown|duplicate) field "([^"]+)"/g), ([words, field = ""]) => ({
     line: manifest.lineOf(field),
     message: `${words.charAt(0).toUpperCase()}${words.slice(1)}`,
@@ -123,7 +132,7 @@ function refused(faults: readonly Fault[], isConflict = false): Outcome {
 }
 
 /** Hides the values of Secrets, which others could read on the screen. */
-function concealed(change: Change): Change {
+function maskSecretChange(change: Change): Change {
   if (!/^(data|stringData)\b/.test(change.path)) return change;
   const { path, before, after } = change;
   return { path, ...(before !== undefined && { before: "•••" }), ...(after !== undefined && { after: "•••" }) };

@@ -36,8 +36,8 @@ export async function podsOfBoard(api: KubeApi, node: string): Promise<readonly 
   return z.object({ items: z.array(podSchema) }).parse(body).items;
 }
 
-/** Runs until the pod is deleted or the signal aborts. Never rejects; errors are reported as a step. */
-export async function sendAway(
+/** Evicts a pod, and waits until it is deleted or the signal aborts. Never rejects; errors are reported as a step. */
+export async function evictPod(
   api: KubeApi,
   { metadata: { name, namespace, uid } }: BoardPod,
   tell: (step: PodStep) => void,
@@ -70,7 +70,7 @@ export async function sendAway(
   }
 }
 
-/** If the voter does not answer, the pod counts as still there. */
+/** Whether the pod is deleted or replaced. False if the voter does not answer. */
 async function isGone(api: KubeApi, path: string, uid: string): Promise<boolean> {
   try {
     const { body } = await api.ask({ method: "GET", path });

@@ -46,7 +46,7 @@ export class ExecSession {
       const bytes = new Uint8Array(data);
       const rest = bytes.subarray(1);
       if (bytes[0] === stdout || bytes[0] === stderr) events.onOutput(rest);
-      else if (bytes[0] === outcome) this.#words = spokenOutcome(new TextDecoder().decode(rest));
+      else if (bytes[0] === outcome) this.#words = describeOutcome(new TextDecoder().decode(rest));
     };
     this.#socket.onclose = () =>
       events.onEnd(
@@ -78,7 +78,7 @@ export class ExecSession {
   }
 }
 
-function spokenOutcome(text: string): string {
+function describeOutcome(text: string): string {
   try {
     const { status, message } = outcomeSchema.parse(JSON.parse(text));
     return status === "Success" ? "The program has ended." : (message ?? "The program failed.");

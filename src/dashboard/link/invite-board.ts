@@ -30,16 +30,16 @@ const wholes = 2 ** 32;
 
 /** Cryptographic random numbers from the browser, without bias. */
 const secureRandom: Random = {
-  next: () => draw() / wholes,
+  next: () => randomUint32() / wholes,
   below(bound) {
     const limit = wholes - (wholes % bound);
     for (;;) {
-      const drawn = draw();
+      const drawn = randomUint32();
       if (drawn < limit) return drawn % bound;
     }
   },
 };
 
-function draw(): number {
+function randomUint32(): number {
   return crypto.getRandomValues(new Uint32Array(1))[0] ?? 0;
 }

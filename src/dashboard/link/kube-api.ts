@@ -32,7 +32,7 @@ export interface KubeRequest {
   readonly body?: unknown;
   readonly contentType?: string | undefined;
   readonly accept?: string;
-  /** For a request that may take longer than usual. */
+  /** A custom timeout, for a request that may take longer than usual. */
   readonly timeoutMs?: number;
 }
 
@@ -68,7 +68,7 @@ export class KubeApi {
   /** The user's name. Throws `RefusedError` (401) for an invalid token. */
   async whoAmI(): Promise<string> {
     const body = { apiVersion: "authentication.k8s.io/v1", kind: "SelfSubjectReview" };
-    const answer = await this.#json("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", body);
+    const answer = await this.#requestJson("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", body);
     return reviewSchema.parse(answer).status.userInfo.username;
   }
 
@@ -78,12 +78,12 @@ export class KubeApi {
       kind: "SelfSubjectAccessReview",
       spec: { resourceAttributes: action },
     };
-    const answer = await this.#json("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body);
+    const answer = await this.#requestJson("POST", "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", body);
     return accessSchema.parse(answer).status.allowed;
   }
 
   async namespaces(): Promise<readonly string[]> {
-    const { items } = namesSchema.parse(await this.#json("GET", "/api/v1/namespaces"));
+    const { items } = namesSchema.parse(await this.#requestJson("GET", "/api/v1/namespaces"));
     return items.map(({ metadata }) => metadata.name);
   }
 
@@ -109,16 +109,18 @@ export class KubeApi {
 
   /** Like `kubectl create job --from=cronjob/<name>`. */
   async runNow(cronJob: ObjectPlace): Promise<void> {
-    const job = manualJob(await this.#json("GET", objectPath(cronJob)), { generateName: `${cronJob.name}-manual-` });
-    await this.#json("POST", `/apis/batch/v1/namespaces/${encodeURIComponent(cronJob.namespace)}/jobs`, job);
+    const job = manualJob(await this.#requestJson("GET", objectPath(cronJob)), {
+      generateName: `${cronJob.name}-manual-`,
+    });
+    await this.#requestJson("POST", `/apis/batch/v1/namespaces/${encodeURIComponent(cronJob.namespace)}/jobs`, job);
   }
 
-  /** Oldest first; empty for workloads without revisions. */
+  /** Lists a workload's revisions, oldest first; empty for kinds without revisions. */
   async revisions({ namespace, resource }: ObjectPlace, uid: string): Promise<readonly WorkloadRevision[]> {
     const kept = revisionResource(resource);
     if (kept === undefined) return [];
     const path = `/apis/apps/v1/namespaces/${encodeURIComponent(namespace)}/${kept}`;
-    return revisionsOf(kept, listSchema.parse(await this.#json("GET", path)).items, uid);
+    return revisionsOf(kept, listSchema.parse(await this.#requestJson("GET", path)).items, uid);
   }
 
   /** Like `kubectl rollout undo --to-revision`. */
@@ -128,13 +130,13 @@ export class KubeApi {
   }
 
   async deletePod(namespace: string, name: string): Promise<void> {
-    await this.#json("DELETE", podPath(namespace, name));
+    await this.#requestJson("DELETE", podPath(namespace, name));
   }
 
-  /** The answer as a stream, which may never end. Throws `RefusedError`. */
+  /** Returns the response as a stream, which may never end. Throws `RefusedError`. */
   async stream(path: string, signal: AbortSignal): Promise<ReadableStream<Uint8Array>> {
     const response = await fetch(path, { headers: this.#headers(), signal, cache: "no-store" });
-    if (!response.ok || response.body === null) throw await refusal(response);
+    if (!response.ok || response.body === null) throw await readRefusal(response);
     return response.body;
   }
 
@@ -159,15 +161,15 @@ export class KubeApi {
       signal: AbortSignal.timeout(request.timeoutMs ?? requestMsMax),
       cache: "no-store",
     });
-    if (!response.ok) throw await refusal(response);
-    return { body: await response.json(), warnings: warningsOf(response.headers.get("warning") ?? "") };
+    if (!response.ok) throw await readRefusal(response);
+    return { body: await response.json(), warnings: parseWarningHeader(response.headers.get("warning") ?? "") };
   }
 
   async merge(path: string, body: unknown): Promise<void> {
     await this.ask({ method: "PATCH", path, body, contentType: "application/merge-patch+json" });
   }
 
-  async #json(method: KubeRequest["method"], path: string, body?: unknown): Promise<unknown> {
+  async #requestJson(method: KubeRequest["method"], path: string, body?: unknown): Promise<unknown> {
     return (await this.ask({ method, path, body })).body;
   }
 
@@ -182,11 +184,11 @@ export function podPath(namespace: string, name: string): string {
 
 export function objectPath({ namespace, resource, name }: ObjectPlace): string {
   const within = `namespaces/${encodeURIComponent(namespace)}/${encodeURIComponent(resource)}/${encodeURIComponent(name)}`;
-  return `${rootOf(resource)}/${within}`;
+  return `${apiPathPrefix(resource)}/${within}`;
 }
 
-/** `/apis/apps/v1` */
-export function rootOf(resource: string): string {
+/** Returns the API path prefix of a resource, such as `/apis/apps/v1`. */
+export function apiPathPrefix(resource: string): string {
   return groupOf(resource) === "" ? "/api/v1" : `/apis/${groupOf(resource)}/v1`;
 }
 
@@ -198,14 +200,14 @@ export function groupOf(resource: string): string {
   return resource === "jobs" || resource === "cronjobs" ? "batch" : "";
 }
 
-async function refusal(response: Response): Promise<RefusedError> {
+async function readRefusal(response: Response): Promise<RefusedError> {
   const { success, data } = statusSchema.safeParse(await response.json().catch(() => undefined));
   return success
     ? new RefusedError(response.status, data.message, data.details?.causes)
     : new RefusedError(response.status, `the voter answered ${response.status}`);
 }
 
-/** `299 - "one", 299 - "other"` */
-function warningsOf(header: string): readonly string[] {
+/** Parses a `Warning` header, such as `299 - "one", 299 - "other"`. */
+function parseWarningHeader(header: string): readonly string[] {
   return Array.from(header.matchAll(/299 - "((?:[^"\\]|\\.)*)"/g), ([, text = ""]) => text.replace(/\\(.)/g, "$1"));
 }

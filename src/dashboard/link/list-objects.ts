@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { ingressUrls, serviceUrls } from "../../api/services/outside-urls.ts";
 import type { ConfigKind } from "../routes.ts";
-import { type KubeApi, rootOf } from "./kube-api.ts";
+import { apiPathPrefix, type KubeApi } from "./kube-api.ts";
 
 /** Undefined means all namespaces. */
 type Namespaces = readonly string[] | undefined;
@@ -84,7 +84,7 @@ export async function listAll<T>(
   query: Readonly<Record<string, string>> = {},
 ): Promise<T[]> {
   const replies = await Promise.all(
-    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, query })),
+    collectionPaths(resource, namespaces).map((path) => api.ask({ method: "GET", path, query })),
   );
   return replies.flatMap(({ body }) => z.object({ items: z.array(schema) }).parse(body).items);
 }
@@ -105,7 +105,7 @@ export async function listServices(
   );
   return services.map((service) => {
     const { type, clusterIP, externalName, ports, selector } = service.spec;
-    const own = listed(service.metadata);
+    const own = toListedObject(service.metadata);
     const endpoints = (byService.get(`${own.namespace}/${own.name}`) ?? []).flatMap(({ endpoints }) => endpoints ?? []);
     const labels = Object.entries(selector).map(([key, value]) => `${key}=${value}`);
     const isCounted = slices !== undefined && labels.length > 0 && type !== "ExternalName";
@@ -129,7 +129,7 @@ export async function listIngresses(api: KubeApi, namespaces: Namespaces): Promi
     const { rules, defaultBackend } = ingress.spec;
     const backends = [...rules.flatMap(({ http }) => http?.paths ?? []).map(({ backend }) => backend), defaultBackend];
     return {
-      ...listed(ingress.metadata),
+      ...toListedObject(ingress.metadata),
       hosts: rules.flatMap(({ host }) => host ?? []),
       services: [...new Set(backends.flatMap((each) => each?.service?.name ?? []))],
       urls: [...new Set(ingressUrls(ingress, () => true))],
@@ -140,7 +140,7 @@ export async function listIngresses(api: KubeApi, namespaces: Namespaces): Promi
 
 export async function listConfigs(api: KubeApi, resource: ConfigKind, namespaces: Namespaces): Promise<ListedConfig[]> {
   return (await listRows(api, resource, namespaces, metadata)).map(({ cells: [, second, third], object }) => ({
-    ...listed(object.metadata),
+    ...toListedObject(object.metadata),
     ...(resource === "secrets"
       ? { type: String(second), keys: Number(third) }
       : { type: undefined, keys: Number(second) }),
@@ -158,16 +158,16 @@ export async function listRows<T>(
   const accept = "application/json;as=Table;v=v1;g=meta.k8s.io";
   const row = z.object({ cells: z.array(z.unknown()), object: z.object({ metadata: metadataSchema }) });
   const replies = await Promise.all(
-    pathsOf(resource, namespaces).map((path) => api.ask({ method: "GET", path, query, accept })),
+    collectionPaths(resource, namespaces).map((path) => api.ask({ method: "GET", path, query, accept })),
   );
   return replies.flatMap(({ body }) => z.object({ rows: z.array(row).nullish() }).parse(body).rows ?? []);
 }
 
-function pathsOf(resource: string, namespaces: Namespaces): string[] {
+function collectionPaths(resource: string, namespaces: Namespaces): string[] {
   const places = namespaces?.map((name) => `namespaces/${encodeURIComponent(name)}/`) ?? [""];
-  return places.map((place) => `${rootOf(resource)}/${place}${resource}`);
+  return places.map((place) => `${apiPathPrefix(resource)}/${place}${resource}`);
 }
 
-function listed({ namespace, name, creationTimestamp }: z.infer<typeof metadata>): ListedObject {
+function toListedObject({ namespace, name, creationTimestamp }: z.infer<typeof metadata>): ListedObject {
   return { namespace, name, createdMs: Date.parse(creationTimestamp) };
 }

@@ -3,7 +3,13 @@ import { backoffMs } from "../../lib/backoff.ts";
 import type { Random } from "../../lib/random.ts";
 import type { RawMessage } from "../state/read-message.ts";
 import { MqttSession, type SessionEnd } from "./mqtt-session.ts";
-import { everything, heardNamespaces, inNamespaces, piecewise, type Scope } from "./topic-filters.ts";
+import {
+  allTopicsFilter,
+  filtersForNamespaces,
+  filtersPerKind,
+  type Scope,
+  subscribedNamespaces,
+} from "./topic-filters.ts";
 
 export type Connection =
   | { readonly type: "connecting" }
@@ -20,7 +26,7 @@ export interface FeedOptions {
   readonly namespaces: () => Promise<readonly string[]>;
   readonly onConnection: (connection: Connection) => void;
   readonly onMessages: (messages: readonly RawMessage[]) => void;
-  /** All retained messages have arrived. Objects without one of these topics no longer exist. */
+  /** Called when all retained messages have arrived. Objects without one of these topics no longer exist. */
   readonly onWhole: (topics: ReadonlySet<string>) => void;
   readonly onScope: (scope: Scope) => void;
 }
@@ -73,8 +79,8 @@ export class LiveFeed {
       onReady: () => {
         void this.#subscribe(session);
       },
-      onMessage: (message) => this.#take(message),
-      onEnd: (end) => this.#lost(end),
+      onMessage: (message) => this.#queueMessage(message),
+      onEnd: (end) => this.#handleSessionEnd(end),
     });
     this.#session = session;
   }
@@ -83,8 +89,8 @@ export class LiveFeed {
   async hear(namespace: string): Promise<boolean> {
     const session = this.#session;
     if (session === undefined) return false;
-    await this.#narrow(session, [namespace]);
-    return heardNamespaces(this.#scope)?.includes(namespace) ?? true;
+    await this.#subscribeToNamespaces(session, [namespace]);
+    return subscribedNamespaces(this.#scope)?.includes(namespace) ?? true;
   }
 
   async #subscribe(session: MqttSession): Promise<void> {
@@ -92,27 +98,30 @@ export class LiveFeed {
     this.#attempt = 0;
     this.#lostMs = undefined;
     this.#kept = new Set();
-    this.#awaitWhole();
+    this.#restartRetainedTimer();
     onConnection({ type: "live", sinceMs: Date.now() });
     this.#scope = { granted: [], refused: [] };
-    if ((await this.#ask(session, everything(fleet))).length === 0) {
-      this.#options.onScope({ granted: everything(fleet), refused: [] });
+    if ((await this.#subscribeToFilters(session, allTopicsFilter(fleet))).length === 0) {
+      this.#options.onScope({ granted: allTopicsFilter(fleet), refused: [] });
       return;
     }
     this.#scope = { granted: [], refused: [] };
-    await this.#ask(session, piecewise(fleet));
-    if (inNamespaces(this.#scope, ["any"]).length > 0) await this.#narrow(session, await namespaces());
+    await this.#subscribeToFilters(session, filtersPerKind(fleet));
+    if (filtersForNamespaces(this.#scope, ["any"]).length > 0)
+      await this.#subscribeToNamespaces(session, await namespaces());
     else this.#options.onScope(this.#scope);
   }
 
-  async #narrow(session: MqttSession, namespaces: readonly string[]): Promise<void> {
-    const filters = inNamespaces(this.#scope, namespaces).filter((filter) => !this.#scope.granted.includes(filter));
-    if (filters.length > 0) await this.#ask(session, filters);
+  async #subscribeToNamespaces(session: MqttSession, namespaces: readonly string[]): Promise<void> {
+    const filters = filtersForNamespaces(this.#scope, namespaces).filter(
+      (filter) => !this.#scope.granted.includes(filter),
+    );
+    if (filters.length > 0) await this.#subscribeToFilters(session, filters);
     if (session === this.#session) this.#options.onScope(this.#scope);
   }
 
-  /** Adds the answer to the scope, and resolves to the refused filters. */
-  async #ask(session: MqttSession, filters: readonly string[]): Promise<readonly string[]> {
+  /** Subscribes, records the granted and refused filters in the scope, and returns the refused ones. */
+  async #subscribeToFilters(session: MqttSession, filters: readonly string[]): Promise<readonly string[]> {
     const refused = await session.subscribe(filters);
     const { granted, refused: before } = this.#scope;
     this.#scope = {
@@ -122,11 +131,11 @@ export class LiveFeed {
     return refused;
   }
 
-  #take(message: RawMessage): void {
+  #queueMessage(message: RawMessage): void {
     this.#queue.push(message);
     if (this.#kept !== undefined) {
       this.#kept.add(message.topic);
-      if (message.isRetained) this.#awaitWhole();
+      if (message.isRetained) this.#restartRetainedTimer();
     }
     if (this.#isFlushDue) return;
     this.#isFlushDue = true;
@@ -137,7 +146,7 @@ export class LiveFeed {
     else window.setTimeout(() => requestAnimationFrame(() => this.#flush()), delayMs);
   }
 
-  #awaitWhole(): void {
+  #restartRetainedTimer(): void {
     window.clearTimeout(this.#wholeTimer);
     this.#wholeTimer = window.setTimeout(() => {
       this.#flush();
@@ -155,7 +164,7 @@ export class LiveFeed {
     if (messages.length > 0) this.#options.onMessages(messages);
   }
 
-  #lost(end: SessionEnd): void {
+  #handleSessionEnd(end: SessionEnd): void {
     this.#session = undefined;
     window.clearTimeout(this.#wholeTimer);
     this.#kept = undefined;

@@ -22,21 +22,21 @@ export function connectPacket(options: {
   const withPassword = 0x40;
   const flags = cleanSession | withUser | withPassword;
   const version = 4;
-  const header = [...text("MQTT"), version, flags, ...uint16(keepAliveSeconds)];
-  return packet(0x10, [...header, ...text(clientId), ...text(user), ...text(password)]);
+  const header = [...encodeString("MQTT"), version, flags, ...uint16(keepAliveSeconds)];
+  return encodePacket(0x10, [...header, ...encodeString(clientId), ...encodeString(user), ...encodeString(password)]);
 }
 
-/** Quality of service 0: retained messages are repeated anyway, and others are not worth a second try. */
+/** Subscribes with QoS 0: retained messages are sent again anyway, and others are not worth a retry. */
 export function subscribePacket(id: number, filters: readonly string[]): Uint8Array<ArrayBuffer> {
-  return packet(0x82, [...uint16(id), ...filters.flatMap((filter) => [...text(filter), 0])]);
+  return encodePacket(0x82, [...uint16(id), ...filters.flatMap((filter) => [...encodeString(filter), 0])]);
 }
 
 export function pingPacket(): Uint8Array<ArrayBuffer> {
-  return packet(0xc0, []);
+  return encodePacket(0xc0, []);
 }
 
 export function disconnectPacket(): Uint8Array<ArrayBuffer> {
-  return packet(0xe0, []);
+  return encodePacket(0xe0, []);
 }
 
 /** Collects received bytes and returns complete packets. Throws `RangeError` for anything but MQTT. */
@@ -44,13 +44,13 @@ export class PacketReader {
   #rest: Uint8Array = new Uint8Array();
 
   read(bytes: Uint8Array): readonly Incoming[] {
-    const all = this.#rest.length === 0 ? bytes : joined(this.#rest, bytes);
+    const all = this.#rest.length === 0 ? bytes : concatBytes(this.#rest, bytes);
     const packets: Incoming[] = [];
     let at = 0;
     for (;;) {
-      const found = bodyAt(all, at);
+      const found = findPacketBody(all, at);
       if (found === undefined) break;
-      packets.push(parsed(all[at] ?? 0, all.subarray(found.start, found.end)));
+      packets.push(parsePacket(all[at] ?? 0, all.subarray(found.start, found.end)));
       at = found.end;
     }
     this.#rest = all.slice(at);
@@ -58,8 +58,8 @@ export class PacketReader {
   }
 }
 
-/** Undefined until the packet is complete. */
-function bodyAt(bytes: Uint8Array, at: number): { start: number; end: number } | undefined {
+/** Returns the start and end of a packet's body, or undefined if the packet is incomplete. */
+function findPacketBody(bytes: Uint8Array, at: number): { start: number; end: number } | undefined {
   let length = 0;
   for (let digit = 0; digit < 4; digit += 1) {
     const byte = bytes[at + 1 + digit];
@@ -72,7 +72,7 @@ function bodyAt(bytes: Uint8Array, at: number): { start: number; end: number } |
   throw new RangeError("an MQTT packet has an invalid length");
 }
 
-function parsed(first: number, body: Uint8Array): Incoming {
+function parsePacket(first: number, body: Uint8Array): Incoming {
   switch (first >> 4) {
     case 2:
       return { type: "connack", code: body[1] ?? 0xff };
@@ -95,7 +95,7 @@ function parsed(first: number, body: Uint8Array): Incoming {
   }
 }
 
-function packet(first: number, body: readonly number[]): Uint8Array<ArrayBuffer> {
+function encodePacket(first: number, body: readonly number[]): Uint8Array<ArrayBuffer> {
   return Uint8Array.from([first, ...varint(body.length), ...body]);
 }
 
@@ -110,7 +110,7 @@ function varint(value: number): number[] {
   return digits;
 }
 
-function text(value: string): number[] {
+function encodeString(value: string): number[] {
   const bytes = encoder.encode(value);
   return [...uint16(bytes.length), ...bytes];
 }
@@ -123,7 +123,7 @@ function readUint16(bytes: Uint8Array, at: number): number {
   return ((bytes[at] ?? 0) << 8) | (bytes[at + 1] ?? 0);
 }
 
-function joined(one: Uint8Array, other: Uint8Array): Uint8Array {
+function concatBytes(one: Uint8Array, other: Uint8Array): Uint8Array {
   const all = new Uint8Array(one.length + other.length);
   all.set(one);
   all.set(other, one.length);

@@ -19,7 +19,7 @@ export interface SessionEvents {
   /** The broker has accepted the connection. */
   onReady(): void;
   onMessage(message: RawMessage): void;
-  /** Called once, last. */
+  /** Called once, when the session has ended. */
   onEnd(end: SessionEnd): void;
 }
 
@@ -73,18 +73,18 @@ export class MqttSession {
   #receive(data: unknown): void {
     if (this.#hasEnded || !(data instanceof ArrayBuffer)) return;
     try {
-      for (const packet of this.#reader.read(new Uint8Array(data))) this.#take(packet);
+      for (const packet of this.#reader.read(new Uint8Array(data))) this.#handlePacket(packet);
     } catch (error) {
       this.#end({ type: "lost", reason: String(error) });
     }
   }
 
-  #take(packet: Incoming): void {
+  #handlePacket(packet: Incoming): void {
     switch (packet.type) {
       case "connack":
         if (packet.code === badCredentials || packet.code === notAuthorized) this.#end({ type: "refused" });
         else if (packet.code !== 0) this.#end({ type: "lost", reason: `the broker answered with code ${packet.code}` });
-        else this.#begin();
+        else this.#handleConnected();
         return;
       case "publish":
         this.#events.onMessage(packet);
@@ -101,7 +101,7 @@ export class MqttSession {
     }
   }
 
-  #begin(): void {
+  #handleConnected(): void {
     window.clearTimeout(this.#timer);
     this.#timer = window.setInterval(() => this.#ping(), (keepAliveSeconds / 2) * 1000);
     this.#events.onReady();

@@ -20,7 +20,7 @@ export interface PastEvent {
   readonly reason: string;
   readonly message: string;
   readonly count: number;
-  /** `Pod default/web-0` */
+  /** The object that the event is about, such as `Pod default/web-0`. */
   readonly subject: string;
   /** Milliseconds since 1970; absent if the event has no time. */
   readonly timeMs?: number;

@@ -18,7 +18,7 @@ const usageSchema = z.object({
   ),
 });
 
-/** By `namespace/name`, for all namespaces or only these. Throws `RefusedError`. */
+/** Fetches the usage by `namespace/name`, for the given namespaces or all. Throws `RefusedError`. */
 export async function readPodUsage(
   api: KubeApi,
   namespaces: readonly string[] | undefined,

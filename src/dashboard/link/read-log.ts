@@ -18,14 +18,14 @@ const wholeLogMsMax = 5 * 60_000;
 /** Longer lines are shown in pieces. */
 const lineLengthMax = 16 * 1024;
 
-/** Yields no lines first, once the log is open. Ends with the container. Throws `RefusedError` or a network error. */
+/** Yields batches of lines until the container ends; the first is empty. Throws `RefusedError` or a network error. */
 export async function* readLog(
   api: KubeApi,
   source: LogSource,
   signal: AbortSignal,
 ): AsyncGenerator<readonly string[]> {
   const stream = await api.stream(
-    pathOf(source, { tailLines: String(tailLines), ...(!source.isPrevious && { follow: "true" }) }),
+    logPath(source, { tailLines: String(tailLines), ...(!source.isPrevious && { follow: "true" }) }),
     signal,
   );
   yield [];
@@ -41,9 +41,9 @@ export async function* readLog(
       lines.push(rest);
       rest = "";
     }
-    if (lines.length > 0) yield lines.map(plainText);
+    if (lines.length > 0) yield lines.map(stripControlSequences);
   }
-  if (rest !== "") yield [plainText(rest)];
+  if (rest !== "") yield [stripControlSequences(rest)];
 }
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is removed
@@ -52,13 +52,13 @@ const sequences = /\u001b\[[0-9;?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b]*(?:\u0007
 const controls = /[\u0000-\u0008\u000b-\u001f\u007f]/g;
 
 /** Removes colours and other terminal control sequences. */
-function plainText(line: string): string {
+function stripControlSequences(line: string): string {
   return line.replace(sequences, "").replace(controls, "");
 }
 
 /** The complete log that the node has, unchanged. Throws `RefusedError`. */
 export async function readWholeLog(api: KubeApi, source: LogSource): Promise<Blob> {
-  return new Response(await api.stream(pathOf(source, {}), AbortSignal.timeout(wholeLogMsMax))).blob();
+  return new Response(await api.stream(logPath(source, {}), AbortSignal.timeout(wholeLogMsMax))).blob();
 }
 
 /** Lists the runs for which boards have logs. Throws `RefusedError`. */
@@ -72,7 +72,7 @@ export async function readRuns(
   );
 }
 
-function pathOf(
+function logPath(
   { namespace, pod, container, isPrevious, run }: LogSource,
   options: Readonly<Record<string, string>>,
 ): string {

@@ -36,7 +36,7 @@ export function readManifests(text: string): readonly Manifest[] {
     if (manifests.length === 0) throw new ManifestError("The text contains no Kubernetes object.", 1);
     return manifests;
   } catch (error) {
-    if (error instanceof UnreadableTextError) throw new ManifestError(sentence(error.why), error.line);
+    if (error instanceof UnreadableTextError) throw new ManifestError(toSentence(error.why), error.line);
     throw error;
   }
 }
@@ -45,13 +45,13 @@ function manifestsIn(document: YamlDocument): readonly Manifest[] {
   const value = yamlValue(document);
   if (value === null) return [];
   const isList = isPlainObject(value) && String(value["kind"]).endsWith("List") && Array.isArray(value["items"]);
-  if (!isList) return [manifestOf(value, document, [])];
-  return (value["items"] as unknown[]).map((item, index) => manifestOf(item, document, ["items", index]));
+  if (!isList) return [toManifest(value, document, [])];
+  return (value["items"] as unknown[]).map((item, index) => toManifest(item, document, ["items", index]));
 }
 
 type Path = readonly (string | number)[];
 
-function manifestOf(value: unknown, document: YamlDocument, root: Path): Manifest {
+function toManifest(value: unknown, document: YamlDocument, root: Path): Manifest {
   const line = lineAt(document, root);
   if (!isPlainObject(value)) {
     throw new ManifestError("This is not a Kubernetes object: apiVersion, kind and metadata are required.", line);
@@ -71,12 +71,12 @@ function manifestOf(value: unknown, document: YamlDocument, root: Path): Manifes
     ...(typeof namespace === "string" && namespace !== "" && { namespace }),
     body: value,
     line,
-    lineOf: (path) => lineAt(document, [...root, ...segments(path)]),
+    lineOf: (path) => lineAt(document, [...root, ...splitFieldPath(path)]),
   };
 }
 
-/** `spec.containers[0].image` and `metadata.labels[a/b]` as keys, one by one. */
-function segments(path: string): Path {
+/** Splits a path such as `spec.containers[0].image` or `metadata.labels[a/b]` into its keys. */
+function splitFieldPath(path: string): Path {
   return Array.from(path.matchAll(/[^.[\]]+|\[([^\]]*)\]/g), ([whole, inner]) => {
     const text = inner ?? whole;
     return inner !== undefined && /^\d+$/.test(text) ? Number(text) : text;
@@ -103,6 +103,6 @@ function lineAt({ parsed, lineOf }: YamlDocument, path: Path): number {
   return line;
 }
 
-function sentence(words: string): string {
+function toSentence(words: string): string {
   return `${words.charAt(0).toUpperCase()}${words.slice(1)}${words.endsWith(".") ? "" : "."}`;
 }

@@ -19,7 +19,7 @@ const forbidden = 403;
 const objectSchema = z.object({ metadata: z.object({ name: z.string(), uid: z.string() }) });
 const grantSchema = z.object({ status: z.object({ token: z.string(), expirationTimestamp: z.string() }) });
 
-/** The link's token. Throws `RefusedError` (401) if the link was used or has expired. */
+/** Exchanges a sign-in link's code for its token. Throws `RefusedError` (401) if the link was used or has expired. */
 export async function redeemLink(code: string): Promise<string> {
   const { body } = await new KubeApi("").ask({ method: "POST", path: redeemPath, body: { code } });
   return redeemAnswerSchema.parse(body).token;
@@ -62,7 +62,7 @@ export async function rememberDevice(token: string): Promise<string> {
   }
 }
 
-/** Also revokes `token` in the fleet, if it is this device's token. */
+/** Revokes `token` in the fleet if it is this device's remembered token. */
 export async function forgetDevice(api: KubeApi, token: string): Promise<void> {
   const device = keptDevice();
   if (device?.token === token) await revokeDevice(api, device).catch(() => {});

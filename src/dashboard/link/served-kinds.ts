@@ -17,21 +17,21 @@ export class ServedKinds {
     this.#api = api;
   }
 
-  /** `/apis/apps/v1/namespaces/default/deployments/web`; undefined for a kind that is not served. */
+  /** Returns an object's API path, or undefined if its kind is not served. */
   async pathOf(apiVersion: string, kind: string, namespace: string, name: string): Promise<string | undefined> {
-    const list = this.#lists.get(apiVersion) ?? this.#read(apiVersion);
+    const list = this.#lists.get(apiVersion) ?? this.#fetchKinds(apiVersion);
     this.#lists.set(apiVersion, list);
-    // Not cached, because the applied text may create it.
+    // A missing kind is not cached, because the applied text may define it.
     const found = (await list).find((each) => each.kind === kind && !each.name.includes("/"));
     if (found === undefined) this.#lists.delete(apiVersion);
     if (found === undefined) return undefined;
     const within = found.namespaced ? `namespaces/${encodeURIComponent(namespace)}/` : "";
-    return `${rootOf(apiVersion)}/${within}${found.name}/${encodeURIComponent(name)}`;
+    return `${apiPathPrefix(apiVersion)}/${within}${found.name}/${encodeURIComponent(name)}`;
   }
 
-  async #read(apiVersion: string): Promise<readonly ServedKind[]> {
+  async #fetchKinds(apiVersion: string): Promise<readonly ServedKind[]> {
     try {
-      const { body } = await this.#api.ask({ method: "GET", path: rootOf(apiVersion) });
+      const { body } = await this.#api.ask({ method: "GET", path: apiPathPrefix(apiVersion) });
       return resourcesSchema.parse(body).resources;
     } catch (error) {
       this.#lists.delete(apiVersion);
@@ -41,7 +41,7 @@ export class ServedKinds {
   }
 }
 
-function rootOf(apiVersion: string): string {
+function apiPathPrefix(apiVersion: string): string {
   const segments = apiVersion.split("/").map(encodeURIComponent).join("/");
   return apiVersion.includes("/") ? `/apis/${segments}` : `/api/${segments}`;
 }

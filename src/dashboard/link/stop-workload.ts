@@ -16,7 +16,7 @@ export async function setStopped(api: KubeApi, place: ObjectPlace, isStopped: bo
     return api.merge(path, {
       spec: { template: { spec: { nodeSelector: { [stoppedLabel]: isStopped ? "true" : null } } } },
     });
-  const { metadata, spec } = await read(api, place);
+  const { metadata, spec } = await fetchWorkload(api, place);
   const before = Number(metadata.annotations?.[stoppedReplicasAnnotation]);
   // Another page may have made this change already.
   if (isStopped === (spec.replicas === 0)) return;
@@ -32,13 +32,13 @@ export async function deleteWorkload(api: KubeApi, place: ObjectPlace): Promise<
     metadata: { uid, ...metadata },
     status: _,
     ...object
-  } = await read(api, place);
+  } = await fetchWorkload(api, place);
   const path = objectPath(place);
   await api.ask({ method: "DELETE", path, body: { propagationPolicy: "Background", preconditions: { uid } } });
   return async () =>
     void (await api.ask({ method: "POST", path: path.slice(0, path.lastIndexOf("/")), body: { ...object, metadata } }));
 }
 
-async function read(api: KubeApi, place: ObjectPlace) {
+async function fetchWorkload(api: KubeApi, place: ObjectPlace) {
   return workloadSchema.parse((await api.ask({ method: "GET", path: objectPath(place) })).body);
 }

@@ -1,12 +1,18 @@
 import { expect, it } from "vitest";
-import { heardNamespaces, hiddenSubjects, inNamespaces, piecewise, subjectWords } from "./topic-filters.ts";
+import {
+  filtersForNamespaces,
+  filtersPerKind,
+  hiddenSubjects,
+  subjectWords,
+  subscribedNamespaces,
+} from "./topic-filters.ts";
 
 const root = "bramble/home/telemetry/v1";
-const refused = piecewise("home");
+const refused = filtersPerKind("home");
 
 it("asks namespace by namespace for what is refused for all of them", () => {
   const scope = { granted: [], refused: [`${root}/nodes/+/+`, `${root}/namespaces/+/pods/+`] };
-  expect(inNamespaces(scope, ["default", "shop"])).toEqual([
+  expect(filtersForNamespaces(scope, ["default", "shop"])).toEqual([
     `${root}/namespaces/default/pods/+`,
     `${root}/namespaces/shop/pods/+`,
   ]);
@@ -18,9 +24,9 @@ it("hides only what no namespace shows, whatever namespaces are called", () => {
   expect(subjectWords(hiddenSubjects(scope))).toEqual([
     ...["nodes", "the fleet summary", "attention", "daemonsets", "statefulsets", "jobs", "cronjobs", "claims"],
   ]);
-  expect(heardNamespaces(scope)).toEqual(["claims"]);
+  expect(subscribedNamespaces(scope)).toEqual(["claims"]);
 });
 
 it("knows no limit for whoever may list everywhere", () => {
-  expect(heardNamespaces({ granted: refused, refused: [`${root}/nodes/+/+`] })).toBeUndefined();
+  expect(subscribedNamespaces({ granted: refused, refused: [`${root}/nodes/+/+`] })).toBeUndefined();
 });

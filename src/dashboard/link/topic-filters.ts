@@ -7,7 +7,7 @@ export interface Scope {
   readonly refused: readonly string[];
 }
 
-export function everything(fleet: string): readonly string[] {
+export function allTopicsFilter(fleet: string): readonly string[] {
   return [`${telemetryRoot(fleet)}/#`];
 }
 
@@ -16,7 +16,7 @@ const workloads = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjob
 const anyNamespace = "/namespaces/+/";
 
 /** One filter for each kind that a role may grant, in all namespaces at once. */
-export function piecewise(fleet: string): readonly string[] {
+export function filtersPerKind(fleet: string): readonly string[] {
   const root = telemetryRoot(fleet);
   const kinds = ["pods/+", ...workloads.map((resource) => `workloads/${resource}/+`), "claims/+", "events"];
   return [
@@ -27,8 +27,8 @@ export function piecewise(fleet: string): readonly string[] {
   ];
 }
 
-/** The refused filters again, but only for these namespaces. */
-export function inNamespaces({ refused }: Scope, namespaces: readonly string[]): readonly string[] {
+/** Returns the refused all-namespace filters, rewritten for these namespaces. */
+export function filtersForNamespaces({ refused }: Scope, namespaces: readonly string[]): readonly string[] {
   const open = refused.filter((filter) => filter.includes(anyNamespace));
   return namespaces.flatMap((name) => open.map((filter) => filter.replace(anyNamespace, `/namespaces/${name}/`)));
 }
@@ -53,22 +53,22 @@ export function subjectWords(subjects: ReadonlySet<string>): readonly string[] {
 }
 
 /** The namespaces with at least one granted filter; undefined for all. */
-export function heardNamespaces({ granted, refused }: Scope): readonly string[] | undefined {
+export function subscribedNamespaces({ granted, refused }: Scope): readonly string[] | undefined {
   if (!refused.some((filter) => filter.includes(anyNamespace))) return undefined;
   const named = granted.flatMap((filter) => {
-    const [level, name] = below(filter);
+    const [level, name] = levelsBelowRoot(filter);
     return level === "namespaces" && name !== undefined && name !== "+" ? [name] : [];
   });
   return [...new Set(named)].sort();
 }
 
 function subjectOf(filter: string): string {
-  const [first = "", , kind = "", resource = ""] = below(filter);
+  const [first = "", , kind = "", resource = ""] = levelsBelowRoot(filter);
   if (first !== "namespaces") return first;
   return kind === "workloads" ? resource : kind;
 }
 
 /** The levels after `bramble/<fleet>/telemetry/v1`. */
-function below(filter: string): readonly string[] {
+function levelsBelowRoot(filter: string): readonly string[] {
   return filter.split("/").slice(4);
 }

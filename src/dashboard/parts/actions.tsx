@@ -28,7 +28,7 @@ const noticeMs = 8_000;
 const undoMs = 60_000;
 let noticeNumber = 0;
 
-export function tell(tone: Notice["tone"], text: string, undo?: Undo): void {
+export function showNotice(tone: Notice["tone"], text: string, undo?: Undo): void {
   noticeNumber += 1;
   const notice = { number: noticeNumber, tone, text, undo };
   notices.value = [...notices.value.slice(-2), notice];
@@ -39,14 +39,14 @@ function dismiss(notice: Notice): void {
   notices.value = notices.value.filter((each) => each !== notice);
 }
 
-/** The Undo button stays if undoing fails. */
+/** Undoes an action. If that fails, the Undo button stays. */
 async function undoAction(notice: Notice): Promise<void> {
   try {
     await notice.undo?.();
     dismiss(notice);
-    tell("good", "Undone.");
+    showNotice("good", "Undone.");
   } catch (error) {
-    tell("bad", wordsOf(error));
+    showNotice("bad", errorMessage(error));
   }
 }
 
@@ -54,7 +54,7 @@ export interface ActionButtonProps {
   readonly label: string;
   /** The right that the user needs. */
   readonly action: Action;
-  /** Throws the server's error. May resolve with a function that undoes it, which is then offered for a minute. */
+  /** Runs the action, or throws the server's error. If it returns an undo function, Undo is offered for a minute. */
   readonly run: () => Promise<unknown>;
   /** Shown when the action has succeeded. */
   readonly done: string;
@@ -64,17 +64,17 @@ export interface ActionButtonProps {
   readonly isDestructive?: boolean;
 }
 
-/** Disabled, with the reason, if the user lacks the right. */
+/** A button for an action. It is disabled, with an explanation, if the user lacks the permission. */
 export function ActionButton({ label, action, run, done, confirm, isDestructive = false }: ActionButtonProps) {
-  const isAllowed = useMay(action);
+  const isAllowed = useIsAllowed(action);
   const [isBusy, setBusy] = useState(false);
   const go = async () => {
     setBusy(true);
     try {
       const outcome = await run();
-      tell("good", done, typeof outcome === "function" ? async () => outcome() : undefined);
+      showNotice("good", done, typeof outcome === "function" ? async () => outcome() : undefined);
     } catch (error) {
-      tell("bad", wordsOf(error));
+      showNotice("bad", errorMessage(error));
     } finally {
       setBusy(false);
     }
@@ -98,15 +98,15 @@ export function ActionButton({ label, action, run, done, confirm, isDestructive 
 
 export const notAllowed = "Your roles do not allow this.";
 
-/** Undefined until the server has answered. */
-export function useMay(action: Action): boolean | undefined {
+/** Whether the user may perform the action; undefined until the server has answered. */
+export function useIsAllowed(action: Action): boolean | undefined {
   const [answer, setAnswer] = useState<boolean | undefined>(undefined);
   const key = JSON.stringify(action);
   useEffect(() => {
     let isCurrent = true;
     void session.value?.api.may(action).then(
       (allowed) => isCurrent && setAnswer(allowed),
-      // The server then answers the action itself.
+      // If the check fails, allow the click: the server still authorizes the action itself.
       () => isCurrent && setAnswer(true),
     );
     return () => {
@@ -116,7 +116,7 @@ export function useMay(action: Action): boolean | undefined {
   return answer;
 }
 
-export function wordsOf(error: unknown): string {
+export function errorMessage(error: unknown): string {
   if (error instanceof RefusedError || error instanceof UsageError) return error.message;
   if (error instanceof DOMException && error.name === "TimeoutError")
     return "The voter did not answer in time. Try again.";

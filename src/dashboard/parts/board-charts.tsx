@@ -45,7 +45,7 @@ export function BoardCharts({ history }: { readonly history: readonly MetricSamp
 
 interface Line {
   readonly name: string;
-  /** A custom property. */
+  /** The name of a CSS custom property, such as `--line-1`. */
   readonly colour: string;
   readonly values: (number | null)[];
 }
@@ -122,7 +122,9 @@ function Chart({ Plot, what, lines, history, unit, range }: ChartProps) {
   }, [Plot, colours]);
   useEffect(() => plot.current?.setData(data), [history]);
 
-  const latest = lines.map(({ name, values }) => `${name} now ${spokenNumber(values.at(-1))} ${unit}`).join(", ");
+  const latest = lines
+    .map(({ name, values }) => `${name} now ${numberForScreenReader(values.at(-1))} ${unit}`)
+    .join(", ");
   return <div ref={place} class="chart" role="img" aria-label={`${what}: ${latest}`} />;
 }
 
@@ -131,7 +133,7 @@ function showLatest(plot: Plot): void {
   if (typeof plot.cursor.idx !== "number") plot.setLegend({ idx: plot.data[0].length - 1 });
 }
 
-/** In local time. */
+/** Formats a time of day in the browser's time zone. */
 function clockTime(epochSeconds: number, withSeconds: boolean): string {
   return new Date(epochSeconds * 1000).toLocaleTimeString([], {
     hour: "2-digit",
@@ -140,7 +142,7 @@ function clockTime(epochSeconds: number, withSeconds: boolean): string {
   });
 }
 
-function spokenNumber(value: number | null | undefined): string {
+function numberForScreenReader(value: number | null | undefined): string {
   return value === null || value === undefined ? "unknown" : String(Math.round(value));
 }
 

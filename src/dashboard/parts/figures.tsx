@@ -40,7 +40,7 @@ export function Age({ atMs }: { readonly atMs: number | undefined }) {
   return atMs === undefined ? <span class="nothing">–</span> : <span>{formatAge(Math.max(now.value - atMs, 0))}</span>;
 }
 
-/** The same in a sentence. */
+/** Like `Age`, but worded for use in a sentence. */
 export function Ago({ atMs }: { readonly atMs: number | undefined }) {
   return <span>{atMs === undefined ? "never" : formatAgo(Math.max(now.value - atMs, 0))}</span>;
 }
@@ -49,7 +49,7 @@ export function Badge({ tone, children }: { readonly tone: Tone; readonly childr
   return <span class={`badge tone-${tone}`}>{children}</span>;
 }
 
-/** Grey with a note if the status may be outdated. */
+/** A pod's status badge. It is grey, with a note, if the status may be outdated. */
 export function PodBadge({ pod, isLastKnown }: { readonly pod: PodState; readonly isLastKnown: boolean }) {
   return (
     <span class="pod-state">

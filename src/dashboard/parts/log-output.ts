@@ -1,7 +1,7 @@
-/** Writes the lines of a log directly to the page, once for each frame, because logs may be faster than views. */
+/** Writes log lines directly to the DOM, once per frame, because they may arrive faster than components render. */
 
 const linesMax = 5_000;
-/** A log that is scrolled further from its end does not follow new lines. */
+/** New lines scroll into view only if the log is within this distance of its end. */
 const nearEndPixels = 40;
 
 export class LogOutput {
@@ -28,7 +28,7 @@ export class LogOutput {
   search(text: string): void {
     this.#wanted = text.toLowerCase();
     const lines = this.#kept.filter((line) => this.#isWanted(line));
-    this.#place.replaceChildren(...(lines.length === 0 ? [] : [blockOf(lines)]));
+    this.#place.replaceChildren(...(lines.length === 0 ? [] : [createLineBlock(lines)]));
     this.#place.scrollTop = this.#place.scrollHeight;
     this.#onCount(lines.length, this.#kept.length);
   }
@@ -49,7 +49,7 @@ export class LogOutput {
     this.#fresh = [];
     this.#kept = [...this.#kept, ...fresh].slice(-linesMax);
     const lines = fresh.filter((line) => this.#isWanted(line));
-    if (lines.length > 0) this.#place.append(blockOf(lines));
+    if (lines.length > 0) this.#place.append(createLineBlock(lines));
     this.#dropOldest();
     if (isFollowed) this.#place.scrollTop = this.#place.scrollHeight;
     if (this.#wanted !== "") this.#onCount(this.#linesInPage(), this.#kept.length);
@@ -60,13 +60,13 @@ export class LogOutput {
     let count = this.#linesInPage();
     while (count > linesMax && this.#place.childElementCount > 1) {
       const { firstElementChild: oldest } = this.#place;
-      count -= linesOf(oldest);
+      count -= countBlockLines(oldest);
       oldest?.remove();
     }
   }
 
   #linesInPage(): number {
-    return Array.from(this.#place.children, linesOf).reduce((sum, lines) => sum + lines, 0);
+    return Array.from(this.#place.children, countBlockLines).reduce((sum, lines) => sum + lines, 0);
   }
 
   #isWanted(line: string): boolean {
@@ -74,13 +74,13 @@ export class LogOutput {
   }
 }
 
-function blockOf(lines: readonly string[]): HTMLElement {
+function createLineBlock(lines: readonly string[]): HTMLElement {
   const block = document.createElement("span");
   block.textContent = `${lines.join("\n")}\n`;
   block.dataset["lines"] = String(lines.length);
   return block;
 }
 
-function linesOf(block: Element | null): number {
+function countBlockLines(block: Element | null): number {
   return block instanceof HTMLElement ? Number(block.dataset["lines"]) : 0;
 }

@@ -1,4 +1,4 @@
-/** The product's mark, drawn as the page's icon is. */
+/** The Bramble logo, with the same drawing as the page's icon. */
 const drupelets: readonly (readonly [number, number, number])[] = [
   [11, 13, 3.9],
   [21, 13, 3.9],

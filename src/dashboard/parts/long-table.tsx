@@ -1,15 +1,15 @@
 /** A table that renders only its visible rows. On a phone, rows are cards. */
 import type { ComponentChild } from "preact";
-import { type Column, inOrder, OrderedHeads, OrderPicker } from "./ordered-table.tsx";
+import { applySortOrder, type Column, OrderedHeads, OrderPicker } from "./ordered-table.tsx";
 import { useIsNarrow, WindowRows } from "./window-rows.tsx";
 
-/** In pixels. */
+/** The height of a row, in pixels. */
 const rowHeight = 48;
-/** With fewer cards, no sorting is needed. */
+/** On a phone, the sort selector appears only with at least this many rows. */
 const pickerMin = 8;
 
 export interface LongTableProps<T> {
-  /** The name in the style sheet. */
+  /** The table's CSS class. */
   readonly name: string;
   readonly label: string;
   readonly columns: readonly Column<T>[];
@@ -27,7 +27,7 @@ export function LongTable<T>({ name, label, columns, items, cardHeight, row }: L
       <table class={`rows ${name}`} aria-label={label} aria-rowcount={items.length + 1}>
         <OrderedHeads table={name} columns={columns} />
         <WindowRows
-          items={inOrder(name, columns, items)}
+          items={applySortOrder(name, columns, items)}
           rowHeight={isNarrow ? cardHeight : rowHeight}
           columns={columns.length}
           row={row}

@@ -3,7 +3,7 @@ import { signal } from "@preact/signals";
 import { type SortValue, sortItems } from "../state/sort-items.ts";
 
 export interface Column<T> {
-  /** The name in the style sheet, as in `col-name`. */
+  /** The column's key in its CSS class, `col-<key>`. */
   readonly key: string;
   readonly words: string;
   /** Absent if the table cannot be sorted by this column. */
@@ -17,11 +17,11 @@ interface Order {
   readonly isDescending: boolean;
 }
 
-/** By the table's name. The order is kept while the user looks at other views. */
+/** The chosen sort order by table name. It is kept while the user looks at other views. */
 const orders = signal<Readonly<Record<string, Order | undefined>>>({});
 
 /** The items in their given order, unless the user has chosen a column. */
-export function inOrder<T>(table: string, columns: readonly Column<T>[], items: readonly T[]): readonly T[] {
+export function applySortOrder<T>(table: string, columns: readonly Column<T>[], items: readonly T[]): readonly T[] {
   const order = orders.value[table];
   const sortBy = columns.find(({ key }) => key === order?.key)?.sortBy;
   return order === undefined || sortBy === undefined ? items : sortItems(items, sortBy, order.isDescending);
@@ -36,9 +36,9 @@ export interface HeadsProps<T> {
 export function OrderedHeads<T>({ table, columns }: HeadsProps<T>) {
   const order = orders.value[table];
   const press = ({ key, isLargestFirst = false }: Column<T>) => {
-    if (order?.key !== key) choose(table, { key, isDescending: isLargestFirst });
-    else if (order.isDescending === isLargestFirst) choose(table, { key, isDescending: !isLargestFirst });
-    else choose(table, undefined);
+    if (order?.key !== key) setSortOrder(table, { key, isDescending: isLargestFirst });
+    else if (order.isDescending === isLargestFirst) setSortOrder(table, { key, isDescending: !isLargestFirst });
+    else setSortOrder(table, undefined);
   };
   return (
     <thead>
@@ -75,7 +75,7 @@ export function OrderPicker<T>({ table, columns }: HeadsProps<T>) {
         value={orders.value[table]?.key ?? ""}
         onChange={({ currentTarget: { value } }) => {
           const column = columns.find(({ key }) => key === value);
-          choose(table, column && { key: value, isDescending: column.isLargestFirst ?? false });
+          setSortOrder(table, column && { key: value, isDescending: column.isLargestFirst ?? false });
         }}
       >
         <option value="">Default order</option>
@@ -91,6 +91,6 @@ export function OrderPicker<T>({ table, columns }: HeadsProps<T>) {
   );
 }
 
-function choose(table: string, order: Order | undefined): void {
+function setSortOrder(table: string, order: Order | undefined): void {
   orders.value = { ...orders.value, [table]: order };
 }

@@ -7,7 +7,7 @@ import { Icon } from "./icons.tsx";
 export interface PageProps {
   readonly title: string;
   readonly back?: { readonly to: Route; readonly label: string };
-  /** Beside the heading. */
+  /** Content to show beside the heading. */
   readonly aside?: ComponentChildren;
   readonly children: ComponentChildren;
 }
@@ -108,7 +108,7 @@ export function Nothing({ children }: { readonly children: ComponentChildren }) 
   return <p class="empty">{children}</p>;
 }
 
-/** Names and values, in pairs. */
+/** A list of names and values. */
 export function Facts({ facts }: { readonly facts: readonly (readonly [string, ComponentChildren])[] }) {
   return (
     <dl class="facts">

@@ -1,4 +1,4 @@
-/** Browsers begin a download after the click has been handled. */
+/** How long the object URL stays valid, because the browser starts the download after the click. */
 const beginMs = 10_000;
 
 /** Saves a file with the browser's downloads. */

@@ -11,7 +11,7 @@ export interface TextEditorProps {
   readonly onFiles: (files: readonly File[]) => void;
 }
 
-/** In pixels, as in the style sheet. */
+/** The line height in pixels; it must match the style sheet. */
 const lineHeight = 20;
 
 export function TextEditor({ label, field, value, faultyLines, onChange, onFiles }: TextEditorProps) {

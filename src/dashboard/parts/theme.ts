@@ -7,7 +7,7 @@ export type Theme = (typeof themes)[number];
 const kept = "bramble.theme";
 
 export const theme = signal<Theme>(themes.find((each) => each === localStorage.getItem(kept)) ?? "system");
-/** Changes with the colours, for charts and terminals, which draw by themselves. */
+/** A counter that changes with the theme, so that charts and terminals can redraw themselves. */
 export const paint = signal(0);
 
 effect(() => {
@@ -19,13 +19,13 @@ matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => {
   paint.value += 1;
 });
 
-/** The current value of a custom property. */
+/** Returns the current colour of a CSS custom property. */
 export function colour(name: string): string {
-  return colourProbe(`var(${name})`);
+  return resolveColour(`var(${name})`);
 }
 
-/** Browsers resolve `light-dark()` only where it is used. */
-function colourProbe(value: string): string {
+/** Resolves a colour on a temporary element, because browsers evaluate `light-dark()` only where it is used. */
+function resolveColour(value: string): string {
   const probe = document.createElement("span");
   probe.style.color = value;
   document.body.append(probe);

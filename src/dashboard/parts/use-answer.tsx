@@ -3,7 +3,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { KubeApi } from "../link/kube-api.ts";
 import { session } from "../store.ts";
-import { wordsOf } from "./actions.tsx";
+import { errorMessage } from "./actions.tsx";
 
 export interface Answer<T> {
   /** The most recent response. */
@@ -22,7 +22,7 @@ export function useAnswer<T>(ask: (api: KubeApi) => Promise<T>, key: string, eve
       if (api === undefined) return;
       ask(api).then(
         (value) => isCurrent && setAnswer({ value }),
-        (error: unknown) => isCurrent && setAnswer((before) => ({ ...before, trouble: wordsOf(error) })),
+        (error: unknown) => isCurrent && setAnswer((before) => ({ ...before, trouble: errorMessage(error) })),
       );
     };
     look();

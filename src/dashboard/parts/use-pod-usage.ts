@@ -5,11 +5,11 @@ import { doublingMs } from "../../lib/backoff.ts";
 import { type PodUsage, readPodUsage } from "../link/pod-usage.ts";
 import { seenNamespaces, session } from "../store.ts";
 
-/** The first answers may lack a pod that has just started, or a board that was busy. */
+/** Polls often at first, because early responses may lack a new pod or a busy board. */
 const pauses = { delayMsMin: 5_000, delayMsMax: 60_000 };
 const usage = signal<ReadonlyMap<string, PodUsage>>(new Map());
 
-/** By `namespace/name`; empty until the nodes have answered. */
+/** Returns the pods' usage by `namespace/name`; empty until the nodes have answered. */
 export function usePodUsage(): ReadonlyMap<string, PodUsage> {
   const namespaces = seenNamespaces.value;
   useEffect(() => {

@@ -4,7 +4,7 @@ import { verdictTone } from "../state/workload-progress.ts";
 import { connection } from "../store.ts";
 import { Badge } from "./figures.tsx";
 
-/** Grey while the page is disconnected. */
+/** Shows a verdict and its reason; grey while the page is disconnected. */
 export function VerdictLine({ verdict }: { readonly verdict: Verdict }) {
   const isLastKnown = connection.value.type === "lost";
   const reason = isLastKnown ? "last known" : verdict.reason;
@@ -21,7 +21,7 @@ export function VerdictLine({ verdict }: { readonly verdict: Verdict }) {
   );
 }
 
-export function isWeb(url: string): boolean {
+export function isWebUrl(url: string): boolean {
   return /^https?:\/\//.test(url);
 }
 
@@ -33,7 +33,7 @@ export interface OpenLinkProps {
 
 /** A link to the first address that a browser can open, or else the first address as text. */
 export function OpenLink({ name, urls = [], isSmall = true }: OpenLinkProps) {
-  const url = urls.find(isWeb);
+  const url = urls.find(isWebUrl);
   if (url === undefined) return <span class="quiet">{urls[0]?.replace(/^tcp:\/\//, "")}</span>;
   return (
     <a
@@ -54,7 +54,7 @@ export function Addresses({ urls }: { readonly urls: readonly string[] }) {
   return (
     <span class="addresses">
       {urls.map((url) =>
-        isWeb(url) ? (
+        isWebUrl(url) ? (
           <a key={url} href={url} target="_blank" rel="noreferrer">
             {url}
           </a>

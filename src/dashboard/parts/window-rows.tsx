@@ -19,16 +19,16 @@ export function WindowRows<T>({ items, rowHeight, columns, row }: WindowRowsProp
   const body = useRef<HTMLTableSectionElement>(null);
   const isWhole = items.length <= wholeMax;
   const [first, setFirst] = useState(0);
-  const [count, setCount] = useState(() => rowsInSight(rowHeight));
+  const [count, setCount] = useState(() => renderedRowCount(rowHeight));
 
   useEffect(() => {
     if (isWhole) return undefined;
     const look = () => {
       const top = body.current?.getBoundingClientRect().top ?? 0;
       const start = Math.floor(-top / rowHeight) - overscan;
-      // In steps, so that not every pixel of scrolling redraws the list.
+      // Round to a step, so that not every pixel of scrolling redraws the list.
       setFirst(Math.max(0, Math.min(start - (start % step), items.length - 1)));
-      setCount(rowsInSight(rowHeight));
+      setCount(renderedRowCount(rowHeight));
     };
     look();
     window.addEventListener("scroll", look, { passive: true });
@@ -50,8 +50,8 @@ export function WindowRows<T>({ items, rowHeight, columns, row }: WindowRowsProp
   );
 }
 
-/** Includes some rows before and after the visible ones. */
-function rowsInSight(rowHeight: number): number {
+/** The number of rows to render: the visible ones, and a few before and after them. */
+function renderedRowCount(rowHeight: number): number {
   return Math.ceil(window.innerHeight / rowHeight) + 2 * overscan + step;
 }
 

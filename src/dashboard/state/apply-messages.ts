@@ -4,7 +4,7 @@
  */
 import type { TelemetryTopic } from "../../protocol/telemetry/topics.ts";
 import { type BoardState, type FleetState, type NewsState, newsMax } from "./fleet-state.ts";
-import { withEarlier, withSample } from "./metric-history.ts";
+import { prependEarlierSamples, withSample } from "./metric-history.ts";
 import { type RawMessage, readMessage } from "./read-message.ts";
 import type { TelemetryMessage } from "./telemetry-message.ts";
 
@@ -19,12 +19,12 @@ export function applyMessages(
   for (const message of messages) {
     const news = readMessage(fleet, message);
     if (news === undefined) draft.misunderstood += 1;
-    else learn(draft, news, message.isRetained, nowMs);
+    else applyMessage(draft, news, message.isRetained, nowMs);
   }
   return messages.length === 0 ? state : draft.settled();
 }
 
-function learn(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs: number): void {
+function applyMessage(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs: number): void {
   switch (news.about) {
     case "fleet":
       draft.summary = news.content;
@@ -35,7 +35,7 @@ function learn(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs:
     case "mesh":
     case "history": {
       const board = draft.boards.get(news.node) ?? { node: news.node, history: [] };
-      draft.boards.set(news.node, boardAfter(board, news, isRetained, nowMs));
+      draft.boards.set(news.node, applyBoardMessage(board, news, isRetained, nowMs));
       return;
     }
     case "pod": {
@@ -65,15 +65,15 @@ function learn(draft: Draft, news: TelemetryMessage, isRetained: boolean, nowMs:
     case "nothing":
       return;
     case "gone":
-      forget(draft, news.topic);
+      removeTopicObject(draft, news.topic);
   }
 }
 
 type BoardNews = TelemetryMessage & { readonly about: "availability" | "status" | "metrics" | "mesh" | "history" };
 
-function boardAfter(board: BoardState, news: BoardNews, isRetained: boolean, nowMs: number): BoardState {
+function applyBoardMessage(board: BoardState, news: BoardNews, isRetained: boolean, nowMs: number): BoardState {
   switch (news.about) {
-    // A voter may send both for the node, so neither proves that the node itself was seen.
+    // A voter may publish availability and status for a node, so neither proves that the node is alive.
     case "availability":
       return { ...board, availability: news.content };
     case "status":
@@ -83,10 +83,10 @@ function boardAfter(board: BoardState, news: BoardNews, isRetained: boolean, now
       return { ...board, mesh: { content: news.content, atMs }, ...(!isRetained && { lastMessageMs: nowMs }) };
     }
     case "history":
-      return { ...board, history: withEarlier(board.history, news.content, nowMs) };
+      return { ...board, history: prependEarlierSamples(board.history, news.content, nowMs) };
     case "metrics": {
       if (isRetained) return { ...board, metrics: news.content };
-      const rhythmMs = rhythmOf(board, nowMs);
+      const rhythmMs = estimateIntervalMs(board, nowMs);
       return {
         ...board,
         metrics: news.content,
@@ -100,14 +100,14 @@ function boardAfter(board: BoardState, news: BoardNews, isRetained: boolean, now
 
 const gapsMax = 4;
 
-/** The longest of the latest intervals, because a node measures more often just after it has connected. */
-function rhythmOf({ history }: BoardState, nowMs: number): number | undefined {
+/** Estimates a node's measurement interval as the longest recent gap, since it measures faster just after connecting. */
+function estimateIntervalMs({ history }: BoardState, nowMs: number): number | undefined {
   const times = [...history.slice(-gapsMax).map(({ atMs }) => atMs), nowMs];
   const gaps = times.slice(1).map((time, index) => time - (times[index] ?? time));
   return gaps.length === 0 ? undefined : Math.max(...gaps);
 }
 
-function forget(draft: Draft, topic: TelemetryTopic): void {
+function removeTopicObject(draft: Draft, topic: TelemetryTopic): void {
   switch (topic.about) {
     case "node":
       // The node has left the fleet; its topics are removed one by one.
@@ -132,7 +132,7 @@ function forget(draft: Draft, topic: TelemetryTopic): void {
   }
 }
 
-/** Copies a map when it is about to change for the first time. */
+/** The next state while it is being built. Each map is copied on its first change. */
 class Draft {
   readonly #before: FleetState;
   summary: FleetState["summary"];

@@ -17,13 +17,13 @@ export type BoardStatus =
 
 /** The number of missing measurements after which a node counts as silent. */
 const missedMax = 3;
-/** While a node's interval is unknown: a little more than three intervals of a metered link. */
+/** The timeout while a node's interval is unknown: a little more than three intervals of a metered link. */
 const silenceMsMax = 50 * 60_000;
-/** At least three normal intervals, because the first measurements after a connection come faster. */
+/** The shortest timeout: over three normal intervals, because measurements come faster just after connecting. */
 const silenceMsMin = 100_000;
 
 export interface Moment {
-  /** By the browser's clock. */
+  /** The current time, by the browser's clock. */
   readonly nowMs: number;
   /** Since when this page has been connected without an interruption; absent while it is disconnected. */
   readonly connectedSinceMs?: number;
@@ -39,7 +39,7 @@ export function boardStatusOf(board: BoardState, moment: Moment): BoardStatus {
   return status.health === undefined ? "ready" : "degraded";
 }
 
-/** While this page is disconnected, no node counts as silent. */
+/** Whether the node's measurements are overdue. Always false while this page is disconnected. */
 function isSilent({ lastMessageMs, rhythmMs, metrics }: BoardState, { nowMs, connectedSinceMs }: Moment): boolean {
   // Nodes that never measure do not count as silent.
   if (connectedSinceMs === undefined || metrics === undefined) return false;

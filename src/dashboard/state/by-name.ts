@@ -5,6 +5,6 @@ export function byName(one: string, other: string): number {
   return collator.compare(one, other);
 }
 
-export function sorted<T>(items: Iterable<T>, nameOf: (item: T) => string): readonly T[] {
+export function sortByName<T>(items: Iterable<T>, nameOf: (item: T) => string): readonly T[] {
   return Array.from(items).sort((one, other) => collator.compare(nameOf(one), nameOf(other)));
 }

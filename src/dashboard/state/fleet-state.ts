@@ -17,7 +17,7 @@ export interface BoardState {
   readonly status?: NodeStatus;
   readonly metrics?: NodeMetrics;
   readonly mesh?: Measured<NodeMesh>;
-  /** The time of its last own message; absent while there are only retained ones. */
+  /** When the node's last live message arrived; absent while there are only retained ones. */
   readonly lastMessageMs?: number;
   /** The longest interval between its latest measurements, in milliseconds; absent until there were two. */
   readonly rhythmMs?: number;
@@ -26,14 +26,14 @@ export interface BoardState {
 }
 
 export interface PodState extends PodTelemetry {
-  /** `default/hello-x2k` */
+  /** The namespace and name, such as `default/hello-x2k`. */
   readonly key: string;
   readonly namespace: string;
   readonly name: string;
 }
 
 export interface WorkloadState extends WorkloadTelemetry {
-  /** `default/daemonsets/hello` */
+  /** The namespace, resource and name, such as `default/daemonsets/hello`. */
   readonly key: string;
   readonly namespace: string;
   readonly resource: string;
@@ -63,7 +63,7 @@ export interface FleetState {
   readonly workloads: ReadonlyMap<string, WorkloadState>;
   readonly claims: ReadonlyMap<string, ClaimState>;
   readonly attention: ReadonlyMap<string, AttentionState>;
-  /** The newest first, at most `newsMax`. */
+  /** The latest events, newest first; at most `newsMax`. */
   readonly news: readonly NewsState[];
   /** The number of invalid messages. */
   readonly misunderstood: number;

@@ -5,7 +5,7 @@ const minute = 60 * second;
 const hour = 60 * minute;
 const day = 24 * hour;
 
-/** `now`, `12 s`, `3 min`, `5 h`, `2 d` */
+/** Formats an age as `now`, `12 s`, `3 min`, `5 h` or `2 d`. */
 export function formatAge(ageMs: number): string {
   if (ageMs < second) return "now";
   if (ageMs < minute) return `${Math.floor(ageMs / second)} s`;
@@ -14,27 +14,27 @@ export function formatAge(ageMs: number): string {
   return `${Math.floor(ageMs / day)} d`;
 }
 
-/** `now`, `12 s ago` */
+/** Formats an age as `now` or `12 s ago`. */
 export function formatAgo(ageMs: number): string {
   return ageMs < second ? "now" : `${formatAge(ageMs)} ago`;
 }
 
 const units = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-/** `1.5 GiB`, `640 KiB` */
+/** Formats a size, such as `1.5 GiB` or `640 KiB`. */
 export function formatBytes(bytes: number): string {
   const power = Math.min(bytes < 1 ? 0 : Math.floor(Math.log2(bytes) / 10), units.length - 1);
   const value = bytes / 1024 ** power;
   return `${value < 10 && power > 0 ? value.toFixed(1) : value.toFixed(0)} ${units[power]}`;
 }
 
-/** `42 %` */
+/** Formats a fraction as a percentage, such as `42 %`. */
 export function formatShare(share: number): string {
   return `${Math.round(share * 100)} %`;
 }
 
-/** `1 pod`, `2 pods` */
-export function counted(count: number, word: string): string {
+/** Formats a count with its noun: `1 pod`, `2 pods`. */
+export function formatCount(count: number, word: string): string {
   return `${count} ${word}${count === 1 ? "" : "s"}`;
 }
 

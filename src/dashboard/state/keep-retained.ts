@@ -2,7 +2,7 @@
 import { parseTelemetryTopic } from "../../protocol/telemetry/topics.ts";
 import type { FleetState } from "./fleet-state.ts";
 
-/** `topics` are those with a message since the connection was made. */
+/** `topics` are the topics on which a message has arrived since connecting. */
 export function keepRetained(state: FleetState, fleet: string, topics: ReadonlySet<string>): FleetState {
   const retained = { node: new Set(), pod: new Set(), workload: new Set(), claim: new Set(), attention: new Set() };
   for (const text of topics) {
@@ -28,15 +28,15 @@ export function keepRetained(state: FleetState, fleet: string, topics: ReadonlyS
   }
   return {
     ...state,
-    boards: only(state.boards, retained.node),
-    pods: only(state.pods, retained.pod),
-    workloads: only(state.workloads, retained.workload),
-    claims: only(state.claims, retained.claim),
-    attention: only(state.attention, retained.attention),
+    boards: keepOnlyKeys(state.boards, retained.node),
+    pods: keepOnlyKeys(state.pods, retained.pod),
+    workloads: keepOnlyKeys(state.workloads, retained.workload),
+    claims: keepOnlyKeys(state.claims, retained.claim),
+    attention: keepOnlyKeys(state.attention, retained.attention),
   };
 }
 
-function only<V>(map: ReadonlyMap<string, V>, keys: ReadonlySet<unknown>): ReadonlyMap<string, V> {
+function keepOnlyKeys<V>(map: ReadonlyMap<string, V>, keys: ReadonlySet<unknown>): ReadonlyMap<string, V> {
   const kept = [...map].filter(([key]) => keys.has(key));
   return kept.length === map.size ? map : new Map(kept);
 }

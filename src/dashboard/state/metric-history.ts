@@ -7,9 +7,9 @@ import type { NodeHistory, NodeMetrics } from "../../protocol/telemetry/node-tel
 export interface MetricSample {
   /** The time of arrival, in milliseconds of the browser's clock. */
   readonly atMs: number;
-  /** 0 to 1 */
+  /** The CPU usage, from 0 to 1. */
   readonly cpuShare?: number;
-  /** 0 to 1 */
+  /** The memory usage, from 0 to 1. */
   readonly memoryShare: number;
   readonly temperatureCelsius?: number;
 }
@@ -26,11 +26,11 @@ export function withSample(
   const { cpuShare, temperatureCelsius, memory } = metrics;
   const sample: MetricSample = {
     atMs,
-    memoryShare: shareOf(memory),
+    memoryShare: usedFraction(memory),
     ...(cpuShare !== undefined && { cpuShare }),
     ...(temperatureCelsius !== undefined && { temperatureCelsius }),
   };
-  const kept = history.length < samplesMax ? history : thinned(history);
+  const kept = history.length < samplesMax ? history : downsample(history);
   return [...kept, sample];
 }
 
@@ -38,7 +38,7 @@ export function withSample(
  * Adds measurements that a voter has from before this page was opened. The voter's clock may be slightly ahead of the
  * browser's.
  */
-export function withEarlier(
+export function prependEarlierSamples(
   history: readonly MetricSample[],
   { samples }: NodeHistory,
   nowMs: number,
@@ -56,7 +56,7 @@ export function withEarlier(
 }
 
 /** Keeps the latest samples, and evenly spaced ones of the day before them. */
-function thinned(history: readonly MetricSample[]): readonly MetricSample[] {
+function downsample(history: readonly MetricSample[]): readonly MetricSample[] {
   const lastMs = history.at(-1)?.atMs ?? 0;
   const stepMs = Math.min(lastMs - (history[0]?.atMs ?? 0), dayMs) / (samplesMax / 2);
   let keptMs = Number.NEGATIVE_INFINITY;
@@ -67,8 +67,8 @@ function thinned(history: readonly MetricSample[]): readonly MetricSample[] {
   });
 }
 
-/** 0 if the total is unknown. */
-export function shareOf({
+/** Returns the used fraction, or 0 if the total is unknown. */
+export function usedFraction({
   usedBytes,
   totalBytes,
 }: {

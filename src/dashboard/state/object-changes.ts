@@ -2,11 +2,11 @@
 import { isPlainObject } from "../../api/meta/schema.ts";
 
 export interface Change {
-  /** `spec.template.spec.containers[0].image` */
+  /** The field's path, such as `spec.template.spec.containers[0].image`. */
   readonly path: string;
-  /** As JSON; absent for a new field. */
+  /** The old value as JSON; absent for a new field. */
   readonly before?: string;
-  /** As JSON; absent for a removed field. */
+  /** The new value as JSON; absent for a removed field. */
   readonly after?: string;
 }
 
@@ -32,8 +32,8 @@ export function changesBetween(before: unknown, after: unknown, path = ""): read
   return [
     {
       path,
-      ...(was !== undefined && { before: shortened(was) }),
-      ...(is !== undefined && { after: shortened(is) }),
+      ...(was !== undefined && { before: truncate(was) }),
+      ...(is !== undefined && { after: truncate(is) }),
     },
   ];
 }
@@ -43,6 +43,6 @@ function childPath(path: string, key: string): string {
   return path === "" ? key : `${path}.${key}`;
 }
 
-function shortened(text: string): string {
+function truncate(text: string): string {
   return text.length <= lengthMax ? text : `${text.slice(0, lengthMax)}…`;
 }

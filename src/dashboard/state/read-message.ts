@@ -26,7 +26,7 @@ export interface RawMessage {
   readonly isRetained: boolean;
 }
 
-/** Undefined for other topics, and for messages that do not match their topic's schema. */
+/** Parses a message. Undefined for an unknown topic, or a payload that does not match the topic's schema. */
 export function readMessage(fleet: string, { topic: text, payload }: RawMessage): TelemetryMessage | undefined {
   const topic = parseTelemetryTopic(fleet, text);
   if (topic === undefined) return undefined;
@@ -34,11 +34,11 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   switch (topic.about) {
     case "fleet":
       return withContent({ about: "fleet" }, fleetSummarySchema, jsonOf(payload));
-    // The state of the page's own connection is more informative.
+    // Ignored, because the state of the page's own connection is more informative.
     case "fleetAvailability":
       return { about: "nothing" };
     case "node":
-      return nodeNews(topic.node, topic.what, payload);
+      return parseNodeMessage(topic.node, topic.what, payload);
     case "pod":
       return withContent({ ...topic, about: "pod" }, podTelemetrySchema, jsonOf(payload));
     case "workload":
@@ -52,7 +52,7 @@ export function readMessage(fleet: string, { topic: text, payload }: RawMessage)
   }
 }
 
-function nodeNews(node: string, what: NodeTopicName, payload: string): TelemetryMessage | undefined {
+function parseNodeMessage(node: string, what: NodeTopicName, payload: string): TelemetryMessage | undefined {
   switch (what) {
     case "availability":
       return withContent({ about: "availability", node }, availabilitySchema, payload);

@@ -1,2 +1,2 @@
-/** The meaning of a state, which the style sheet turns into a colour. A text always says the same. */
+/** The meaning of a state, which the style sheet turns into a colour. The colour is always accompanied by text. */
 export type Tone = "good" | "busy" | "warning" | "bad" | "quiet";

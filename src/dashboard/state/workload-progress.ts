@@ -7,7 +7,7 @@ import type { Tone } from "./tone.ts";
 export type BoardStep = NonNullable<WorkloadState["boards"]>[number];
 
 export interface Progress {
-  /** 0 to 1 */
+  /** The completed fraction, from 0 to 1. */
   readonly share: number;
   readonly words: string;
   readonly tone: Tone;
@@ -58,12 +58,12 @@ const order: readonly BoardStep["state"][] = ["failed", "updating", "outdated", 
 
 const rank = ({ state, step }: BoardStep): number => (step === "gone back" ? 0 : order.indexOf(state));
 
-/** Nodes with problems first, then by name. */
+/** Returns each node's rollout step: nodes with problems first, then by name. */
 export function boardSteps({ boards = [] }: WorkloadState): readonly BoardStep[] {
   return boards.toSorted((one, other) => rank(one) - rank(other) || byName(one.node, other.node));
 }
 
-/** The order of the pods is kept. */
+/** Returns the pods that a workload owns, in their given order. */
 export function podsOf(pods: readonly PodState[], { namespace, resource, name }: WorkloadState): readonly PodState[] {
   return pods.filter(
     (pod) => pod.namespace === namespace && pod.owner?.resource === resource && pod.owner.name === name,

@@ -2,7 +2,7 @@
 import { useSignal } from "@preact/signals";
 import { useRef } from "preact/hooks";
 import { type Invitation, inviteBoard } from "../link/invite-board.ts";
-import { notAllowed, useMay, wordsOf } from "../parts/actions.tsx";
+import { errorMessage, notAllowed, useIsAllowed } from "../parts/actions.tsx";
 import { Command } from "../parts/command.tsx";
 import { Page } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
@@ -14,7 +14,7 @@ export function AddBoardView() {
   const isVoter = useSignal(false);
   const invitation = useSignal<(Invitation & { readonly voter: boolean }) | undefined>(undefined);
   const trouble = useSignal<string | undefined>(undefined);
-  const isAllowed = useMay(mayInvite);
+  const isAllowed = useIsAllowed(mayInvite);
   const invite = async () => {
     const { value } = session;
     if (value === undefined) return;
@@ -23,7 +23,7 @@ export function AddBoardView() {
     try {
       invitation.value = { ...(await inviteBoard(value.api, { caSha256: value.facts.caSha256, voter })), voter };
     } catch (error) {
-      trouble.value = wordsOf(error);
+      trouble.value = errorMessage(error);
     }
   };
   return (
@@ -92,7 +92,7 @@ function NewBoards() {
   );
 }
 
-/** `192.168.1.11:6443`: this voter, or another one if the browser's address is not a voter's own. */
+/** Returns the API address to join: the browser's host if it is a voter's address, or else the first voter's. */
 function joinServer(): string {
   const port = location.port === "" ? "443" : location.port;
   const addresses = summary.value?.voters.map(({ address }) => address).filter((address) => address !== "") ?? [];

@@ -4,7 +4,7 @@ import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { keptToken } from "../link/kept-token.ts";
 import { linkCode, session, signIn } from "../store.ts";
 import { Shell } from "./shell.tsx";
-import { SignIn, signInWords } from "./sign-in.tsx";
+import { SignIn, signInErrorMessage } from "./sign-in.tsx";
 
 export function App() {
   const [facts, setFacts] = useState<FleetFacts | undefined>(undefined);
@@ -19,7 +19,7 @@ export function App() {
       if (token !== undefined) await signIn(token, read);
     };
     void resume()
-      .catch((error: unknown) => setTrouble(signInWords(error)))
+      .catch((error: unknown) => setTrouble(signInErrorMessage(error)))
       .finally(() => setResuming(false));
   }, []);
 

@@ -9,7 +9,7 @@ import type { Tone } from "../state/tone.ts";
 export interface ApplyOutcomeProps {
   readonly isDryRun: boolean;
   readonly results: readonly { readonly manifest: Manifest; readonly outcome: Outcome }[];
-  /** For manifests without a namespace. */
+  /** The namespace for manifests that name none. */
   readonly namespace: string;
 }
 

@@ -4,22 +4,22 @@ import { useContext, useEffect, useRef } from "preact/hooks";
 import { Extensions, type Files } from "../extension.tsx";
 import type { Applier, Fault, Outcome } from "../link/apply-manifest.ts";
 import type { Manifest } from "../link/read-manifests.ts";
-import { wordsOf } from "../parts/actions.tsx";
+import { errorMessage } from "../parts/actions.tsx";
 import { Page } from "../parts/page.tsx";
 import { showLine, TextEditor } from "../parts/text-editor.tsx";
 import type { ObjectPlace, Route } from "../routes.ts";
 import { session } from "../store.ts";
 import { ApplyOutcome } from "./apply-outcome.tsx";
 
-/** Loaded with the first manifest, because the YAML parser is as large as the rest of the page. */
-const library = () =>
+/** Loads these modules on first use, because the YAML parser is as large as the rest of the page. */
+const loadApplyModules = () =>
   Promise.all([
     import("../link/read-manifests.ts"),
     import("../link/apply-manifest.ts"),
     import("../link/edited-object.ts"),
   ]);
 
-/** Kept while the user looks at another view. */
+/** The editor's text, kept while the user looks at another view. */
 const draft = signal("");
 /** The files that were opened together with a project's main file, such as its `.env`. */
 const beside = signal<Files>(new Map());
@@ -50,12 +50,12 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   };
   const refuse = (error: unknown) => {
     const line = error instanceof Error && "line" in error ? Number(error.line) : 1;
-    faults.value = [{ line, message: error instanceof Error && "line" in error ? error.message : wordsOf(error) }];
+    faults.value = [{ line, message: error instanceof Error && "line" in error ? error.message : errorMessage(error) }];
   };
   const load = async () => {
     const { value } = session;
     if (value === undefined || edited === undefined) return;
-    const [, , { openObject }] = await library();
+    const [, , { openObject }] = await loadApplyModules();
     const opened = await openObject(value.api, edited);
     version.value = opened.version;
     write(opened.text);
@@ -71,7 +71,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
     round.value = undefined;
     faults.value = [];
     try {
-      const [{ readManifests }, { Applier }] = await library();
+      const [{ readManifests }, { Applier }] = await loadApplyModules();
       const defaultNamespace = namespace.value.trim() || "default";
       const project =
         edited === undefined ? await format?.convert(value.api, text.value, beside.value, defaultNamespace) : undefined;
@@ -87,7 +87,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
       // The editor reloads the new version. Show the result only after that, or the reload would overwrite new typing.
       const reloads = !isDryRun && edited !== undefined;
       let told: Round | undefined;
-      await inTurn(new Applier(value.api), manifests, options, (results) => {
+      await applyInOrder(new Applier(value.api), manifests, options, (results) => {
         told = { isDryRun, results };
         if (!reloads) round.value = told;
         faults.value = results.flatMap(({ outcome }) => (outcome.type === "refused" ? outcome.faults : []));
@@ -123,7 +123,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
   const back =
     edited === undefined
       ? ({ to: { view: "workloads" }, label: "Workloads" } as const)
-      : ({ to: placeOf(edited), label: edited.name } as const);
+      : ({ to: routeToObject(edited), label: edited.name } as const);
   return (
     <Page title={edited === undefined ? "Apply YAML" : `Edit ${edited.name}`} back={back}>
       <section class="card" aria-label="Manifest">
@@ -173,7 +173,7 @@ export function ApplyView({ edited }: { readonly edited?: ObjectPlace }) {
 }
 
 interface SourceToolsProps {
-  /** For objects whose manifest names none. */
+  /** The namespace for manifests that name none. */
   readonly namespace: Signal<string>;
   readonly onFiles: (files: readonly File[]) => void;
 }
@@ -230,7 +230,7 @@ function Faults({ label, faults, onShow }: FaultsProps) {
  * Applies the objects in order, because later ones may need earlier ones. Unless it is a dry run, the first refusal
  * ends it.
  */
-async function inTurn(
+async function applyInOrder(
   applier: Applier,
   manifests: readonly Manifest[],
   options: Parameters<Applier["apply"]>[2],
@@ -245,7 +245,7 @@ async function inTurn(
   }
 }
 
-function placeOf({ resource, ...place }: ObjectPlace): Route {
+function routeToObject({ resource, ...place }: ObjectPlace): Route {
   return resource === "configmaps" || resource === "secrets"
     ? { view: "config", resource, ...place }
     : { view: "workload", resource, ...place };

@@ -27,13 +27,13 @@ export function AttentionView() {
 }
 
 /** Critical problems first, then the newest. */
-export function byUrgency(items: Iterable<AttentionState>): readonly AttentionState[] {
+export function sortByUrgency(items: Iterable<AttentionState>): readonly AttentionState[] {
   const rank = ({ severity }: AttentionState) => (severity === "critical" ? 0 : 1);
   return Array.from(items).sort((one, other) => rank(one) - rank(other) || byName(other.since, one.since));
 }
 
 function Asking() {
-  const asked = byUrgency(attention.value.values());
+  const asked = sortByUrgency(attention.value.values());
   if (asked.length === 0) return <Nothing>Nothing needs your attention.</Nothing>;
   return (
     <ul class="stack" aria-live="polite">
@@ -45,7 +45,7 @@ function Asking() {
   );
 }
 
-/** For users who may not see nodes: problems in their own namespaces. */
+/** Lists the pods with problems, for users who may not see nodes. */
 function TroubledPods() {
   const troubled = podsByName.value.filter(isTroubled);
   if (troubled.length === 0) return <Nothing>None of your pods has a problem.</Nothing>;
@@ -54,7 +54,7 @@ function TroubledPods() {
 
 function Item({ item }: { readonly item: AttentionState }) {
   const { severity, title, advice, impact, command, log, since } = item;
-  const place = placeOf(item, useAddedPages());
+  const place = linkToCause(item, useAddedPages());
   const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
   return (
     <li class={`card asking tone-${severity === "critical" ? "bad" : "warning"}`}>
@@ -78,8 +78,8 @@ function Item({ item }: { readonly item: AttentionState }) {
   );
 }
 
-/** The page with the cause: the log of a crashing pod, or the events of one that never started. */
-export function placeOf(
+/** Returns a link to a problem's cause, such as the log of a crashing pod or the events of one that never started. */
+export function linkToCause(
   item: AttentionState,
   pages: readonly AddedPage[],
 ): { readonly to: Route; readonly words: string } | undefined {

@@ -2,10 +2,10 @@
 import { signal, useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { type DrainChoices, type DrainPlan, planDrain } from "../../api/drain-plan.ts";
-import { type BoardPod, type PodStep, podsOfBoard, sendAway } from "../link/drain-board.ts";
-import { wordsOf } from "../parts/actions.tsx";
+import { type BoardPod, evictPod, type PodStep, podsOfBoard } from "../link/drain-board.ts";
+import { errorMessage } from "../parts/actions.tsx";
 import { hrefOf } from "../routes.ts";
-import { counted } from "../state/format-values.ts";
+import { formatCount } from "../state/format-values.ts";
 import type { Tone } from "../state/tone.ts";
 import { session } from "../store.ts";
 
@@ -14,7 +14,7 @@ interface Drain {
   readonly stop: AbortController;
 }
 
-/** By node. A drain continues while the user looks at another view. */
+/** The running drains by node. A drain continues while the user looks at another view. */
 const drains = signal<ReadonlyMap<string, Drain>>(new Map());
 
 function setDrain(node: string, drain: Drain | undefined): void {
@@ -61,7 +61,7 @@ function Plan({ node, onClose }: BoardDrainProps) {
     if (value === undefined) return;
     podsOfBoard(value.api, node).then(
       (found) => (pods.value = found),
-      (error: unknown) => (trouble.value = wordsOf(error)),
+      (error: unknown) => (trouble.value = errorMessage(error)),
     );
   }, [node]);
   if (trouble.value !== undefined) return <p class="notice tone-bad">{trouble.value}</p>;
@@ -77,16 +77,16 @@ function Plan({ node, onClose }: BoardDrainProps) {
     trouble.value = undefined;
     try {
       await value.api.setCordoned(node, true);
-      run(node, plan);
+      startEvictions(node, plan);
     } catch (error) {
-      trouble.value = wordsOf(error);
+      trouble.value = errorMessage(error);
     }
   };
   return (
     <>
       <p>
-        The node accepts no new pods. {goWords(plan.evict.length)}{" "}
-        {plan.leave.length > 0 && `${counted(plan.leave.length, "DaemonSet pod")} will stay.`}
+        The node accepts no new pods. {evictionCountText(plan.evict.length)}{" "}
+        {plan.leave.length > 0 && `${formatCount(plan.leave.length, "DaemonSet pod")} will stay.`}
       </p>
       <Decision
         words="Delete pods that no controller will recreate:"
@@ -112,13 +112,13 @@ function Plan({ node, onClose }: BoardDrainProps) {
         <button type="button" class="button" onClick={onClose}>
           Cancel
         </button>
-        {plan.refuse.length > 0 && <span class="quiet">Confirm {counted(plan.refuse.length, "pod")} first.</span>}
+        {plan.refuse.length > 0 && <span class="quiet">Confirm {formatCount(plan.refuse.length, "pod")} first.</span>}
       </p>
     </>
   );
 }
 
-function goWords(count: number): string {
+function evictionCountText(count: number): string {
   if (count === 0) return "No pods will be evicted.";
   return count === 1 ? "1 pod will be evicted." : `${count} pods will be evicted.`;
 }
@@ -142,7 +142,7 @@ function Decision({ words, pods, isChosen, onChange }: DecisionProps) {
   );
 }
 
-function run(node: string, { evict }: DrainPlan<BoardPod>): void {
+function startEvictions(node: string, { evict }: DrainPlan<BoardPod>): void {
   const api = session.value?.api;
   if (api === undefined) return;
   const stop = new AbortController();
@@ -152,7 +152,7 @@ function run(node: string, { evict }: DrainPlan<BoardPod>): void {
       const drain = drains.value.get(node);
       if (drain?.stop === stop) setDrain(node, { stop, steps: new Map(drain.steps).set(keyOf(pod), step) });
     };
-    void sendAway(api, pod, tell, stop.signal);
+    void evictPod(api, pod, tell, stop.signal);
   }
 }
 
@@ -183,7 +183,7 @@ function Progress({ node, drain: { steps }, onClose }: ProgressProps) {
       <p role="status" class={isDone ? "notice tone-good" : ""}>
         {isDone
           ? `${node} is drained. You can switch it off now; uncordon it when it is back.`
-          : `${gone} of ${counted(steps.size, "pod")} deleted. Keep this page open.`}
+          : `${gone} of ${formatCount(steps.size, "pod")} deleted. Keep this page open.`}
       </p>
       <ul class="events">
         {Array.from(steps, ([key, step]) => {

@@ -1,7 +1,7 @@
 /** A node's hardware, read from the node on demand. */
 import { type BoardHardware, boardHardwareSchema, wifiText } from "../../protocol/board-hardware.ts";
 import type { KubeApi } from "../link/kube-api.ts";
-import { useMay } from "../parts/actions.tsx";
+import { useIsAllowed } from "../parts/actions.tsx";
 import { Facts } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";
 import { formatBytes } from "../state/format-values.ts";
@@ -10,7 +10,7 @@ const answerMsMax = 35_000;
 
 /** Renders nothing for users who may not query nodes. */
 export function Hardware({ node }: { readonly node: string }) {
-  const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
+  const isAllowed = useIsAllowed({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;
   return (
     <section class="card" aria-labelledby="hardware">

@@ -4,14 +4,14 @@ import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import type { HealthRow } from "../../lib/parts/fault.ts";
 import { Sections } from "../extension.tsx";
-import { ActionButton, notAllowed, useMay } from "../parts/actions.tsx";
+import { ActionButton, notAllowed, useIsAllowed } from "../parts/actions.tsx";
 import { BoardCharts } from "../parts/board-charts.tsx";
 import { Ago, Badge, BoardBadge } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
-import { counted, formatAge, formatBytes } from "../state/format-values.ts";
-import { boards, moment, podsByName, session } from "../store.ts";
+import { formatAge, formatBytes, formatCount } from "../state/format-values.ts";
+import { boards, currentMoment, podsByName, session } from "../store.ts";
 import { BoardDrain, isDraining } from "./board-drain.tsx";
 import { Hardware } from "./board-hardware.tsx";
 import { Peers } from "./mesh-view.tsx";
@@ -28,7 +28,7 @@ export function BoardView({ node }: { readonly node: string }) {
       </Page>
     );
   }
-  const at = moment();
+  const at = currentMoment();
   const { status, metrics } = board;
   const own = podsByName.value.filter((pod) => pod.node === node);
   return (
@@ -74,7 +74,7 @@ export function BoardView({ node }: { readonly node: string }) {
       {status?.state === "online" && <Sections at="boardHardware" props={{ node }} />}
       {status?.state === "online" && <Hardware node={node} />}
       <section class="card" aria-labelledby="board-pods">
-        <h2 id="board-pods">{counted(own.length, "pod")}</h2>
+        <h2 id="board-pods">{formatCount(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods on ${node}`} />
       </section>
       <Sections at="boardSettings" props={{ board }} />
@@ -137,7 +137,7 @@ function BoardFacts({ board: { status, metrics } }: { readonly board: BoardState
 }
 
 function DrainButton({ onOpen }: { readonly onOpen: () => void }) {
-  const isAllowed = useMay({ verb: "create", group: "", resource: "pods", subresource: "eviction" });
+  const isAllowed = useIsAllowed({ verb: "create", group: "", resource: "pods", subresource: "eviction" });
   return (
     <button
       type="button"

@@ -3,7 +3,7 @@ import { Age, Ago } from "../parts/figures.tsx";
 import { Facts, Nothing, Page } from "../parts/page.tsx";
 import { VerdictLine } from "../parts/verdict.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
-import { counted, formatAge } from "../state/format-values.ts";
+import { formatAge, formatCount } from "../state/format-values.ts";
 import { jobsOf } from "../state/workload-progress.ts";
 import { now, workloads } from "../store.ts";
 import { EarlierLogs } from "./earlier-logs.tsx";
@@ -37,8 +37,8 @@ export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
             ["Schedule", <code key="schedule">{cron}</code>],
             ["Time zone", timeZone],
             ["Suspended", suspended === true ? "yes" : "no"],
-            ["Last run", <Ago key="last" atMs={momentOf(lastRun)} />],
-            ["Last success", <Ago key="success" atMs={momentOf(lastSuccess)} />],
+            ["Last run", <Ago key="last" atMs={parseOptionalTime(lastRun)} />],
+            ["Last success", <Ago key="success" atMs={parseOptionalTime(lastSuccess)} />],
             ["Next run", nextRun && <Until key="next" atMs={Date.parse(nextRun)} />],
             ["Age", <Age key="age" atMs={Date.parse(created)} />],
             ["Images", <code key="images">{images.join(", ")}</code>],
@@ -46,7 +46,7 @@ export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
         />
       </section>
       <section class="card" aria-labelledby="cron-job-jobs">
-        <h2 id="cron-job-jobs">{counted(jobs.length, "Job")}</h2>
+        <h2 id="cron-job-jobs">{formatCount(jobs.length, "Job")}</h2>
         {jobs.length > 0 ? (
           <WorkloadTable workloads={jobs} label={`Jobs of ${name}`} />
         ) : (
@@ -58,11 +58,11 @@ export function CronJobView({ cronJob, schedule }: CronJobViewProps) {
   );
 }
 
-function momentOf(time: string | undefined): number | undefined {
+function parseOptionalTime(time: string | undefined): number | undefined {
   return time === undefined ? undefined : Date.parse(time);
 }
 
-/** A run may be late: while an earlier Job still runs, or while no voter leads. */
+/** Shows the time until the next run, or "due": a run is late while an earlier Job runs, or there is no leader. */
 function Until({ atMs }: { readonly atMs: number }) {
   const leftMs = atMs - now.value;
   return <span>{leftMs < 1000 ? "due" : `in ${formatAge(leftMs)}`}</span>;

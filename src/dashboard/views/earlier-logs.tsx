@@ -8,7 +8,7 @@ import { PodLog } from "./pod-log.tsx";
 
 export interface EarlierLogsProps {
   readonly namespace: string;
-  /** `{ pod }`, or `{ resource, name }`. */
+  /** The query that selects the logs: `{ pod }`, or `{ resource, name }`. */
   readonly of: Readonly<Record<string, string>>;
   /** Querying all boards is slow, so by default the view waits for a click. */
   readonly isOpen?: boolean;

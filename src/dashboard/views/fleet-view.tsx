@@ -10,15 +10,15 @@ import { Choices, Filter, Nothing, Page } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
 import { type BoardStatus, boardStatusOf, isCurrent, lastMessageAtMs } from "../state/board-status.ts";
 import type { BoardState } from "../state/fleet-state.ts";
-import { shareOf } from "../state/metric-history.ts";
-import { attention, boardsByName, moment, workloads } from "../store.ts";
-import { byUrgency, placeOf } from "./attention-view.tsx";
+import { usedFraction } from "../state/metric-history.ts";
+import { attention, boardsByName, currentMoment, workloads } from "../store.ts";
+import { linkToCause, sortByUrgency } from "./attention-view.tsx";
 import { HealthNotice } from "./board-view.tsx";
 import { FleetSummary } from "./fleet-summary.tsx";
-import { NoWorkloads, WorkloadTable, worstFirst } from "./workloads-view.tsx";
+import { NoWorkloads, sortWorstFirst, WorkloadTable } from "./workloads-view.tsx";
 
 const cardHeight = 150;
-/** More would push the nodes off the page. */
+/** The most applications to show; more would push the nodes off the page. */
 const applicationsShown = 12;
 const faultsShown = 8;
 /** With fewer nodes, no filter is needed. */
@@ -34,10 +34,10 @@ const columns: readonly Column<BoardState>[] = [
   {
     key: "memory",
     words: "Memory",
-    sortBy: ({ metrics }) => metrics && shareOf(metrics.memory),
+    sortBy: ({ metrics }) => metrics && usedFraction(metrics.memory),
     isLargestFirst: true,
   },
-  { key: "disk", words: "Disk", sortBy: ({ metrics }) => metrics && shareOf(metrics.disk), isLargestFirst: true },
+  { key: "disk", words: "Disk", sortBy: ({ metrics }) => metrics && usedFraction(metrics.disk), isLargestFirst: true },
   { key: "temperature", words: "Temp.", sortBy: ({ metrics }) => metrics?.temperatureCelsius, isLargestFirst: true },
   { key: "pods", words: "Pods", sortBy: ({ metrics }) => metrics?.pods, isLargestFirst: true },
   { key: "age", words: "Last seen", sortBy: (board) => -(lastMessageAtMs(board) ?? 0) },
@@ -46,11 +46,11 @@ const columns: readonly Column<BoardState>[] = [
 export function FleetView() {
   const text = useSignal("");
   const wanted = useSignal<Wanted>("all");
-  const at = moment();
+  const at = currentMoment();
   const boardStatuses = new Map(boardsByName.value.map((board) => [board.node, boardStatusOf(board, at)]));
   const troubled = Array.from(boardStatuses.values()).filter((boardStatus) => boardStatus !== "ready").length;
   const shown = boardsByName.value
-    .filter(({ node, status }) => matches(text.value, node, status))
+    .filter(({ node, status }) => matchesFilter(text.value, node, status))
     .filter(({ node }) => wanted.value === "all" || boardStatuses.get(node) !== "ready");
 
   return (
@@ -108,7 +108,7 @@ export function FleetView() {
 }
 
 function Applications() {
-  const all = worstFirst(Array.from(workloads.value.values()).filter(({ owner }) => owner === undefined));
+  const all = sortWorstFirst(Array.from(workloads.value.values()).filter(({ owner }) => owner === undefined));
   return (
     <section aria-labelledby="applications">
       <h2 id="applications" class="section-head">
@@ -151,13 +151,13 @@ const urgentShown = 5;
 /** The most urgent problems, each with a link to the place where it can be solved. */
 function Urgent() {
   const pages = useAddedPages();
-  const all = byUrgency(attention.value.values());
+  const all = sortByUrgency(attention.value.values());
   if (all.length === 0) return null;
   return (
     <ul class="urgent" aria-label="Needs attention">
       {all.slice(0, urgentShown).map((item) => (
         <li key={item.id} class={`tone-${item.severity === "critical" ? "bad" : "warning"}`}>
-          <a href={hrefOf(placeOf(item, pages)?.to ?? { view: "attention" })}>{item.title}</a>
+          <a href={hrefOf(linkToCause(item, pages)?.to ?? { view: "attention" })}>{item.title}</a>
         </li>
       ))}
       {all.length > urgentShown && (
@@ -169,7 +169,7 @@ function Urgent() {
   );
 }
 
-function matches(text: string, node: string, status: BoardState["status"]): boolean {
+function matchesFilter(text: string, node: string, status: BoardState["status"]): boolean {
   const wanted = text.trim().toLowerCase();
   if (wanted === "") return true;
   const labels = Object.entries(status?.labels ?? {}).map(([key, value]) => `${key}=${value}`);
@@ -206,10 +206,10 @@ const BoardRow = memo(({ board, boardStatus, current }: BoardRowProps) => {
         <Spark history={history} />
       </td>
       <td class="cell-meter" data-label="Memory">
-        <Meter what="Memory" share={metrics && shareOf(metrics.memory)} />
+        <Meter what="Memory" share={metrics && usedFraction(metrics.memory)} />
       </td>
       <td class="cell-meter" data-label="Disk">
-        <Meter what="Disk" share={metrics && shareOf(metrics.disk)} />
+        <Meter what="Disk" share={metrics && usedFraction(metrics.disk)} />
       </td>
       <td class="cell-number cell-temperature" data-label="Temp.">
         <Temperature metrics={metrics} />

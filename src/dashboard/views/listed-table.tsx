@@ -5,10 +5,10 @@ import type { KubeApi } from "../link/kube-api.ts";
 import type { ListedObject } from "../link/list-objects.ts";
 import { Age } from "../parts/figures.tsx";
 import { LongName } from "../parts/long-name.tsx";
-import { type Column, inOrder, OrderedHeads } from "../parts/ordered-table.tsx";
+import { applySortOrder, type Column, OrderedHeads } from "../parts/ordered-table.tsx";
 import { Filter, Nothing } from "../parts/page.tsx";
 import { Answered, useAnswer } from "../parts/use-answer.tsx";
-import { sorted } from "../state/by-name.ts";
+import { sortByName } from "../state/by-name.ts";
 import { seenNamespaces } from "../store.ts";
 
 export interface ListedColumn<T> extends Column<T> {
@@ -16,7 +16,7 @@ export interface ListedColumn<T> extends Column<T> {
 }
 
 export interface ListedTableProps<T> {
-  /** In the plural: `Services`. */
+  /** The kind's plural name, such as `Services`. */
   readonly kinds: string;
   readonly list: (api: KubeApi, namespaces: readonly string[] | undefined) => Promise<readonly T[]>;
   /** The columns between the namespace and the age. */
@@ -25,7 +25,7 @@ export interface ListedTableProps<T> {
 }
 
 const everyMs = 5_000;
-/** Rows differ in height, so all that are shown are rendered. */
+/** The most rows to show. Rows differ in height, so all of them are rendered. */
 const shownMax = 200;
 
 export function ListedTable<T extends ListedObject>({ kinds, list, columns, hrefOf }: ListedTableProps<T>) {
@@ -51,7 +51,7 @@ export function ListedTable<T extends ListedObject>({ kinds, list, columns, href
   ];
   const keyOf = ({ namespace, name }: T) => `${namespace}/${name}`;
   const table = (items: readonly T[]) => {
-    const matching = sorted(items, keyOf).filter((item) => keyOf(item).includes(wanted));
+    const matching = sortByName(items, keyOf).filter((item) => keyOf(item).includes(wanted));
     if (matching.length === 0)
       return <Nothing>{items.length === 0 ? `There are no ${kinds}.` : `No ${kinds} match.`}</Nothing>;
     return (
@@ -59,7 +59,7 @@ export function ListedTable<T extends ListedObject>({ kinds, list, columns, href
         <table class="rows listed" aria-label={kinds}>
           <OrderedHeads table={kinds} columns={all} />
           <tbody>
-            {inOrder(kinds, all, matching)
+            {applySortOrder(kinds, all, matching)
               .slice(0, shownMax)
               .map((item) => (
                 <tr key={keyOf(item)}>

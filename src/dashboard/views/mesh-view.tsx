@@ -4,7 +4,7 @@
 import { ColumnHeads } from "../parts/column-heads.tsx";
 import { Age, Ago, Badge } from "../parts/figures.tsx";
 import { memo } from "../parts/memo.tsx";
-import { type Column, inOrder, OrderedHeads } from "../parts/ordered-table.tsx";
+import { applySortOrder, type Column, OrderedHeads } from "../parts/ordered-table.tsx";
 import { Nothing } from "../parts/page.tsx";
 import { hrefOf } from "../routes.ts";
 import type { BoardState } from "../state/fleet-state.ts";
@@ -54,7 +54,7 @@ function Boards({ boards }: { readonly boards: readonly BoardState[] }) {
     <table class="rows mesh" aria-label="Links of each node">
       <OrderedHeads table="mesh" columns={columns} />
       <tbody>
-        {inOrder("mesh", columns, boards).map((board) => (
+        {applySortOrder("mesh", columns, boards).map((board) => (
           <BoardLinks key={board.node} board={board} away={away} />
         ))}
       </tbody>
@@ -163,7 +163,7 @@ function Matrix({ boards }: { readonly boards: readonly BoardState[] }) {
                 <tr key={board.node}>
                   <th scope="row">{board.node}</th>
                   {names.map((name) => {
-                    const { tone, words } = links.get(name) ?? none(board.node === name);
+                    const { tone, words } = links.get(name) ?? missingLinkCell(board.node === name);
                     return (
                       <td key={name} title={`${board.node} to ${name}: ${words}`}>
                         <span class={`link-mark tone-${tone}`} aria-hidden="true" />
@@ -181,6 +181,6 @@ function Matrix({ boards }: { readonly boards: readonly BoardState[] }) {
   );
 }
 
-function none(isItself: boolean) {
+function missingLinkCell(isItself: boolean) {
   return isItself ? { tone: "none", words: "same node" } : { tone: "quiet", words: "no link" };
 }

@@ -4,7 +4,7 @@ import type { LogRun } from "../../protocol/log-runs.ts";
 import { RefusedError } from "../link/kube-api.ts";
 import { pause } from "../link/pause.ts";
 import { readLog, readWholeLog } from "../link/read-log.ts";
-import { wordsOf } from "../parts/actions.tsx";
+import { errorMessage } from "../parts/actions.tsx";
 import { LogOutput } from "../parts/log-output.ts";
 import { Filter } from "../parts/page.tsx";
 import { saveFile } from "../parts/save-file.ts";
@@ -21,7 +21,7 @@ export interface PodLogProps {
 
 const retryMs = 2_000;
 
-/** A connection breaks whenever the browser's machine changes its network, and a board may be away for a moment. */
+/** Whether to retry: connections break when the browser changes networks, and a board may be briefly offline. */
 const isTransient = (error: unknown) => !(error instanceof RefusedError) || error.code >= 500;
 
 export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogProps) {
@@ -58,7 +58,7 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
           return await read();
         } catch (error) {
           if (stop.signal.aborted) return;
-          if (!isTransient(error)) return setWords(wordsOf(error));
+          if (!isTransient(error)) return setWords(errorMessage(error));
           setWords(`${error instanceof RefusedError ? error.message : "The connection broke."} Trying again…`);
           await pause(retryMs);
         }
@@ -77,7 +77,7 @@ export function PodLog({ namespace, pod, container, hasRestarted, run }: PodLogP
     try {
       saveFile(`${pod}-${container}${isPrevious ? "-previous" : ""}.log`, await readWholeLog(api, source));
     } catch (error) {
-      setWords(wordsOf(error));
+      setWords(errorMessage(error));
     }
   };
   return (

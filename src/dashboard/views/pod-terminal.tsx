@@ -1,7 +1,7 @@
 /** A shell in a container. The terminal's code is loaded when the first one is opened. */
 import { useEffect, useRef, useState } from "preact/hooks";
 import { ExecSession } from "../link/exec-session.ts";
-import { useMay, wordsOf } from "../parts/actions.tsx";
+import { errorMessage, useIsAllowed } from "../parts/actions.tsx";
 import { session } from "../store.ts";
 
 export interface PodTerminalProps {
@@ -18,7 +18,14 @@ export function PodTerminal({ namespace, pod, container }: PodTerminalProps) {
   const button = useRef<HTMLButtonElement>(null);
   const [run, setRun] = useState(0);
   const [words, setWords] = useState<string | undefined>(undefined);
-  const isAllowed = useMay({ verb: "create", group: "", resource: "pods", subresource: "exec", namespace, name: pod });
+  const isAllowed = useIsAllowed({
+    verb: "create",
+    group: "",
+    resource: "pods",
+    subresource: "exec",
+    namespace,
+    name: pod,
+  });
 
   useEffect(() => {
     const { current } = place;
@@ -49,7 +56,7 @@ export function PodTerminal({ namespace, pod, container }: PodTerminalProps) {
       terminal.onInput((text) => exec.type(text));
       terminal.onResize((columns, rows) => exec.resize(columns, rows));
     };
-    open().catch((error: unknown) => setWords(wordsOf(error)));
+    open().catch((error: unknown) => setWords(errorMessage(error)));
     return () => stop.abort();
   }, [run]);
 

@@ -116,7 +116,7 @@ function PodFacts({ pod }: { readonly pod: PodState }) {
   );
 }
 
-/** ReplicaSets without a Deployment have no page of their own. */
+/** Links to a pod's owner, or shows only its name if it has no page, like a ReplicaSet without a Deployment. */
 export function Owner({ place }: { readonly place: ObjectPlace }) {
   const { namespace, resource, name } = place;
   if (!workloads.value.has(`${namespace}/${resource}/${name}`)) return <>{name}</>;

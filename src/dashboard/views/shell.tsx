@@ -5,7 +5,7 @@ import { Dialogs } from "../parts/actions.tsx";
 import { Icon, type IconName } from "../parts/icons.tsx";
 import { Logo } from "../parts/logo.tsx";
 import { type Theme, theme, themes } from "../parts/theme.ts";
-import { hrefOf, type Route, routeOf } from "../routes.ts";
+import { hrefOf, parseRoute, type Route } from "../routes.ts";
 import { attention, hash, hidden, type Session, signOut } from "../store.ts";
 import { AddBoardView } from "./add-board-view.tsx";
 import { ApplyView } from "./apply-view.tsx";
@@ -25,7 +25,7 @@ import { WorkloadsView } from "./workloads-view.tsx";
 
 export function Shell({ session }: { readonly session: Session }) {
   const pages = useAddedPages();
-  const named = routeOf(hash.value, pages);
+  const named = parseRoute(hash.value, pages);
   // Users who may not see nodes start with the workloads.
   const route: Route = named.view === "fleet" && hidden.value.has("nodes") ? { view: "workloads" } : named;
   return (
@@ -117,7 +117,7 @@ interface Entry {
   readonly shows?: string;
 }
 
-function entriesWith(pages: readonly AddedPage[]): readonly Entry[] {
+function navigationEntries(pages: readonly AddedPage[]): readonly Entry[] {
   const ofFleet = pages.filter(({ icon }) => icon === undefined).map(({ name }) => name);
   return [
     { to: { view: "fleet" }, icon: "fleet", words: "Fleet", also: ["board", "add-board", ...ofFleet], shows: "nodes" },
@@ -137,7 +137,7 @@ function viewName(route: Route): string {
 function Navigation({ route, pages }: RouteProps) {
   const at = viewName(route);
   const asking = attention.value.size;
-  const shown = entriesWith(pages).filter(({ shows }) => shows === undefined || !hidden.value.has(shows));
+  const shown = navigationEntries(pages).filter(({ shows }) => shows === undefined || !hidden.value.has(shows));
   return (
     <nav class="nav" aria-label="Views">
       {shown.map(({ to, icon, words, also }) => (
@@ -184,7 +184,7 @@ function ThemeButton() {
   );
 }
 
-/** `system:serviceaccount:kube-system:admin` as `kube-system/admin` */
+/** Shortens `system:serviceaccount:kube-system:admin` to `kube-system/admin`. */
 function shortUser(user: string): string {
   const [, namespace, name] = /^system:serviceaccount:([^:]+):(.+)$/.exec(user) ?? [];
   return namespace === undefined ? user : `${namespace}/${name}`;

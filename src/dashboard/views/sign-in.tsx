@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import { type FleetFacts, readFleetFacts } from "../link/fleet-facts.ts";
 import { RefusedError, unauthorized } from "../link/kube-api.ts";
 import { redeemLink, rememberDevice } from "../link/remembered-browsers.ts";
-import { tell, wordsOf } from "../parts/actions.tsx";
+import { errorMessage, showNotice } from "../parts/actions.tsx";
 import { Logo } from "../parts/logo.tsx";
 import { linkCode, signIn, signInReason } from "../store.ts";
 
@@ -39,7 +39,7 @@ export function SignIn({ facts, trouble }: SignInProps) {
       setRefusal(
         isSpent
           ? "This link was used already, or has expired. Run bramble dashboard for a new one."
-          : signInWords(error),
+          : signInErrorMessage(error),
       );
       setBusy(false);
       field.current?.focus();
@@ -103,12 +103,12 @@ async function persistentToken(token: string): Promise<string> {
     return await rememberDevice(token);
   } catch (error) {
     if (error instanceof RefusedError && error.code === unauthorized) throw error;
-    tell("bad", `This device cannot be remembered: ${wordsOf(error)}`);
+    showNotice("bad", `This device cannot be remembered: ${errorMessage(error)}`);
     return token;
   }
 }
 
-export function signInWords(error: unknown): string {
+export function signInErrorMessage(error: unknown): string {
   const isWrong = error instanceof RefusedError && error.code === unauthorized;
-  return isWrong ? "This token is not valid or has expired. Create a new one and try again." : wordsOf(error);
+  return isWrong ? "This token is not valid or has expired. Create a new one and try again." : errorMessage(error);
 }

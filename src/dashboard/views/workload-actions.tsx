@@ -2,11 +2,11 @@
 import { useSignal } from "@preact/signals";
 import { groupOf } from "../link/kube-api.ts";
 import { deleteWorkload, setStopped } from "../link/stop-workload.ts";
-import { ActionButton, useMay } from "../parts/actions.tsx";
-import { isWeb, OpenLink } from "../parts/verdict.tsx";
+import { ActionButton, useIsAllowed } from "../parts/actions.tsx";
+import { isWebUrl, OpenLink } from "../parts/verdict.tsx";
 import { hrefOf } from "../routes.ts";
 import type { WorkloadState } from "../state/fleet-state.ts";
-import { counted } from "../state/format-values.ts";
+import { formatCount } from "../state/format-values.ts";
 import { session } from "../store.ts";
 
 const scalable = new Set(["deployments", "statefulsets", "replicasets"]);
@@ -17,7 +17,7 @@ export function WorkloadActions({ workload }: { readonly workload: WorkloadState
   const place = { group: groupOf(resource), resource, namespace, name };
   return (
     <div class="actions">
-      {workload.addresses?.some(isWeb) && <OpenLink name={name} urls={workload.addresses} isSmall={false} />}
+      {workload.addresses?.some(isWebUrl) && <OpenLink name={name} urls={workload.addresses} isSmall={false} />}
       {scalable.has(resource) && <Scale workload={workload} />}
       {restartable.has(resource) && (
         <ActionButton
@@ -111,7 +111,7 @@ function Scale({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, desired } = workload;
   const wanted = useSignal<number | undefined>(undefined);
   const action = { verb: "patch", group: "apps", resource, subresource: "scale", namespace, name };
-  const isAllowed = useMay(action);
+  const isAllowed = useIsAllowed(action);
   const count = wanted.value ?? desired;
   return (
     <span class="scale">
@@ -137,7 +137,7 @@ function Scale({ workload }: { readonly workload: WorkloadState }) {
           await session.value?.api.scale(workload, count);
           wanted.value = undefined;
         }}
-        done={`${name} is scaled to ${counted(count, "pod")}.`}
+        done={`${name} is scaled to ${formatCount(count, "pod")}.`}
       />
     </span>
   );

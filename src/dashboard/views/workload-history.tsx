@@ -6,7 +6,7 @@ import { Badge } from "../parts/figures.tsx";
 import type { WorkloadState } from "../state/fleet-state.ts";
 import { session } from "../store.ts";
 
-/** Nothing for workloads with a single revision, and for users who may not read revisions. */
+/** Lists a workload's revisions. Renders nothing if there is only one, or if the user may not read them. */
 export function WorkloadHistory({ workload }: { readonly workload: WorkloadState }) {
   const { namespace, resource, name, uid, updated, complete } = workload;
   const [revisions, setRevisions] = useState<readonly WorkloadRevision[]>([]);

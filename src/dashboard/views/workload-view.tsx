@@ -7,7 +7,7 @@ import { BoardSteps, ProgressBar } from "../parts/progress.tsx";
 import { Addresses, VerdictLine } from "../parts/verdict.tsx";
 import { hrefOf, type ObjectPlace } from "../routes.ts";
 import type { PodState, WorkloadState } from "../state/fleet-state.ts";
-import { counted } from "../state/format-values.ts";
+import { formatCount } from "../state/format-values.ts";
 import { isTroubled } from "../state/pod-health.ts";
 import { boardSteps, podsOf, progressOf } from "../state/workload-progress.ts";
 import { isLoaded, podsByName, workloads } from "../store.ts";
@@ -18,7 +18,7 @@ import { Owner } from "./pod-view.tsx";
 import { PodTable } from "./pods-view.tsx";
 import { WorkloadActions } from "./workload-actions.tsx";
 import { WorkloadHistory } from "./workload-history.tsx";
-import { singular } from "./workloads-view.tsx";
+import { kindOfResource } from "./workloads-view.tsx";
 
 export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
   const workload = workloads.value.get(`${namespace}/${resource}/${name}`);
@@ -52,13 +52,13 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
         {steps.length > 0 && <BoardSteps steps={steps} />}
         <Facts
           facts={[
-            ["Kind", singular(resource)],
+            ["Kind", kindOfResource(resource)],
             ["Namespace", namespace],
             ["Addresses", <Addresses key="addresses" urls={workload.addresses ?? []} />],
             ...(owner === undefined
               ? []
               : [["Controlled by", <Owner key="owner" place={{ namespace, ...owner }} />] as const]),
-            ...figuresOf(workload),
+            ...replicaCounts(workload),
             ...(autoscaler === undefined ? [] : [["Autoscaler", autoscalerText(autoscaler)] as const]),
             ["Age", <Age key="age" atMs={Date.parse(workload.created)} />],
             ["Images", <code key="images">{workload.images.join(", ")}</code>],
@@ -67,7 +67,7 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
       </section>
       <WorkloadHistory key={workload.uid} workload={workload} />
       <section class="card" aria-labelledby="workload-pods">
-        <h2 id="workload-pods">{counted(own.length, "pod")}</h2>
+        <h2 id="workload-pods">{formatCount(own.length, "pod")}</h2>
         <PodTable pods={own} label={`Pods of ${name}`} />
       </section>
       <EarlierLogs key={`logs ${workload.uid}`} namespace={namespace} of={{ resource, name }} />
@@ -79,7 +79,7 @@ export function WorkloadView({ namespace, resource, name }: ObjectPlace) {
   );
 }
 
-function figuresOf({ resource, desired, updated, ready, available }: WorkloadState) {
+function replicaCounts({ resource, desired, updated, ready, available }: WorkloadState) {
   if (resource === "jobs") {
     return [
       ["Completions", `${available} of ${desired}`],
@@ -94,9 +94,9 @@ function figuresOf({ resource, desired, updated, ready, available }: WorkloadSta
   ] as const;
 }
 
-/** `1 to 5 pods, cpu: 12%/80%` */
+/** Describes an autoscaler, such as `1 to 5 pods, cpu: 12%/80%`. */
 function autoscalerText({ min, max, metrics }: NonNullable<WorkloadState["autoscaler"]>): string {
-  return `${min} to ${counted(max, "pod")}, ${metrics}`;
+  return `${min} to ${formatCount(max, "pod")}, ${metrics}`;
 }
 
 /** Why there is no progress: the workload's own reason, its autoscaler's, and the message of the first affected pod. */

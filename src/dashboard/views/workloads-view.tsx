@@ -16,7 +16,7 @@ import { workloads } from "../store.ts";
 
 const columns: readonly Column<WorkloadState>[] = [
   { key: "name", words: "Workload", sortBy: ({ name }) => name },
-  { key: "kind", words: "Kind", sortBy: ({ resource }) => singular(resource) },
+  { key: "kind", words: "Kind", sortBy: ({ resource }) => kindOfResource(resource) },
   { key: "namespace", words: "Namespace", sortBy: ({ namespace }) => namespace },
   { key: "verdict", words: "Status", sortBy: ({ verdict }) => verdictStates.indexOf(verdict.state) },
   { key: "ready", words: "Ready", sortBy: ({ ready }) => ready, isLargestFirst: true },
@@ -65,7 +65,7 @@ export interface WorkloadTableProps {
   readonly label?: string;
 }
 
-export function worstFirst(workloads: readonly WorkloadState[]): readonly WorkloadState[] {
+export function sortWorstFirst(workloads: readonly WorkloadState[]): readonly WorkloadState[] {
   return workloads.toSorted((one, other) => byVerdict(one.verdict, other.verdict) || byName(one.key, other.key));
 }
 
@@ -75,7 +75,7 @@ export function WorkloadTable({ workloads, label = "Workloads" }: WorkloadTableP
       name="workloads"
       label={label}
       columns={columns}
-      items={worstFirst(workloads)}
+      items={sortWorstFirst(workloads)}
       cardHeight={cardHeight}
       row={(workload) => <WorkloadRow key={workload.key} workload={workload} />}
     />
@@ -91,7 +91,7 @@ const WorkloadRow = memo(({ workload }: { readonly workload: WorkloadState }) =>
           <LongName name={name} />
         </a>
       </td>
-      <td class="cell-kind">{singular(resource)}</td>
+      <td class="cell-kind">{kindOfResource(resource)}</td>
       <td class="cell-namespace" data-label="Namespace">
         {namespace}
       </td>
@@ -121,7 +121,7 @@ const singulars: Readonly<Record<string, string>> = {
   cronjobs: "CronJob",
 };
 
-export function singular(resource: string): string {
+export function kindOfResource(resource: string): string {
   return singulars[resource] ?? resource;
 }
 

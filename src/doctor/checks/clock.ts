@@ -14,7 +14,7 @@ export function checkClock({ clock, system: { hasSystemd } }: HostFacts): readon
       {
         check: "clock",
         severity: "error",
-        what: `the clock is in the past (${day(nowMs)}), and no time service is running`,
+        what: `the clock is in the past (${formatDate(nowMs)}), and no time service is running`,
         why: "certificates of registries seem not valid yet, so images are not pulled; CronJobs wait; events and logs have wrong times",
         fix: `${startDaemon}; without a network: date -s 'YYYY-MM-DD hh:mm'`,
         ...(steps.length > 0 && { steps }),
@@ -26,7 +26,7 @@ export function checkClock({ clock, system: { hasSystemd } }: HostFacts): readon
       {
         check: "clock",
         severity: "error",
-        what: `the clock is in the past (${day(nowMs)}); ${timeDaemon} has not reached a time server yet`,
+        what: `the clock is in the past (${formatDate(nowMs)}); ${timeDaemon} has not reached a time server yet`,
         why: "certificates of registries seem not valid yet, so images are not pulled; CronJobs wait; events and logs have wrong times",
         fix: "check that the board reaches its time server (UDP port 123), then run the doctor again",
       },
@@ -60,6 +60,6 @@ export function checkClock({ clock, system: { hasSystemd } }: HostFacts): readon
   ];
 }
 
-function day(timeMs: number): string {
+function formatDate(timeMs: number): string {
   return new Date(timeMs).toISOString().slice(0, 10);
 }

@@ -17,12 +17,12 @@ export function checkEngine({ engine, kernel, requirements }: HostFacts): readon
     ...checkRootless(engine),
     ...checkStorageDriver(engine),
     ...checkLimits(engine, kernel.cgroupMemory),
-    ...checkNeighbours(engine),
+    ...checkSwarmAndLiveRestore(engine),
   ];
 }
 
 function checkVersion({ version }: EngineFacts, name: EngineName): readonly Finding[] {
-  if (/^24\.0\.[0-2]\b/.test(version)) return [forgetfulEngine(version)];
+  if (/^24\.0\.[0-2]\b/.test(version)) return [wrongExitCodeFinding(version)];
   const { title, debianPackage } = engines[name];
   const range = engineVersions[name];
   const place = classifyVersion(version, range);
@@ -48,7 +48,7 @@ function checkPodman({ securityOptions, storageDriver }: EngineFacts, hasDocker:
   }
   if (storageDriver === "vfs")
     findings.push(
-      copyingDriver(
+      vfsDriverFinding(
         'bramble drain this board, podman system reset, and set driver = "overlay" in /etc/containers/storage.conf',
       ),
     );
@@ -67,13 +67,13 @@ function isRootless(securityOptions: readonly string[]): boolean {
   return securityOptions.some((option) => option.startsWith("name=rootless"));
 }
 
-function copyingDriver(fix: string): Finding {
+function vfsDriverFinding(fix: string): Finding {
   const why = "every container copies its whole image: starts are slow, the disk fills up, and an SD card wears out";
   return { check: "storage-driver", severity: "warning", what: "the engine's storage driver is vfs", why, fix };
 }
 
-/** https://github.com/moby/moby/issues/45788 */
-function forgetfulEngine(version: string): Finding {
+/** Docker 24.0.0 to 24.0.2 report exit code 0 after a power cut: https://github.com/moby/moby/issues/45788 */
+function wrongExitCodeFinding(version: string): Finding {
   return {
     check: "engine-version",
     severity: "warning",
@@ -103,7 +103,7 @@ function checkRootless({ securityOptions, dataRoot }: EngineFacts): readonly Fin
 function checkStorageDriver({ storageDriver }: EngineFacts): readonly Finding[] {
   const check = "storage-driver";
   const fix = `set "storage-driver": "overlay2" in ${configuration}, then systemctl restart docker; images are pulled again`;
-  if (storageDriver === "vfs") return [copyingDriver(fix)];
+  if (storageDriver === "vfs") return [vfsDriverFinding(fix)];
   if (storageDriver === "devicemapper" || storageDriver === "aufs") {
     const why = "newer engines no longer support it, and lose all images";
     return [{ check, severity: "warning", what: `the engine's storage driver is ${storageDriver}`, why, fix }];
@@ -112,7 +112,7 @@ function checkStorageDriver({ storageDriver }: EngineFacts): readonly Finding[] 
 }
 
 function checkLimits({ limitsMemory }: EngineFacts, cgroupMemory: boolean): readonly Finding[] {
-  // Where the kernel lacks the cgroup, that is the finding.
+  // If the kernel lacks the memory cgroup, the kernel check reports that instead.
   if (limitsMemory || !cgroupMemory) return [];
   return [
     {
@@ -125,7 +125,7 @@ function checkLimits({ limitsMemory }: EngineFacts, cgroupMemory: boolean): read
   ];
 }
 
-function checkNeighbours({ liveRestore, inSwarm }: EngineFacts): readonly Finding[] {
+function checkSwarmAndLiveRestore({ liveRestore, inSwarm }: EngineFacts): readonly Finding[] {
   if (inSwarm) {
     const why = "bramble does not account for the memory and ports that Swarm's services use";
     const fix = "docker swarm leave --force, when its services are no longer needed";

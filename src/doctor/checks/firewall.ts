@@ -86,7 +86,7 @@ function blockingTables(firewall: readonly FilterTable[], needs: readonly Need[]
   });
 }
 
-/** The most severe first, as in `portNeeds`. */
+/** Lists the traffic that the pod interfaces need, the most severe first. */
 function linkNeeds({ podCidr, lanLinks: lan }: FirewallBoard): readonly Need[] {
   const pods = parsePrefix(podCidr);
   const pod = pods === undefined ? {} : { source: [addressAt(pods, 2)] };
@@ -161,7 +161,7 @@ interface Advice {
   readonly commands?: readonly (readonly [string, ...string[]])[];
 }
 
-/** Splitting at spaces is safe: no argument of these commands contains one. */
+/** Turns a shell line into commands for `--fix`. Splitting at spaces is safe: no argument contains one. */
 function commandAdvice(name: string, fix: string): Advice {
   const commands = fix.split(" && ").map((line) => {
     const [program = "", ...args] = line.split(" ");
@@ -209,7 +209,7 @@ function iptablesCommand({ opening, chain }: Blocked): string {
 }
 
 function nftCommand(table: FilterTable, { opening, chain }: Blocked): string {
-  const place = [...table.name.split(" "), chain.name].map(shellWord).join(" ");
+  const place = [...table.name.split(" "), chain.name].map(quoteForShell).join(" ");
   const insert = (match: string) => `nft insert rule ${place} ${match} accept`;
   if (opening.kind === "port") return insert(`${opening.protocol} dport ${opening.port}`);
   if (opening.kind !== "to") return insert(`iifname ${opening.link}`);
@@ -219,7 +219,7 @@ function nftCommand(table: FilterTable, { opening, chain }: Blocked): string {
     .join(" && ");
 }
 
-function shellWord(text: string): string {
+function quoteForShell(text: string): string {
   return /^[\w.-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }
 

@@ -3,13 +3,13 @@ import { hotCelsius } from "../../lib/parts/hardware-faults.ts";
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
-/** Raspberry Pi's firmware: what is so now; 16 bits higher, what has been so since the boot. */
+/** Bits of the Raspberry Pi firmware's throttling state. The same bits shifted by 16 mean "at some time since boot". */
 const throttledFlags = { underVoltage: 0x1, frequencyCapped: 0x2, throttled: 0x4, softLimit: 0x8 };
 const sinceBootShift = 16;
 const mebibyte = 1_024 * 1_024;
-/** What is left of 512 MB after the firmware's share. */
+/** The usable memory of a 512 MB board, after the firmware has taken its share. */
 const memoryBytesMin = 384 * mebibyte;
-/** Kernels since 5.18 always say 256. */
+/** Less entropy than this is reported. Kernels since 5.18 always report 256 bits. */
 const entropyBitsMin = 128;
 
 export function checkHardware(facts: HostFacts): readonly Finding[] {
@@ -19,8 +19,8 @@ export function checkHardware(facts: HostFacts): readonly Finding[] {
 function checkPower({
   power: { throttled = 0, isUnderVoltage = false, wasUnderVoltage },
 }: HostFacts): readonly Finding[] {
-  const isLow = isUnderVoltage || has(throttled, throttledFlags.underVoltage);
-  const wasLow = wasUnderVoltage || has(throttled, throttledFlags.underVoltage << sinceBootShift);
+  const isLow = isUnderVoltage || hasFlag(throttled, throttledFlags.underVoltage);
+  const wasLow = wasUnderVoltage || hasFlag(throttled, throttledFlags.underVoltage << sinceBootShift);
   if (!isLow && !wasLow) return [];
   return [
     {
@@ -37,8 +37,8 @@ function checkPower({
 
 function checkHeat({ power: { throttled = 0, temperatureC } }: HostFacts): readonly Finding[] {
   const slowed = throttledFlags.frequencyCapped | throttledFlags.throttled | throttledFlags.softLimit;
-  // Too little voltage slows it down too, and is said already.
-  const isThrottled = (throttled & slowed) !== 0 && !has(throttled, throttledFlags.underVoltage);
+  // Low voltage also throttles the board, but `checkPower` reports that.
+  const isThrottled = (throttled & slowed) !== 0 && !hasFlag(throttled, throttledFlags.underVoltage);
   const isHot = temperatureC !== undefined && temperatureC >= hotCelsius;
   if (!isThrottled && !isHot) return [];
   const degrees = temperatureC === undefined ? "" : ` (${Math.round(temperatureC)} °C)`;
@@ -81,6 +81,6 @@ function checkEntropy({ system: { entropyBits, hasRandomDevice } }: HostFacts): 
   ];
 }
 
-function has(flags: number, flag: number): boolean {
+function hasFlag(flags: number, flag: number): boolean {
   return (flags & flag) !== 0;
 }

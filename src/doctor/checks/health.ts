@@ -2,7 +2,7 @@
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
-/** The doctor finds these itself, by the same thresholds, also on a board where bramble does not run. */
+/** The doctor checks these parts itself, with the same thresholds, so their rows would be duplicates. */
 const ownParts = ["hardware", "firewall", "programs"];
 
 export function checkHealth({ health }: HostFacts): readonly Finding[] {

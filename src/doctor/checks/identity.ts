@@ -2,18 +2,23 @@
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
-/** What images call every board that they are flashed to. */
+/** The default host names of common OS images. */
 const factoryNames =
   /^(localhost|raspberrypi|raspberry|pi|dietpi|debian|ubuntu|armbian|orangepi\w*|rock\w*|odroid\w*|bananapi\w*|nanopi\w*|jetson|alarm|fedora|(none))$/;
 const label = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
 export function checkIdentity(facts: HostFacts): readonly Finding[] {
-  return [...checkHostName(facts), ...checkMachineId(facts), ...checkDirectory(facts), ...checkOthers(facts)];
+  return [
+    ...checkHostName(facts),
+    ...checkMachineId(facts),
+    ...checkDirectory(facts),
+    ...checkOtherOrchestrators(facts),
+  ];
 }
 
 function checkHostName({ system: { hostName }, wanted, fleet }: HostFacts): readonly Finding[] {
   const check = "host-name";
-  // Once a member, the board has its name, whatever the host is called.
+  // The host name does not matter if the board has joined already, or was given a name.
   if (fleet.identity !== undefined || wanted.name !== undefined) return [];
   const [name = ""] = hostName.toLowerCase().split(".");
   const fix = "hostnamectl set-hostname kitchen-1, or give the board a name at init and join with --name";
@@ -79,7 +84,7 @@ function checkDirectory({ fleet, wanted: { dataDir } }: HostFacts): readonly Fin
   return found;
 }
 
-function checkOthers({ fleet: { others } }: HostFacts): readonly Finding[] {
+function checkOtherOrchestrators({ fleet: { others } }: HostFacts): readonly Finding[] {
   return others.map(({ name, path }) => ({
     check: "other-orchestrator",
     severity: "warning",

@@ -1,4 +1,4 @@
-/** What the kernel offers: memory limits, packet filters, forwarding, page size. */
+/** Checks the kernel's features: memory limits, packet filters, forwarding and page size. */
 
 import type { HostFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
@@ -93,7 +93,7 @@ function checkBridgeNetfilter({ kernel: { bridgeNetfilter, bridgeCallsIptables }
 }
 
 function checkForwarding({ kernel: { forwardsPackets }, fleet }: HostFacts): readonly Finding[] {
-  // `run` turns it on; who turned it off after that did so against a running board.
+  // `bramble run` enables forwarding at its start, so this is only a problem while it runs.
   if (forwardsPackets !== false || fleet.processId === undefined) return [];
   return [
     {

@@ -16,7 +16,7 @@ export function checkNetwork(facts: HostFacts): readonly Finding[] {
   ];
 }
 
-/** Objects may have 3 MiB, and voters tell each other of one in one message. */
+/** The message size that a broker must accept: voters send an object of up to 3 MiB in one message. */
 const brokerBytesMin = 4 * 1_024 * 1_024;
 
 function checkBroker({ fleet: { sharedBroker } }: HostFacts): readonly Finding[] {
@@ -79,14 +79,14 @@ function wantedPorts({ wanted: { ports } }: HostFacts): readonly WantedPort[] {
 
 function checkPorts(facts: HostFacts): readonly Finding[] {
   const { network, fleet, requirements } = facts;
-  // Without root it stays unknown who listens, and it may be this board's own bramble.
+  // Only root can see which process listens, and it may be bramble itself.
   if (requirements.uid !== 0) return [];
   // A running board itself uses these ports; its WireGuard port belongs to the kernel and to no process.
   if (fleet.processId !== undefined) return [];
   const isMere = fleet.identity?.isVoter === false;
   return wantedPorts(facts).flatMap(({ protocol, port, use, option, isForVoters }) => {
     const taker = network.listeners.find((listener) => listener.protocol === protocol && listener.port === port);
-    if (taker === undefined || (isLeftTunnel(facts, taker) && protocol === "udp")) return [];
+    if (taker === undefined || (isLeftoverTunnel(facts, taker) && protocol === "udp")) return [];
     const find = `ss -l${protocol === "tcp" ? "t" : "u"}np 'sport = :${port}'`;
     const choice =
       fleet.identity === undefined
@@ -97,7 +97,7 @@ function checkPorts(facts: HostFacts): readonly Finding[] {
       {
         check: "port-taken",
         severity: isForVoters && isMere ? "note" : "error",
-        what: `${protocol.toUpperCase()} port ${port} is in use by ${programOf(taker)}, and ${use} needs it`,
+        what: `${protocol.toUpperCase()} port ${port} is in use by ${describeListener(taker)}, and ${use} needs it`,
         why: isForVoters ? "a voter cannot start without it" : "without it, pods cannot reach pods on other boards",
         fix: `stop that program (${find} shows it)${other}`,
       },
@@ -105,7 +105,7 @@ function checkPorts(facts: HostFacts): readonly Finding[] {
   });
 }
 
-/** Of web sites. A board whose ports are taken does everything else. */
+/** Checks ports 80 and 443. If one is in use, only Ingresses are affected. */
 function checkIngressPorts({ network: { listeners }, requirements: { uid } }: HostFacts): readonly Finding[] {
   if (uid !== 0) return [];
   return [80, 443].flatMap((port) => {
@@ -116,7 +116,7 @@ function checkIngressPorts({ network: { listeners }, requirements: { uid } }: Ho
       {
         check: "ingress-port",
         severity: "note",
-        what: `TCP port ${port} is in use by ${programOf(taker)}`,
+        what: `TCP port ${port} is in use by ${describeListener(taker)}`,
         why: "this board serves no Ingresses at that port",
         fix: "if it should, stop that program, or set ingressHttpPort and ingressHttpsPort in /etc/bramble/config.yaml",
       },
@@ -124,12 +124,12 @@ function checkIngressPorts({ network: { listeners }, requirements: { uid } }: Ho
   });
 }
 
-/** The kernel's own tunnel of a board that was stopped: the next start takes it over. */
-function isLeftTunnel({ fleet }: HostFacts, { processId, program }: Listener): boolean {
+/** Whether the listener is bramble's own tunnel, left from an earlier run. The next start reuses it. */
+function isLeftoverTunnel({ fleet }: HostFacts, { processId, program }: Listener): boolean {
   return fleet.links.length > 0 && (processId === undefined || program === "wireguard-go");
 }
 
-function programOf({ program, processId }: Listener): string {
+function describeListener({ program, processId }: Listener): string {
   return program === undefined ? "another program" : `${program} (process ${processId})`;
 }
 

@@ -9,12 +9,12 @@ const neededByAll = ["conntrack", "iptables", "sysctl", "mount"];
 export function checkPrograms({ installed }: HostFacts): readonly Finding[] {
   return programs.flatMap((program) => {
     const found = installed[program.name];
-    if (found === undefined) return neededByAll.includes(program.name) ? [missing(program)] : [];
+    if (found === undefined) return neededByAll.includes(program.name) ? [missingProgramFinding(program)] : [];
     return found.version === undefined ? [] : checkVersion(program, found.version);
   });
 }
 
-function missing({ name, debianPackage, use }: Program): Finding {
+function missingProgramFinding({ name, debianPackage, use }: Program): Finding {
   return {
     check: "program-missing",
     severity: "warning",

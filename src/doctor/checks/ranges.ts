@@ -4,9 +4,9 @@ import type { NetworkFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
 export interface RangeFacts {
-  /** `10.42.0.0/16` */
+  /** The address range of pods, such as `10.42.0.0/16`. */
   readonly podCidr: string;
-  /** `10.43.0.0/16` */
+  /** The address range of Services, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
   readonly routes: NetworkFacts["routes"];
   /** Interfaces of the fleet's own network. */
@@ -36,7 +36,7 @@ export function checkRanges({ podCidr, serviceCidr, routes, ownLinks }: RangeFac
       severity: "error",
       what: `the network ${prefix} on ${link} overlaps with ${text}, the range for ${use}`,
       why: `either that network or the fleet's ${use} cannot be reached from this board`,
-      fix: isOrchestrators(link)
+      fix: isOtherOrchestratorLink(link)
         ? `remove the program that created ${link} (another orchestrator's network), or ${fix}`
         : fix,
     }));
@@ -48,6 +48,6 @@ function overlapsWith(text: string, range: Prefix): boolean {
   return prefix !== undefined && prefix.bits > 0 && overlaps(prefix, range);
 }
 
-function isOrchestrators(link: string): boolean {
+function isOtherOrchestratorLink(link: string): boolean {
   return /^(cni|flannel|cali|cilium|weave|kube)/.test(link);
 }

@@ -4,10 +4,10 @@ import type { RequirementFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 import { debianPackageOf } from "../programs.ts";
 
-/** In the order in which they should be mended; empty for a board that may run. */
+/** Returns the unmet requirements, in the order in which to fix them. */
 export function checkRequirements(facts: RequirementFacts): readonly Finding[] {
   const { platform, uid } = facts;
-  // Without Linux or root the other facts say nothing.
+  // The other facts are meaningless without Linux or root.
   if (platform !== "linux") {
     const what = `bramble runs boards only on Linux, this is ${platform}`;
     const why = "pods are containers of a Linux kernel; the other commands work anywhere";

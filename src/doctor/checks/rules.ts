@@ -4,7 +4,7 @@ import type { Finding } from "../finding.ts";
 
 export function checkRules({ kernel: { refusedRules }, system: { kernelRelease } }: HostFacts): readonly Finding[] {
   return refusedRules.map((refused) => {
-    const cause = causeOf(refused);
+    const cause = describeRefusal(refused);
     const rest = { why: refused.effect, ...remedyFor(refused.lacking, kernelRelease) };
     // An error makes the installer stop.
     return refused.isEssential
@@ -13,7 +13,7 @@ export function checkRules({ kernel: { refusedRules }, system: { kernelRelease }
   });
 }
 
-function causeOf({ lacking, error }: RefusedRules): string {
+function describeRefusal({ lacking, error }: RefusedRules): string {
   if (lacking.length === 0) return `refuses rules (${error})`;
   const names = lacking.map(({ name, module }) => (module === undefined ? name : `${name} (module ${module})`));
   return `lacks ${names.join(", ")}`;

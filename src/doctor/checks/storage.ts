@@ -4,9 +4,9 @@ import type { HostFacts, Medium, StorageFacts } from "../facts.ts";
 import type { Finding } from "../finding.ts";
 
 const mebibyte = 1_024 * 1_024;
-/** A log, a state and a checkpoint beside it. */
+/** The free space needed for a Raft log, the state and a checkpoint. */
 const dataFreeBytesMin = 256 * mebibyte;
-/** A few images. */
+/** The free space needed for a few images. */
 const imagesFreeBytesMin = 1_024 * mebibyte;
 
 export function checkStorage({ storage, swaps }: HostFacts): readonly Finding[] {

@@ -21,14 +21,14 @@ export function blamePaths(
   isSuspect: (board: FleetBoard) => boolean,
 ): Blame {
   const failed = paths.filter(({ error }) => error !== undefined);
-  const failing = endsOf(failed);
-  const working = endsOf(paths.filter(({ error }) => error === undefined));
+  const failing = boardsOnPaths(failed);
+  const working = boardsOnPaths(paths.filter(({ error }) => error === undefined));
   const withoutPath = boards.filter(({ name }) => failing.has(name) && !working.has(name));
   const cutOff = working.size > 0 ? withoutPath : withoutPath.filter(isSuspect);
   const names = new Set(cutOff.map(({ name }) => name));
   return { cutOff, rest: failed.filter(({ from, to }) => !names.has(from) && !names.has(to)) };
 }
 
-export function endsOf(paths: readonly Path[]): ReadonlySet<string> {
+export function boardsOnPaths(paths: readonly Path[]): ReadonlySet<string> {
   return new Set(paths.flatMap(({ from, to }) => [from, to]));
 }

@@ -2,11 +2,11 @@
 
 export interface FleetBoard {
   readonly name: string;
-  /** Only a ready board gets pods. */
+  /** The board's state. Only a ready board gets test pods. */
   readonly state: "ready" | "not ready" | "offline";
   /** The message of its condition `Ready`. */
   readonly stateMessage: string;
-  /** `cordoned`, `tainted`, `degraded`, `network unavailable`: the board is still tested. */
+  /** Notes such as `cordoned`, `tainted` or `degraded`. They do not exclude the board from the test. */
   readonly marks: readonly string[];
   /** The board's own reports, with cause and remedy: the messages of `NetworkUnavailable` and `Degraded`. */
   readonly networkReport?: string;
@@ -28,7 +28,7 @@ export type Attempt = { readonly from: string } & (
   | { readonly check: "outsideName" }
 );
 
-/** `error` is absent after a success: `timeout`, `SERVFAIL`, `Connection refused`. */
+/** An attempt with its result. `error`, such as `timeout` or `SERVFAIL`, is absent after a success. */
 export type Outcome = Attempt & { readonly error?: string };
 
 /** Why a pod gave no result. */

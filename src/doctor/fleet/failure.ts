@@ -2,7 +2,7 @@
 import type { Explanation } from "./causes.ts";
 import type { FleetBoard } from "./evidence.ts";
 
-/** In the order of the matrix's columns. */
+/** The checks, in the order of the report's columns. */
 export const fleetChecks = ["pods", "large", "service", "name", "outsideName", "nodePort", "volume"] as const;
 export type FleetCheck = (typeof fleetChecks)[number];
 
@@ -15,7 +15,7 @@ export interface Failure extends Explanation {
 
 const namesShownMax = 10;
 
-export function failureOf(
+export function buildFailure(
   boards: readonly FleetBoard[],
   checks: readonly FleetCheck[],
   what: string,

@@ -1,12 +1,12 @@
 /** Turns the observations of the doctor's pods into a matrix and a list of failures, one for each fault. */
-import { blamePaths, endsOf, type Path } from "./blame-paths.ts";
+import { blamePaths, boardsOnPaths, type Path } from "./blame-paths.ts";
 import { causes, type Explanation, notReadyCause, podCause, tunnelCause } from "./causes.ts";
 import type { Evidence, FleetBoard, Outcome } from "./evidence.ts";
 import {
+  buildFailure,
   errorsText,
   type Failure,
   type FleetCheck,
-  failureOf,
   fleetChecks,
   joinFailures,
   shortList,
@@ -35,9 +35,9 @@ export interface FleetReport {
 
 export function judgeFleet(evidence: Evidence): FleetReport {
   const outcomes = relevantOutcomes(evidence);
-  const byBoard = Map.groupBy(outcomes, subjectOf);
+  const byBoard = Map.groupBy(outcomes, boardOfOutcome);
   const of = (board: FleetBoard) => byBoard.get(board.name) ?? [];
-  const withoutBridge = evidence.boards.filter((board) => failed(of(board), "pods").some(isWithinBoard));
+  const withoutBridge = evidence.boards.filter((board) => failedOutcomes(of(board), "pods").some(isWithinBoard));
   const others = evidence.boards.filter((board) => !withoutBridge.includes(board));
   const failures = joinFailures([
     ...evidence.boards.flatMap((board) => boardFailures(board, evidence)),
@@ -61,7 +61,7 @@ function relevantOutcomes({ boards, outcomes, podProblems }: Evidence): readonly
   const usable = new Set(
     boards.filter(({ name, state }) => state === "ready" && !podProblems.has(name)).map(({ name }) => name),
   );
-  const plain = pathsOf(outcomes, "pods").filter(({ from, to }) => usable.has(from) && usable.has(to));
+  const plain = testedPaths(outcomes, "pods").filter(({ from, to }) => usable.has(from) && usable.has(to));
   const working = new Set(plain.filter(({ error }) => error === undefined).map(({ from, to }) => `${from} ${to}`));
   const works = (from: string, to: string) => working.has(`${from} ${to}`);
   return outcomes.filter((outcome) => {
@@ -81,11 +81,11 @@ function relevantOutcomes({ boards, outcomes, podProblems }: Evidence): readonly
 }
 
 /** The board in whose row an outcome counts. */
-function subjectOf(outcome: Outcome): string {
+function boardOfOutcome(outcome: Outcome): string {
   return outcome.check === "nodePort" ? outcome.to : outcome.from;
 }
 
-function failed(outcomes: readonly Outcome[], check: FleetCheck): readonly Outcome[] {
+function failedOutcomes(outcomes: readonly Outcome[], check: FleetCheck): readonly Outcome[] {
   return outcomes.filter((outcome) => outcome.check === check && outcome.error !== undefined);
 }
 
@@ -93,7 +93,7 @@ function isWithinBoard(outcome: Outcome): boolean {
   return "to" in outcome ? outcome.to === outcome.from : "backend" in outcome && outcome.backend === outcome.from;
 }
 
-function pathsOf(outcomes: readonly Outcome[], check: "pods" | "large"): readonly Path[] {
+function testedPaths(outcomes: readonly Outcome[], check: "pods" | "large"): readonly Path[] {
   return outcomes.flatMap((outcome) => (outcome.check === check && "to" in outcome ? [outcome] : []));
 }
 
@@ -107,22 +107,24 @@ function boardFailures(board: FleetBoard, { podProblems, volumes }: Evidence): r
   const volume = volumes.get(board.name) ?? "ok";
   if (problem !== undefined) {
     const checks: FleetCheck[] = volume === "ok" ? ["pods"] : ["pods", "volume"];
-    const failure = failureOf([board], ["pods"], "the doctor's pods did not run", podCause(problem));
+    const failure = buildFailure([board], ["pods"], "the doctor's pods did not run", podCause(problem));
     return [{ ...failure, checks }];
   }
-  return volume === "ok" ? [] : [failureOf([board], ["volume"], "a pod cannot write to a new claim", podCause(volume))];
+  return volume === "ok"
+    ? []
+    : [buildFailure([board], ["volume"], "a pod cannot write to a new claim", podCause(volume))];
 }
 
 function bridgeFailure(board: FleetBoard, own: readonly Outcome[]): Failure {
-  const checks = fleetChecks.filter((check) => failed(own, check).length > 0);
-  const what = `pods on the same board do not reach each other${errorsText(failed(own, "pods").filter(isWithinBoard))}`;
-  return failureOf([board], checks, what, causes.bridge);
+  const checks = fleetChecks.filter((check) => failedOutcomes(own, check).length > 0);
+  const what = `pods on the same board do not reach each other${errorsText(failedOutcomes(own, "pods").filter(isWithinBoard))}`;
+  return buildFailure([board], checks, what, causes.bridge);
 }
 
 function pathFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
-  // A Service of the board's own pod needs forwarding, but no tunnel.
+  // Reaching a Service whose pod is on the same board needs forwarding, but no tunnel.
   const notForwarding = new Set(
-    failed(outcomes, "service")
+    failedOutcomes(outcomes, "service")
       .filter(isWithinBoard)
       .map(({ from }) => from),
   );
@@ -134,12 +136,12 @@ function pathFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[
 
 function largeFailures(boards: readonly FleetBoard[], outcomes: readonly Outcome[]): readonly Failure[] {
   const subject = "small packets pass, but large transfers";
-  const within = failed(outcomes, "large").filter(isWithinBoard);
+  const within = failedOutcomes(outcomes, "large").filter(isWithinBoard);
   return [
     ...failuresBetween(boards, outcomes, { check: "large", subject, isSuspect: hasReport, explain: () => causes.mtu }),
     ...boards
       .filter(({ name }) => within.some(({ from }) => from === name))
-      .map((board) => failureOf([board], ["large"], `${subject} between pods of the same board fail`, causes.mtu)),
+      .map((board) => buildFailure([board], ["large"], `${subject} between pods of the same board fail`, causes.mtu)),
   ];
 }
 
@@ -160,46 +162,51 @@ function failuresBetween(
   { check, subject, isSuspect, explain }: PathCheck,
 ): readonly Failure[] {
   const names = new Set(boards.map(({ name }) => name));
-  const paths = pathsOf(outcomes, check).filter(({ from, to }) => from !== to && names.has(from) && names.has(to));
+  const paths = testedPaths(outcomes, check).filter(({ from, to }) => from !== to && names.has(from) && names.has(to));
   const { cutOff, rest } = blamePaths(boards, paths, isSuspect);
   const failures = cutOff.map((board) => {
     const errors = errorsText(paths.filter(({ from, to }) => from === board.name || to === board.name));
-    return failureOf([board], [check], `${subject} to and from pods of other boards fail${errors}`, explain([board]));
+    return buildFailure(
+      [board],
+      [check],
+      `${subject} to and from pods of other boards fail${errors}`,
+      explain([board]),
+    );
   });
   if (rest.length === 0) return failures;
-  const ends = endsOf(rest);
+  const ends = boardsOnPaths(rest);
   const involved = boards.filter(({ name }) => ends.has(name));
   const pairs = shortList(rest.map(({ from, to }) => `${from} to ${to}`));
   const what = `${subject} between pods fail from ${pairs}${errorsText(rest)}`;
-  return [...failures, failureOf(involved, [check], what, explain(involved))];
+  return [...failures, buildFailure(involved, [check], what, explain(involved))];
 }
 
 function serviceFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
-  const services = failed(own, "service");
-  const ports = failed(own, "nodePort");
+  const services = failedOutcomes(own, "service");
+  const ports = failedOutcomes(own, "nodePort");
   if (services.length > 0) {
     const checks: FleetCheck[] = ports.length > 0 ? ["service", "nodePort"] : ["service"];
     const what = `pods do not reach a Service, although they reach its pod${errorsText(services)}`;
-    return [failureOf([board], checks, what, causes.serviceRules)];
+    return [buildFailure([board], checks, what, causes.serviceRules)];
   }
   if (ports.length === 0) return [];
   const [what, explanation] = ports.some(isWithinBoard)
     ? ["a NodePort does not answer", causes.nodePortRules]
     : ["a NodePort answers the board's own pods, but not another board of its LAN", causes.nodePortFirewall];
-  return [failureOf([board], ["nodePort"], `${what}${errorsText(ports)}`, explanation)];
+  return [buildFailure([board], ["nodePort"], `${what}${errorsText(ports)}`, explanation)];
 }
 
 function nameFailures(board: FleetBoard, own: readonly Outcome[]): readonly Failure[] {
-  const names = failed(own, "name");
-  const outside = failed(own, "outsideName");
+  const names = failedOutcomes(own, "name");
+  const outside = failedOutcomes(own, "outsideName");
   if (names.length > 0) {
     const checks: FleetCheck[] = outside.length > 0 ? ["name", "outsideName"] : ["name"];
     const isAnswered = names.some(({ error }) => /^(NXDOMAIN|SERVFAIL|REFUSED|wrong answer)$/.test(error ?? ""));
     const what = `pods cannot resolve the name of a Service${errorsText(names)}`;
-    return [failureOf([board], checks, what, isAnswered ? causes.nameServerWrong : causes.nameServerSilent)];
+    return [buildFailure([board], checks, what, isAnswered ? causes.nameServerWrong : causes.nameServerSilent)];
   }
   const what = `pods get no answer for names outside the fleet${errorsText(outside)}`;
-  return outside.length === 0 ? [] : [failureOf([board], ["outsideName"], what, causes.resolver)];
+  return outside.length === 0 ? [] : [buildFailure([board], ["outsideName"], what, causes.resolver)];
 }
 
 /** A cell fails only on the boards that a failure names, not on every board that tried to reach them. */
@@ -221,8 +228,8 @@ function boardRow(
 function pairRows(outcomes: readonly Outcome[]): readonly PairRow[] {
   const verdict = (path: Path | undefined) =>
     path === undefined ? "untried" : path.error === undefined ? "ok" : "failed";
-  const large = new Map(pathsOf(outcomes, "large").map((path) => [`${path.from} ${path.to}`, path]));
-  return pathsOf(outcomes, "pods").map((path) => {
+  const large = new Map(testedPaths(outcomes, "large").map((path) => [`${path.from} ${path.to}`, path]));
+  return testedPaths(outcomes, "pods").map((path) => {
     const { from, to } = path;
     return { from, to, pods: verdict(path), large: verdict(large.get(`${from} ${to}`)) };
   });

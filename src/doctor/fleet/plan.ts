@@ -16,7 +16,7 @@ export function chooseBackends(boards: readonly FleetBoard[]): readonly string[]
     .map(({ name }) => name);
 }
 
-/** `boards` are those whose server pod runs, and `backends` those of them that have a Service. */
+/** Plans each board's attempts. `boards` have a running server pod; `backends` also have a Service. */
 export function planAttempts(boards: readonly FleetBoard[], backends: readonly string[]): readonly Attempt[] {
   return boards.flatMap((board, index): Attempt[] => {
     const from = board.name;

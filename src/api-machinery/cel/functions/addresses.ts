@@ -19,7 +19,7 @@ class CelAddress {
     const groups = (count: number, width: bigint) =>
       Array.from({ length: count }, (_, at) => (bits >> (BigInt(count - 1 - at) * width)) & ((1n << width) - 1n));
     if (family === 4) return groups(4, 8n).join(".");
-    // The host of a URL has the canonical form.
+    // `URL` converts an IPv6 address to its canonical form.
     return new URL(
       `http://[${groups(8, 16n)
         .map((group) => group.toString(16))
@@ -95,7 +95,7 @@ export function addAddressFunctions(environment: Environment): void {
   add("string(CIDR_): string", String);
   add("CIDR_.ip(): IP_", ({ address }: CelRange) => address);
   add("CIDR_.prefixLength(): int", ({ length }: CelRange) => BigInt(length));
-  add("CIDR_.masked(): CIDR_", masked);
+  add("CIDR_.masked(): CIDR_", clearHostBits);
   add("CIDR_.containsIP(IP_): bool", contains);
   add("CIDR_.containsIP(string): bool", (range: CelRange, text: string) => contains(range, known(text)));
   const covers = (range: CelRange, other: CelRange) => other.length >= range.length && contains(range, other.address);
@@ -130,20 +130,20 @@ function parseAddress(text: string): CelAddress | undefined {
 function parseRange(text: string): CelRange | undefined {
   const [, address = "", length = ""] = /^([^/]+)\/(\d{1,3})$/u.exec(text) ?? [];
   const parsed = parseAddress(address);
-  if (parsed === undefined || Number(length) > widthOf(parsed)) return undefined;
+  if (parsed === undefined || Number(length) > addressBitCount(parsed)) return undefined;
   return new CelRange(parsed, Number(length));
 }
 
-function widthOf({ family }: CelAddress): number {
+function addressBitCount({ family }: CelAddress): number {
   return family === 4 ? 32 : 128;
 }
 
-function masked({ address, length }: CelRange): CelRange {
-  const rest = BigInt(widthOf(address) - length);
+function clearHostBits({ address, length }: CelRange): CelRange {
+  const rest = BigInt(addressBitCount(address) - length);
   return new CelRange(new CelAddress(address.family, (address.bits >> rest) << rest), length);
 }
 
 function contains({ address, length }: CelRange, other: CelAddress): boolean {
-  const rest = BigInt(widthOf(address) - length);
+  const rest = BigInt(addressBitCount(address) - length);
   return other.family === address.family && address.bits >> rest === other.bits >> rest;
 }

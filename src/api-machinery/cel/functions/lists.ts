@@ -1,7 +1,7 @@
-/** Functions of lists, as Kubernetes adds them, and of sets. */
+/** The list and set functions that Kubernetes adds to CEL. */
 import type { Environment } from "@marcbachmann/cel-js";
 import { sameJson } from "../../../lib/same-json.ts";
-import { charge, chargeFor } from "../metered.ts";
+import { charge, chargeForReading } from "../metered.ts";
 
 const sync = { async: false } as const;
 type List = readonly unknown[];
@@ -14,16 +14,16 @@ export function addListFunctions(environment: Environment): void {
       sync,
     )
     .registerFunction("list.sum(): dyn", sum, sync)
-    .registerFunction("list.min(): dyn", (list: List) => extreme(list, "min", -1), sync)
-    .registerFunction("list.max(): dyn", (list: List) => extreme(list, "max", 1), sync)
+    .registerFunction("list.min(): dyn", (list: List) => findMinOrMax(list, "min", -1), sync)
+    .registerFunction("list.max(): dyn", (list: List) => findMinOrMax(list, "max", 1), sync)
     .registerFunction(
       "list.indexOf(dyn): int",
-      (list: List, wanted: unknown) => BigInt(places(list, wanted)[0] ?? -1),
+      (list: List, wanted: unknown) => BigInt(findIndexes(list, wanted)[0] ?? -1),
       sync,
     )
     .registerFunction(
       "list.lastIndexOf(dyn): int",
-      (list: List, wanted: unknown) => BigInt(places(list, wanted).at(-1) ?? -1),
+      (list: List, wanted: unknown) => BigInt(findIndexes(list, wanted).at(-1) ?? -1),
       sync,
     );
   class Sets {}
@@ -42,22 +42,22 @@ export function addListFunctions(environment: Environment): void {
     )
     .registerFunction(
       "SetsNamespace.intersects(list, list): bool",
-      (_: Sets, one: List, other: List) => other.some((item) => places(one, item).length > 0),
+      (_: Sets, one: List, other: List) => other.some((item) => findIndexes(one, item).length > 0),
       sync,
     );
 }
 
 function includes(all: List, some: List): boolean {
-  return some.every((item) => places(all, item).length > 0);
+  return some.every((item) => findIndexes(all, item).length > 0);
 }
 
-function places(list: List, wanted: unknown): number[] {
-  chargeFor(list);
+function findIndexes(list: List, wanted: unknown): number[] {
+  chargeForReading(list);
   return list.flatMap((item, index) => (isSame(item, wanted) ? [index] : []));
 }
 
 function isSame(...values: readonly [unknown, unknown]): boolean {
-  // Times have no fields to compare, and quantities of the same amount may have different ones.
+  // Compare by `valueOf()`: dates have no fields, and equal quantities may have different fields.
   const [one, other] = values.map(plainValue);
   if (typeof one === "object" && typeof other === "object") return sameJson(one, other);
   // 1 and 1.0 are the same number.
@@ -81,7 +81,7 @@ function compare(one: unknown, other: unknown): number {
   throw new Error("no such overload: the elements cannot be compared");
 }
 
-function extreme(list: List, name: string, sign: number): unknown {
+function findMinOrMax(list: List, name: string, sign: number): unknown {
   if (list.length === 0) throw new Error(`${name} called on empty list`);
   return list.reduce((best, item) => (compare(item, best) === sign ? item : best));
 }

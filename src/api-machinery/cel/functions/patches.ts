@@ -1,12 +1,12 @@
-/** Objects and operations of JSON patches that expressions make, and what they are in JSON. */
+/** The `Object{…}` and `JSONPatch{…}` values of CEL expressions, and their conversion to JSON. */
 import { type Environment, Optional } from "@marcbachmann/cel-js";
 import { base64OfBytes } from "../../../api/meta/base64.ts";
 
 const sync = { async: false } as const;
 
-/** `Object.spec{replicas: 3}`, which `rewriteTypedLiterals` has made a call. */
+/** The value of a typed literal, such as `Object.spec{replicas: 3}`. */
 export class TypedObject {
-  /** `Object.spec` */
+  /** The type name, such as `Object.spec`. */
   readonly type: string;
   readonly fields: Readonly<Record<string, unknown>>;
 
@@ -43,14 +43,14 @@ function typedObject(type: string, given: Readonly<Record<string, unknown>>): Ty
   return new TypedObject(type, Object.fromEntries(entries));
 }
 
-/** Throws an error that names a value without a form in JSON, or an object whose type is not that of its place. */
-export function jsonOf(value: unknown, path: string): unknown {
+/** Converts a CEL value to JSON. Throws if an object's type name does not match its path. */
+export function celToJson(value: unknown, path: string): unknown {
   if (value === null || typeof value === "string" || typeof value === "boolean" || typeof value === "number")
     return value;
   if (typeof value === "bigint") return Number(value);
   if (value instanceof Uint8Array) return base64OfBytes(value);
   if (value instanceof Date) return value.toISOString().replace(".000Z", "Z");
-  if (Array.isArray(value)) return value.map((element) => jsonOf(element, path));
+  if (Array.isArray(value)) return value.map((element) => celToJson(element, path));
   if (value instanceof TypedObject) {
     if (value.type !== path) {
       const expected = `expected "${path}", which matches field name path from root Object type`;
@@ -66,5 +66,5 @@ export function jsonOf(value: unknown, path: string): unknown {
 }
 
 function jsonFields(fields: object, pathOf: (name: string) => string): object {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, jsonOf(value, pathOf(name))]));
+  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, celToJson(value, pathOf(name))]));
 }

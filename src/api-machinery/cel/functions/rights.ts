@@ -1,13 +1,13 @@
 /**
- * `authorizer` in expressions: `authorizer.group("").resource("pods").check("delete").allowed()`. Evaluation cannot wait
- * for an answer: what is not known yet is noted, and the expression is evaluated again when it is.
+ * The CEL variable `authorizer`: `authorizer.group("").resource("pods").check("delete").allowed()`. Evaluation is
+ * synchronous, so an unknown permission is recorded, looked up afterwards, and the expression runs again.
  */
 import type { Environment } from "@marcbachmann/cel-js";
 
-/** What the requester may do, as far as an expression asks. */
+/** A permission of the requester that an expression checks. */
 export interface AskedRight {
   readonly verb: string;
-  /** Undefined for a resource. */
+  /** The non-resource URL; undefined when a resource is checked. */
   readonly path?: string;
   readonly group: string;
   readonly resource: string;
@@ -33,7 +33,7 @@ export class CelAuthorizer {
     throw new Error("the right is not known yet");
   }
 
-  /** Finds out what the last evaluation has asked for. False where that was nothing. */
+  /** Looks up the permissions that the last evaluation needed. Returns false if there were none. */
   async answer(find: (right: AskedRight) => Promise<RightAnswer>): Promise<boolean> {
     const asked = [...this.#asked];
     this.#asked.clear();

@@ -1,4 +1,4 @@
-/** Functions of texts that the library lacks, and patterns by RE2, whose time is linear in the text. */
+/** String functions that the CEL library lacks. Regular expressions use RE2, which runs in linear time. */
 
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
@@ -37,12 +37,12 @@ export function addTextFunctions(environment: Environment): void {
     .registerFunction("string.charAt(int): string", charAt, sync)
     .registerFunction(
       "string.replace(string, string): string",
-      (text: string, from: string, to: string) => replaced(text, from, to, -1n),
+      (text: string, from: string, to: string) => replaceText(text, from, to, -1n),
       sync,
     )
-    .registerFunction("string.replace(string, string, int): string", replaced, sync)
+    .registerFunction("string.replace(string, string, int): string", replaceText, sync)
     .registerFunction("string.reverse(): string", (text: string) => Array.from(text).reverse().join(""), sync)
-    .registerFunction("string.format(list): string", formatted, sync);
+    .registerFunction("string.format(list): string", formatTemplate, sync);
 }
 
 function compilePattern(pattern: string): RE2JS {
@@ -51,7 +51,7 @@ function compilePattern(pattern: string): RE2JS {
 }
 
 const compiledPattern = remembered(compilePattern, { keptMax: 200 });
-/** RE2 in JavaScript takes about as long for a character and a part of the pattern as a node takes. */
+/** Matching one character against this many pattern characters takes about as long as evaluating one node. */
 const patternPart = 4;
 
 function matcher(text: string, pattern: string) {
@@ -74,10 +74,10 @@ function charAt(text: string, index: bigint): string {
   return text.charAt(Number(index));
 }
 
-function replaced(text: string, from: string, to: string, max: bigint): string {
+function replaceText(text: string, from: string, to: string, max: bigint): string {
   const parts = text.split(from);
   const times = max < 0n ? parts.length - 1 : Math.min(Number(max), parts.length - 1);
-  // Before the result takes memory.
+  // Charge first, before memory is allocated for the result.
   charge((times * to.length) / 10 + parts.length);
   return (
     parts
@@ -89,21 +89,21 @@ function replaced(text: string, from: string, to: string, max: bigint): string {
 
 const verbs = /%(?:\.(\d{1,2}))?([a-zA-Z%])/gu;
 
-/** `"%s has %d".format([name, count])` */
-function formatted(template: string, values: readonly unknown[]): string {
+/** Implements CEL's `format`: `"%s has %d".format([name, count])`. */
+function formatTemplate(template: string, values: readonly unknown[]): string {
   let next = 0;
   return template.replaceAll(verbs, (_, precision: string | undefined, verb: string) => {
     if (verb === "%") return "%";
     if (next >= values.length) throw new Error(`index ${next} out of range`);
     const value = values[next];
     next += 1;
-    const text = formattedValue(verb, value, Number(precision ?? 6));
+    const text = formatValue(verb, value, Number(precision ?? 6));
     charge(text.length / 10 + 1);
     return text;
   });
 }
 
-function formattedValue(verb: string, value: unknown, precision: number): string {
+function formatValue(verb: string, value: unknown, precision: number): string {
   switch (verb) {
     case "s":
       return textOf(value);

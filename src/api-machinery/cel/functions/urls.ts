@@ -6,7 +6,7 @@ const name = "kubernetes.URL";
 
 class CelUrl {
   readonly url: URL;
-  /** Without a scheme and a host: `/path?query`. */
+  /** True for a URL without scheme and host, such as `/path?query`. */
   readonly isPath: boolean;
 
   constructor(text: string) {

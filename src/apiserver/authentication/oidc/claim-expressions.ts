@@ -1,6 +1,6 @@
 /** Expressions (CEL) in the settings of providers. Only fleets whose settings have some load this. */
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
-import { celValue, compiled, expressionFault, type ResultType } from "../../../api-machinery/cel/expression.ts";
+import { celValue, compileCached, expressionFault, type ResultType } from "../../../api-machinery/cel/expression.ts";
 import type { Provider } from "./provider-schema.ts";
 
 /** The claims of a token, or the user that was made of them. */
@@ -10,7 +10,7 @@ const costMax = 1_000_000;
 
 /** Throws an error that says what failed. */
 export function evaluate(text: string, subject: Subject, value: unknown): unknown {
-  return compiled(text, { [subject]: "dyn" }, "any").evaluate({ [subject]: celValue(value) }, { left: costMax });
+  return compileCached(text, { [subject]: "dyn" }, "any").evaluate({ [subject]: celValue(value) }, { left: costMax });
 }
 
 /** What is wrong with the expressions of a provider, which is at `at`. */

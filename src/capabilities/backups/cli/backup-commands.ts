@@ -9,9 +9,9 @@ import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import {
   administratorOptions,
   type BoardFlags,
-  boardOf,
   boardOptions,
-  startLine,
+  startCommandLine,
+  toBoardOptions,
 } from "../../../cli/shared-options.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOperations } from "../../volumes/contract/claim-operations.ts";
@@ -116,11 +116,13 @@ export function addBackupCommands(
     .option("--cordon", "place no pod on this board until it is uncordoned, so that others can join first", false)
     .option("--fleet <name>", "a new name, to run beside the original fleet", nameValue("--fleet"))
     .action(async (flags: FleetFlags) => {
-      const options = { ...flags, ...boardOf(flags), keptBoards: flags.keepBoard };
+      const options = { ...flags, ...toBoardOptions(flags), keptBoards: flags.keepBoard };
       const restored = await io.interruptible((signal) =>
         actions.restoreBackup(options, (line) => io.err(`${line}\n`), signal),
       );
-      io.out(describeRestoredFleet(restored, { isCordoned: flags.cordon, startLine: startLine(flags.dataDir, io) }));
+      io.out(
+        describeRestoredFleet(restored, { isCordoned: flags.cordon, startLine: startCommandLine(flags.dataDir, io) }),
+      );
     });
 }
 

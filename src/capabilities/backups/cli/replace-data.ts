@@ -8,7 +8,13 @@ import {
 } from "../../../api/kinds/persistent-volume-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { annotate, askEveryMs, insist, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  read,
+  requireReady,
+  retryUntilVoterAnswers,
+} from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -101,10 +107,12 @@ export async function restoreClaimsTogether(
     mayBeMixed = !isAlone;
     for (const { claim, request, to, lostVolume } of all) {
       if (lostVolume !== undefined && to !== undefined)
-        await insist(session, () => session.claims.assign(lostVolume, to));
+        await retryUntilVoterAnswers(session, () => session.claims.assign(lostVolume, to));
       // Clears the last result too: an attempt on a lost board may have failed in the meantime.
       if (!isAlone || to === undefined || lostVolume !== undefined)
-        await insist(session, () => annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }));
+        await retryUntilVoterAnswers(session, () =>
+          annotate(session, claim, { ...noOutcome, ...restoreAnnotations(request) }),
+        );
     }
     const ends = await Promise.allSettled(
       all.map(({ claim, to }) =>
@@ -128,7 +136,7 @@ export async function restoreClaimsTogether(
       const earlier = readRestoreRequest(claim);
       // The leader ignores a claim in the `preparing` state, so no claim may be left in that state.
       if (isPreparing && earlier !== undefined)
-        await insist(session, () => annotate(session, claim, restoreAnnotations(earlier)));
+        await retryUntilVoterAnswers(session, () => annotate(session, claim, restoreAnnotations(earlier)));
       else if (isPreparing || !mustWait) await session.claims.release(claim);
     }
     throw thrown;
@@ -189,7 +197,7 @@ async function waitUntilRestored(
 ): Promise<void> {
   const { io } = session;
   const outcome = await poll(io, { everyMs: askEveryMs, timeoutMs: bindingMsMax, signal }, async (isLate) => {
-    const { metadata, spec } = await insist(session, () =>
+    const { metadata, spec } = await retryUntilVoterAnswers(session, () =>
       read(session, persistentVolumeClaimResource, name, namespace),
     );
     const { [restoredAnnotation]: restored, [restoreFailureAnnotation]: failure } = metadata.annotations ?? {};

@@ -4,7 +4,14 @@ import { isMirrorPod } from "../../../api/kinds/mirror-pod.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { podResource } from "../../../api/kinds/pod.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import {
+  askEveryMs,
+  list,
+  patch,
+  read,
+  requireReady,
+  retryUntilVoterAnswers,
+} from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { isWithin } from "../../../lib/is-within.ts";
@@ -61,7 +68,7 @@ async function replacePaths(
   const what = request.paths.join(", ");
   await setRestoreRequest(pathRestoreOrder.text(request));
   const outcome = await poll(session.io, { everyMs: askEveryMs }, async () => {
-    const schedule = await insist(session, () => read(session, backupScheduleResource, name));
+    const schedule = await retryUntilVoterAnswers(session, () => read(session, backupScheduleResource, name));
     const last = pathRestoreReport.read(schedule).value;
     if (last?.id === request.id) return last;
     if (pathRestoreOrder.read(schedule).value?.id !== request.id)

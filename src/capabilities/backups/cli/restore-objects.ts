@@ -10,7 +10,7 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
-import { type PlainObject, plainList } from "../../../cli/objects/plain-object.ts";
+import { type PlainObject, parsePlainList } from "../../../cli/objects/plain-object.ts";
 import { list } from "../../../cli/objects/typed-requests.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { objectKey, parseObjectKey } from "../../../client/object-cache.ts";
@@ -229,7 +229,7 @@ async function fetchBackupObjects(
   namespace = session.namespace,
 ): Promise<readonly PlainObject[]> {
   const body = { ...request, namespace };
-  return plainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
+  return parsePlainList(await session.ask({ method: "POST", path: backupObjectsPath, body })).items;
 }
 
 /** Changes the requested backup, but only for a claim that already waits for one. */

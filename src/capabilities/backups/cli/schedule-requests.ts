@@ -1,7 +1,7 @@
 /** Finds a BackupSchedule, lists its backups, starts one and releases one. */
 import type { CliContext } from "../../../cli/cli-actions.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, patch, read, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -62,7 +62,7 @@ export async function backUpNow(session: ObjectSession, scheduleName: string | u
   await patch(session, backupScheduleResource, { name }, { metadata: { annotations } });
   let said: string | undefined;
   const outcome = await poll(io, { everyMs: askEveryMs }, async () => {
-    const schedule = await insist(session, () => read(session, backupScheduleResource, name));
+    const schedule = await retryUntilVoterAnswers(session, () => read(session, backupScheduleResource, name));
     const { request, running, lastBackup } = schedule.status;
     const { status, reason, message } = mostImportantCondition(schedule) ?? {};
     // Another user may have requested a backup meanwhile, which serves as well.

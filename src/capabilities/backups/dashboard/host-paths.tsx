@@ -4,8 +4,8 @@ import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import { Ago } from "../../../dashboard/parts/figures.tsx";
 import { LongName } from "../../../dashboard/parts/long-name.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
-import { sorted } from "../../../dashboard/state/by-name.ts";
-import { counted } from "../../../dashboard/state/format-values.ts";
+import { sortByName } from "../../../dashboard/state/by-name.ts";
+import { formatCount } from "../../../dashboard/state/format-values.ts";
 import { pods } from "../../../dashboard/store.ts";
 
 export const backupsDashboard: DashboardExtension = { sections: { storage: HostPaths } };
@@ -14,11 +14,11 @@ function HostPaths() {
   const written = Array.from(pods.value.values()).flatMap(({ node = "", hostPaths = [] }) =>
     hostPaths.map((each) => ({ ...each, node, key: `${each.path} ${node}` })),
   );
-  const rows = sorted(new Map(written.map((row) => [row.key, row])).values(), ({ key }) => key);
+  const rows = sortByName(new Map(written.map((row) => [row.key, row])).values(), ({ key }) => key);
   if (rows.length === 0) return null;
   return (
     <section class="card" aria-labelledby="host-paths">
-      <h2 id="host-paths">{counted(rows.length, "writable host path")}</h2>
+      <h2 id="host-paths">{formatCount(rows.length, "writable host path")}</h2>
       <table class="rows claims" aria-labelledby="host-paths">
         <thead>
           <tr>

@@ -1,7 +1,7 @@
 /** Reads the claims and workloads of a project's namespace. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { type PlainObject, plainList, plainObject } from "../../../cli/objects/plain-object.ts";
+import { type PlainObject, parsePlainList, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { successBody } from "../../../client/reply.ts";
 import type { Converted } from "../contract/convert/convert-project.ts";
 import { possibleClaimNames } from "../contract/separate-project.ts";
@@ -10,7 +10,7 @@ import { isClaimObject, workloadKinds } from "../contract/workload-data.ts";
 export async function listClaimsAndWorkloads(session: ObjectSession, project: Converted): Promise<PlainObject[]> {
   const list = async (kind: string, apiVersion: string) => {
     const path = session.pathOf({ kind: session.kinds.ofObject(apiVersion, kind), name: undefined }, project.namespace);
-    return plainList(await session.ask({ method: "GET", path })).items;
+    return parsePlainList(await session.ask({ method: "GET", path })).items;
   };
   const lists = await Promise.all([
     ignoreForbidden(list("PersistentVolumeClaim", "v1")).then(
@@ -35,7 +35,7 @@ async function fetchClaimsByName(
       session.reply({ method: "GET", path: session.pathOf({ kind, name }, namespace) }),
     ),
   );
-  return replies.filter(({ status }) => status !== 404).map((reply) => plainObject(successBody(reply)));
+  return replies.filter(({ status }) => status !== 404).map((reply) => parsePlainObject(successBody(reply)));
 }
 
 export function ignoreForbidden<T>(request: Promise<T>): Promise<T | undefined> {

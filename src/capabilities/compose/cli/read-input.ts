@@ -3,10 +3,10 @@
 import { dirname, join, relative, sep } from "node:path";
 import type { PlainObject } from "../../../api/rules/manifests/manifest-object.ts";
 import {
-  bytesOf,
-  filesOf,
+  listManifestFiles,
   noObjectsError,
-  objectsIn,
+  parseManifestFile,
+  readManifestFile,
   requirePaths,
   shownPath,
 } from "../../../cli/objects/manifests.ts";
@@ -36,7 +36,7 @@ export function readInput(paths: readonly string[], { recursive = false, onlyCom
   const named: string[] = [];
   let input: Uint8Array | undefined;
   for (const path of paths) {
-    const files = filesOf(path, recursive);
+    const files = listManifestFiles(path, recursive);
     const usual = [
       ...Map.groupBy(
         files.filter((file) => file !== path),
@@ -46,10 +46,10 @@ export function readInput(paths: readonly string[], { recursive = false, onlyCom
       .flatMap(
         ([folder]) => composeFileNames.map((name) => join(folder, name)).find((file) => files.includes(file)) ?? [],
       )
-      .filter((file) => isComposeFile(file, bytesOf(file)));
+      .filter((file) => isComposeFile(file, readManifestFile(file)));
     projects.push(...usual.map((file) => ({ paths: [file] as const })));
     for (const file of files) {
-      const bytes = bytesOf(file);
+      const bytes = readManifestFile(file);
       if (file === "-") input = bytes;
       const isOfProject = usual.some((each) => !relative(dirname(each), file).startsWith(`..${sep}`));
       if (onlyCompose && file === path && hasManifestKeys(bytes))
@@ -58,7 +58,7 @@ export function readInput(paths: readonly string[], { recursive = false, onlyCom
       else if (onlyCompose || (isOfProject && !hasManifestKeys(bytes))) continue;
       else if (isComposeFile(file, bytes))
         throw new UsageError(`${file} is a Compose file: name it with -f, or call it compose.yaml`);
-      else manifests.push(...objectsIn(bytes, shownPath(file)));
+      else manifests.push(...parseManifestFile(bytes, shownPath(file)));
     }
   }
   const [first, ...overrides] = named;

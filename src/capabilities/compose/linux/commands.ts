@@ -1,5 +1,5 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { commandNamed } from "../../../cli/program-commands.ts";
+import { findCommand } from "../../../cli/program-commands.ts";
 import { composeFormat } from "../cli/compose-format.ts";
 import type { ComposeActions } from "../cli/compose-options.ts";
 import { addConvertCommand } from "../cli/convert-command.ts";
@@ -14,7 +14,7 @@ export function composeCommands(loadBuiltImage: ComposeActions["loadBuiltImage"]
       inputFormat: composeFormat(actions),
       commands: {
         afterAnnotate(program) {
-          commandNamed(program, ["apply"]).option("--no-build", "Compose: build no images, and use the loaded ones");
+          findCommand(program, ["apply"]).option("--no-build", "Compose: build no images, and use the loaded ones");
           addConvertCommand(program, actions, io);
         },
       },

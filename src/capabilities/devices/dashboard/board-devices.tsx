@@ -2,7 +2,7 @@
 import { z } from "zod";
 import type { DashboardExtension } from "../../../dashboard/extension.tsx";
 import type { KubeApi } from "../../../dashboard/link/kube-api.ts";
-import { useMay } from "../../../dashboard/parts/actions.tsx";
+import { useIsAllowed } from "../../../dashboard/parts/actions.tsx";
 import { Command } from "../../../dashboard/parts/command.tsx";
 import { Nothing } from "../../../dashboard/parts/page.tsx";
 import { Answered, useAnswer } from "../../../dashboard/parts/use-answer.tsx";
@@ -40,7 +40,7 @@ const namedSchema = z.object({
 
 /** Renders nothing for users who may not query nodes. */
 function BoardDevices({ node }: { readonly node: string }) {
-  const isAllowed = useMay({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
+  const isAllowed = useIsAllowed({ verb: "get", group: "", resource: "nodes", subresource: "proxy", name: node });
   if (isAllowed !== true) return null;
   return (
     <section class="card" aria-labelledby="plugged">

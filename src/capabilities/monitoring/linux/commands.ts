@@ -1,5 +1,5 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { commandNamed } from "../../../cli/program-commands.ts";
+import { findCommand } from "../../../cli/program-commands.ts";
 import { boardOnly } from "../../../platform/host/board-only.ts";
 import { addAlertCommands } from "../cli/alert-commands.ts";
 import { addHardwareCommand } from "../cli/hardware-command.ts";
@@ -24,7 +24,7 @@ export const monitoringCommands: CommandSet<MonitoringActions> = {
       },
       afterToken: (program) => addUplinkCommand(program, actions, io),
       afterTelemetry(program) {
-        addPublishCommands(commandNamed(program, ["telemetry"]), actions, io);
+        addPublishCommands(findCommand(program, ["telemetry"]), actions, io);
         addAlertCommands(program, actions, io);
       },
     },

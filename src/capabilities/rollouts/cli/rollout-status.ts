@@ -1,7 +1,7 @@
 /** `bramble rollout status`: follows a rollout to its end, with its stages and each board's step. */
 
 import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
-import { type PlainObject, plainObject } from "../../../cli/objects/plain-object.ts";
+import { type PlainObject, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { successBody } from "../../../client/reply.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -22,7 +22,7 @@ export async function showRolloutStatus(
   requireRollout(target);
   const { kind, name } = target;
   const show = createProgressPrinter(session, kind.singular, name, watch);
-  let workload = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  let workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const timeout = timeoutMs === 0 ? undefined : AbortSignal.timeout(timeoutMs);
   const signal = timeout === undefined ? session.io.signal : AbortSignal.any([session.io.signal, timeout]);
   while (!(await show(workload)) && watch) {
@@ -63,7 +63,7 @@ async function waitForWorkloadChange(
   }
   const reply = await session.api.request({ method: "GET", path: session.pathOf({ kind, name }) });
   if (reply.status === 404) throw new UsageError(`${shownName(kind, name)} was deleted`);
-  return plainObject(successBody(reply));
+  return parsePlainObject(successBody(reply));
 }
 
 /**

@@ -1,7 +1,7 @@
 import { formatTime } from "../../../api/meta/time.ts";
 import { revisionResource, revisionsOf, type WorkloadRevision } from "../../../api/rules/workload-revisions.ts";
 import { type ObjectSession, shownName } from "../../../cli/objects/object-session.ts";
-import { plainList, plainObject } from "../../../cli/objects/plain-object.ts";
+import { parsePlainList, parsePlainObject } from "../../../cli/objects/plain-object.ts";
 import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -38,7 +38,7 @@ export async function approveStage(session: ObjectSession, words: readonly strin
   const target = parseTarget(session.kinds, words);
   requireRollout(target);
   const shown = shownName(target.kind, target.name);
-  const workload = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
   const { approval, message } = (await readRolloutStatus(session, workload)) ?? {};
   if (approval === undefined)
     throw new UsageError(`no stage of ${shown} waits for approval${message ? `: ${oneLine(message)}` : ""}`);
@@ -94,7 +94,9 @@ async function readRevisions(session: ObjectSession, target: Target): Promise<re
   const kind = kept && session.kinds.find(`${kept}.apps`);
   if (kept === undefined || kind === undefined)
     throw new UsageError(`a ${singular} has no revisions: use a deployment, daemonset or statefulset`);
-  const { metadata } = plainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
-  const { items } = plainList(await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }) }));
+  const { metadata } = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
+  const { items } = parsePlainList(
+    await session.ask({ method: "GET", path: session.pathOf({ kind, name: undefined }) }),
+  );
   return revisionsOf(kept, items, metadata.uid ?? "");
 }

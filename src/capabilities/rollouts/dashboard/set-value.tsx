@@ -1,6 +1,6 @@
 /** The form that sets one value for one board or group. */
 import { useSignal } from "@preact/signals";
-import { notAllowed, tell, useMay, wordsOf } from "../../../dashboard/parts/actions.tsx";
+import { errorMessage, notAllowed, showNotice, useIsAllowed } from "../../../dashboard/parts/actions.tsx";
 import type { ConfigPlace } from "../../../dashboard/routes.ts";
 import { boardsByName, session } from "../../../dashboard/store.ts";
 import { boardSelector } from "../contract/values/value-change.ts";
@@ -16,7 +16,7 @@ export interface SetValueProps {
 }
 
 export function SetValue({ place, board, keys, onChanged }: SetValueProps) {
-  const isAllowed = useMay({ verb: "patch", group: "", ...place });
+  const isAllowed = useIsAllowed({ verb: "patch", group: "", ...place });
   const chosen = useSignal(board ?? "");
   const isBusy = useSignal(false);
   const submit = async (form: HTMLFormElement) => {
@@ -29,14 +29,14 @@ export function SetValue({ place, board, keys, onChanged }: SetValueProps) {
     isBusy.value = true;
     try {
       const warnings = await changeValue(api, place, selector, key, field("value"));
-      tell(
+      showNotice(
         warnings.length === 0 ? "good" : "bad",
         [`${key} is set for ${chosen.value || selector}.`, ...warnings].join(" "),
       );
       for (const area of form.querySelectorAll("textarea")) area.value = "";
       onChanged();
     } catch (error) {
-      tell("bad", wordsOf(error));
+      showNotice("bad", errorMessage(error));
     } finally {
       isBusy.value = false;
     }

@@ -4,7 +4,14 @@ import { type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { findCondition } from "../../../api/meta/condition.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { annotate, askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  list,
+  read,
+  requireReady,
+  retryUntilVoterAnswers,
+} from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { copyPlanOf, requireReadablePlan } from "../contract/copy-plan.ts";
@@ -84,7 +91,7 @@ export async function assignVolumeWithData(
   { board, id }: Beginning,
   signal: AbortSignal,
 ): Promise<void> {
-  await insist(session, () => assignVolume(session, volume, board, { [beginWithAnnotation]: id }));
+  await retryUntilVoterAnswers(session, () => assignVolume(session, volume, board, { [beginWithAnnotation]: id }));
   try {
     await waitForVolumeData(session, volume.metadata.name, { board, id }, signal);
   } finally {
@@ -104,10 +111,10 @@ export async function waitForVolumeData(
       `${board} has not finished, but may have changed the volume already: check that it is online and has release 0.7.0 or later`,
     );
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: beginMsMax, timeoutError, signal }, async () => {
-    const { metadata } = await insist(session, () => read(session, persistentVolumeResource, name));
+    const { metadata } = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, name));
     // The leader removes the annotation once the board is done. A leader of an earlier release does not.
     if (metadata.annotations?.[beginWithAnnotation] === undefined) return true;
-    const node = await insist(session, () => read(session, nodeResource, board));
+    const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
     const answer = volumeReportOf(node)?.begun.find((each) => each.volume === name && each.id === id);
     if (answer?.problem !== undefined) throw new UsageError(`${board} cannot do that: ${answer.problem}`);
     return answer !== undefined;

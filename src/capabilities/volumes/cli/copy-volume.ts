@@ -10,7 +10,15 @@ import { nodeAffinityForBoard } from "../../../api/rules/volumes/volume-board.ts
 import { notServedText, volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { annotate, askEveryMs, insist, list, patch, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import {
+  annotate,
+  askEveryMs,
+  list,
+  patch,
+  read,
+  requireReady,
+  retryUntilVoterAnswers,
+} from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
@@ -64,8 +72,9 @@ async function assignAllVolumes(
   { from, to }: { readonly from: string; readonly to: string },
 ): Promise<void> {
   for (const [index, volume] of volumes.entries()) {
-    await insist(session, () => assignVolume(session, volume, to)).catch(async (thrown: unknown) => {
-      for (const moved of volumes.slice(0, index)) await insist(session, () => assignVolume(session, moved, from));
+    await retryUntilVoterAnswers(session, () => assignVolume(session, volume, to)).catch(async (thrown: unknown) => {
+      for (const moved of volumes.slice(0, index))
+        await retryUntilVoterAnswers(session, () => assignVolume(session, moved, from));
       throw thrown;
     });
   }
@@ -111,7 +120,7 @@ export async function restoreVolume(
   const { name } = volume.metadata;
   await withPodsStopped(session, claim, { why: `restoring from a file`, board: to }, flags, async (signal) => {
     await transfer({ volume: name, to, file }, signal);
-    if (to !== from) await insist(session, () => assignVolume(session, volume, to));
+    if (to !== from) await retryUntilVoterAnswers(session, () => assignVolume(session, volume, to));
   });
   session.io.out(`The volume of ${claimName} on ${to} has the content of ${file}.\n`);
   if (to === from) return;
@@ -151,7 +160,9 @@ export async function readVolumeAndBoard(
 /** Throws `UsageError` if another command has released the claim during the transfer. */
 async function requireClaimStillHeld(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
-  const { metadata } = await insist(session, () => read(session, persistentVolumeClaimResource, name, namespace));
+  const { metadata } = await retryUntilVoterAnswers(session, () =>
+    read(session, persistentVolumeClaimResource, name, namespace),
+  );
   if (metadata.annotations?.[copyingAnnotation] !== undefined) return;
   throw new UsageError(`pods may have changed ${name} during the copy, as another command released it: try again`);
 }

@@ -1,7 +1,7 @@
 /** `bramble volume trash empty` and `bramble volume discard`: annotates the boards' Nodes, and waits. */
 import { nodeResource } from "../../../api/kinds/node.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, patch, read } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, patch, read, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { discardAnnotation } from "../contract/volume-names.ts";
@@ -67,7 +67,7 @@ async function waitUntilDiscarded(
   signal: AbortSignal,
 ): Promise<void> {
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: discardMsMax, signal }, async (isLate) => {
-    const node = await insist(session, () => read(session, nodeResource, board));
+    const node = await retryUntilVoterAnswers(session, () => read(session, nodeResource, board));
     const { trash = [], strays = [] } = volumeReportOf(node) ?? {};
     if (![...trash, ...strays].some(({ id }) => ids.includes(id))) return true;
     if (isLate()) throw new UsageError(`${board} still has the data: see \`bramble describe node ${board}\``);
@@ -81,5 +81,5 @@ async function waitUntilDiscarded(
 
 function setDiscardAnnotation(session: ObjectSession, board: string, ids: string | null): Promise<void> {
   const body = { metadata: { annotations: { [discardAnnotation]: ids } } };
-  return insist(session, () => patch(session, nodeResource, { name: board }, body));
+  return retryUntilVoterAnswers(session, () => patch(session, nodeResource, { name: board }, body));
 }

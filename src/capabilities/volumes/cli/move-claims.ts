@@ -7,7 +7,7 @@ import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { untilAborted } from "../../../lib/until-aborted.ts";
@@ -113,7 +113,9 @@ export function moveClaims(
 /** Warns if the interruption came too late: the leader completes a move whose last pass has ended. */
 async function warnIfAlreadyMoved(session: ObjectSession, claims: readonly BoundClaim[], { to }: Move): Promise<void> {
   for (const { claim, volume } of claims) {
-    const present = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
+    const present = await retryUntilVoterAnswers(session, () =>
+      read(session, persistentVolumeResource, volume.metadata.name),
+    );
     if (copyPlanOf(present)?.source === to)
       session.io.err(`too late to stop: ${claim.metadata.name} has been handed to ${to}, with all its data\n`);
   }
@@ -221,7 +223,9 @@ async function watchMove<T extends string | true>(
     return isLasting ? `its copy on ${move.to} stays damaged (${damage}): check that board's disk` : undefined;
   };
   return poll(io, { everyMs: askEveryMs, signal }, async () => {
-    const states = await insist(session, () => Promise.all(claims.map((each) => readMoveState(session, each, move))));
+    const states = await retryUntilVoterAnswers(session, () =>
+      Promise.all(claims.map((each) => readMoveState(session, each, move))),
+    );
     const answer = judge(states);
     if (answer !== undefined) return answer;
     const isLate = io.nowMs() > (move.deadlineMs ?? Number.POSITIVE_INFINITY);

@@ -7,7 +7,7 @@ import { formatTime } from "../../../api/meta/time.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, list, read } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, list, read, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { ClaimOverview } from "../../../protocol/telemetry/overview.ts";
@@ -244,7 +244,7 @@ async function awaitPromotion(
       `the copy on ${to} has not become the volume: see \`bramble describe pvc ${name} -n ${claim.metadata.namespace}\``,
     );
   await poll(session.io, { everyMs: askEveryMs, timeoutMs: promotionMsMax, timeoutError, signal }, async () => {
-    const volume = await insist(session, () => read(session, persistentVolumeResource, metadata.name));
+    const volume = await retryUntilVoterAnswers(session, () => read(session, persistentVolumeResource, metadata.name));
     const plan = copyPlanOf(volume);
     if (plan?.source === to && plan.takeover === undefined) return true;
     const isRefused = plan?.source !== to && volume.metadata.annotations?.[promoteToAnnotation] === undefined;

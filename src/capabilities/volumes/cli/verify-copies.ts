@@ -2,7 +2,7 @@
 import { isNodeReady, type Node, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, list, read, requireReady } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, list, read, requireReady, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { ApiClient } from "../../../client/api-client.ts";
 import { UsageError } from "../../../lib/errors.ts";
@@ -56,7 +56,9 @@ export async function verifyCopies(session: ObjectSession, name: string): Promis
 
 /** Removes the verification request, unless another command has replaced it. */
 async function withdrawVerifyRequest(session: ObjectSession, { volume, id }: Question): Promise<void> {
-  const { metadata } = await insist(session, () => read(session, persistentVolumeResource, volume.metadata.name));
+  const { metadata } = await retryUntilVoterAnswers(session, () =>
+    read(session, persistentVolumeResource, volume.metadata.name),
+  );
   if (metadata.annotations?.[verifyAnnotation] === id)
     await annotateVolume(session, volume, { [verifyAnnotation]: null });
 }
@@ -68,7 +70,7 @@ async function waitForVerification(
   signal: AbortSignal,
 ): Promise<Result> {
   return poll(session.io, { everyMs: 2 * askEveryMs, signal }, () =>
-    insist(session, () => readVerificationResult(session, question, keeper)),
+    retryUntilVoterAnswers(session, () => readVerificationResult(session, question, keeper)),
   );
 }
 

@@ -3,7 +3,7 @@ import { ApiError } from "../../../api/api-error.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { askEveryMs, insist, list, patch } from "../../../cli/objects/typed-requests.ts";
+import { askEveryMs, list, patch, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { retry } from "../../../cli/poll.ts";
 import { copyReportsOf } from "../contract/copy-report.ts";
 
@@ -22,7 +22,9 @@ export function annotateVolume(
   { metadata }: { readonly metadata: { readonly name: string } },
   annotations: Readonly<Record<string, string | null>>,
 ): Promise<void> {
-  return insist(session, () => patch(session, persistentVolumeResource, metadata, { metadata: { annotations } }));
+  return retryUntilVoterAnswers(session, () =>
+    patch(session, persistentVolumeResource, metadata, { metadata: { annotations } }),
+  );
 }
 
 /** Repeats an action while the board answers that it is not ready. */

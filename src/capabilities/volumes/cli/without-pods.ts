@@ -7,8 +7,8 @@ import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import { claimsOfPod } from "../../../api/pod-claims.ts";
 import { copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
-import { plainList } from "../../../cli/objects/plain-object.ts";
-import { annotate, askEveryMs, insist, read } from "../../../cli/objects/typed-requests.ts";
+import { parsePlainList } from "../../../cli/objects/plain-object.ts";
+import { annotate, askEveryMs, read, retryUntilVoterAnswers } from "../../../cli/objects/typed-requests.ts";
 import { poll } from "../../../cli/poll.ts";
 import { isNotFound } from "../../../client/refusal.ts";
 import { objectPath } from "../../../client/resource-path.ts";
@@ -58,11 +58,13 @@ export async function withPodsOfClaimsStopped<T>(
 /** Lets pods use the claim again. */
 export async function releaseClaim(session: ObjectSession, claim: PersistentVolumeClaim): Promise<void> {
   const { name, namespace } = claim.metadata;
-  await insist(session, () => annotate(session, claim, { [copyingAnnotation]: null })).catch((thrown: unknown) => {
-    if (isNotFound(thrown)) return;
-    const command = `bramble annotate pvc ${name} -n ${namespace} ${copyingAnnotation}-`;
-    session.io.err(`Warning: pods still wait for ${name} (${messageOf(thrown)}): release it with \`${command}\`\n`);
-  });
+  await retryUntilVoterAnswers(session, () => annotate(session, claim, { [copyingAnnotation]: null })).catch(
+    (thrown: unknown) => {
+      if (isNotFound(thrown)) return;
+      const command = `bramble annotate pvc ${name} -n ${namespace} ${copyingAnnotation}-`;
+      session.io.err(`Warning: pods still wait for ${name} (${messageOf(thrown)}): release it with \`${command}\`\n`);
+    },
+  );
 }
 
 /** The pods that use any of the claims, which are of one namespace. */
@@ -71,7 +73,7 @@ export async function listPodsUsingClaims(
   ...claims: readonly PersistentVolumeClaim[]
 ): Promise<readonly Pod[]> {
   const path = `/api/v1/namespaces/${claims[0]?.metadata.namespace}/pods`;
-  const { items } = plainList(await session.ask({ method: "GET", path }));
+  const { items } = parsePlainList(await session.ask({ method: "GET", path }));
   return items
     .map((item) => podResource.schema.parse(item))
     .filter((pod) => !isPodFinished(pod))

@@ -3,16 +3,16 @@
 import { type DashboardExtension, Sections } from "../../../dashboard/extension.tsx";
 import { Age, Ago, Badge, Meter } from "../../../dashboard/parts/figures.tsx";
 import { LongName } from "../../../dashboard/parts/long-name.tsx";
-import { type Column, inOrder, OrderedHeads } from "../../../dashboard/parts/ordered-table.tsx";
+import { applySortOrder, type Column, OrderedHeads } from "../../../dashboard/parts/ordered-table.tsx";
 import { Nothing, Page } from "../../../dashboard/parts/page.tsx";
 import { hrefOf } from "../../../dashboard/routes.ts";
 import { isCurrent } from "../../../dashboard/state/board-status.ts";
-import { sorted } from "../../../dashboard/state/by-name.ts";
+import { sortByName } from "../../../dashboard/state/by-name.ts";
 import type { BoardState, ClaimState } from "../../../dashboard/state/fleet-state.ts";
-import { counted, formatBytes } from "../../../dashboard/state/format-values.ts";
-import { shareOf } from "../../../dashboard/state/metric-history.ts";
+import { formatBytes, formatCount } from "../../../dashboard/state/format-values.ts";
+import { usedFraction } from "../../../dashboard/state/metric-history.ts";
 import type { Tone } from "../../../dashboard/state/tone.ts";
-import { attention, boards, claims, hidden, moment } from "../../../dashboard/store.ts";
+import { attention, boards, claims, currentMoment, hidden } from "../../../dashboard/store.ts";
 import { StorageTrash } from "./storage-trash.tsx";
 
 export const volumesDashboard: DashboardExtension = {
@@ -22,14 +22,14 @@ export const volumesDashboard: DashboardExtension = {
 const phaseTones: Readonly<Record<ClaimState["phase"], Tone>> = { Bound: "good", Pending: "busy", Lost: "bad" };
 
 function StorageView() {
-  const all = sorted(claims.value.values(), ({ key }) => key);
+  const all = sortByName(claims.value.values(), ({ key }) => key);
   const measured = Array.from(boards.value.values())
     .filter(({ metrics }) => metrics !== undefined)
     .sort((one, other) => diskUsageShare(other) - diskUsageShare(one));
   return (
     <Page title="Storage">
       <section class="card" aria-labelledby="claims">
-        <h2 id="claims">{counted(all.length, "claim")}</h2>
+        <h2 id="claims">{formatCount(all.length, "claim")}</h2>
         {all.length === 0 ? <Nothing>There are no persistent volume claims.</Nothing> : <Claims claims={all} />}
       </section>
       {!hidden.value.has("nodes") && <StorageTrash />}
@@ -67,7 +67,7 @@ function Claims({ claims }: { readonly claims: readonly ClaimState[] }) {
     <table class="rows claims" aria-labelledby="claims">
       <OrderedHeads table="claims" columns={columns} />
       <tbody>
-        {inOrder("claims", columns, claims).map((claim) => (
+        {applySortOrder("claims", columns, claims).map((claim) => (
           <tr key={claim.key}>
             <td class="cell-name">
               <LongName name={claim.name} />
@@ -144,13 +144,13 @@ function sizeOrDash(bytes: number | undefined) {
 }
 
 function Disks({ boards }: { readonly boards: readonly BoardState[] }) {
-  const at = moment();
+  const at = currentMoment();
   return (
     <ul class="disks">
       {boards.map((board) => (
         <li key={board.node} class={isCurrent(board, at) ? "disk" : "disk is-stale"}>
           <a href={hrefOf({ view: "board", node: board.node })}>{board.node}</a>
-          <Meter what={`Disk of ${board.node}`} share={board.metrics && shareOf(board.metrics.disk)} />
+          <Meter what={`Disk of ${board.node}`} share={board.metrics && usedFraction(board.metrics.disk)} />
           <span class="quiet">
             {board.metrics && `${formatBytes(board.metrics.disk.totalBytes - board.metrics.disk.usedBytes)} free`}
           </span>
@@ -161,5 +161,5 @@ function Disks({ boards }: { readonly boards: readonly BoardState[] }) {
 }
 
 function diskUsageShare({ metrics }: BoardState): number {
-  return metrics === undefined ? 0 : shareOf(metrics.disk);
+  return metrics === undefined ? 0 : usedFraction(metrics.disk);
 }

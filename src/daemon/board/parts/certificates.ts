@@ -1,7 +1,6 @@
 /**
- * Renews the board's certificate in its last third, and where it does not name the board's address, while everything goes
- * on under it: a voter signs its own, with the CA's key that it holds, so that a fleet that lay in a drawer for years needs
- * nobody; other boards ask a voter.
+ * Renews the board's certificate, without a restart, in the last third of its lifetime or after an address change. A
+ * voter signs its own with the CA key, so a fleet that was off for years recovers by itself. Other boards ask a voter.
  */
 
 import { X509Certificate } from "node:crypto";
@@ -14,9 +13,9 @@ import { renewalDueMs } from "../../../platform/pki/renewal.ts";
 import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";
 import type { CertificateOptions } from "../renew-certificate.ts";
 
-/** The clock may be set by years at any moment, which no timer notices. */
+/** Expiry is polled, because the clock may jump by years, which a timer would not notice. */
 const checkEveryMs = 60_000;
-/** While a new voter does not hold the state yet. */
+/** The retry interval while a new voter has not received the fleet's state yet. */
 const checkAgainMs = 3_000;
 /** With fewer days left on its certificate, the board is about to lose access to its fleet. */
 const endingDays = 30;
@@ -50,7 +49,7 @@ export function certificatesPart(options: CertificateOptions): Part {
     retryMsMax: 15 * 60_000,
     async reconcile(_, signal) {
       try {
-        return { againMs: (await renewWhatIsDue(options, signal)) ? checkEveryMs : checkAgainMs };
+        return { againMs: (await renewDueCertificates(options, signal)) ? checkEveryMs : checkAgainMs };
       } catch (cause) {
         const endMs = Date.parse(new X509Certificate(credentials.current.certificatePem).validTo);
         if (endMs - environment.clock.nowMs() > endingDays * dayMs) throw cause;
@@ -62,8 +61,8 @@ export function certificatesPart(options: CertificateOptions): Part {
   };
 }
 
-/** Returns whether all is as it should be. */
-async function renewWhatIsDue(options: CertificateOptions, signal: AbortSignal): Promise<boolean> {
+/** Renews the certificates that are due. Returns false if that must be tried again soon. */
+async function renewDueCertificates(options: CertificateOptions, signal: AbortSignal): Promise<boolean> {
   const { board, membership } = options;
   const { credentials, directory, environment } = board;
   const { node, voterId } = membership.identity;
@@ -75,21 +74,21 @@ async function renewWhatIsDue(options: CertificateOptions, signal: AbortSignal):
   const { certificatePem: present } = credentials.current;
   if (isDue(present) || isElsewhere(present)) {
     const pki = credentials.current;
-    // Late: asked once a year, and large.
+    // Imported late, because this module is large and rarely needed.
     const { nextCertificate } = await import("../renew-certificate.ts");
     const certificatePem = await nextCertificate(options, signal);
     if (membership.identity.voterId !== voterId)
       throw new OperationalError("the board's voter id has changed in the meantime");
     if (!isCertificateOf(certificatePem, pki)) throw new OperationalError("the new certificate is not this board's");
     const renewed = { ...pki, certificatePem: `${certificatePem.trim()}\n${pki.caPem}` };
-    // To disk first: what is shown to others must still be there after a loss of power.
+    // Save it before using it, so that the certificate in use survives a power cut.
     await directory.replaceCertificate(renewed.certificatePem);
     credentials.replace(renewed);
     const until = new Date(new X509Certificate(certificatePem).validTo).toISOString();
     environment.log.info("certificate renewed", { until });
   }
   if (voterId === undefined) return true;
-  // Its log has yet to come.
+  // This voter has not received the Raft log yet.
   if (membership.members.length === 0) return false;
   const { keepAdministrator } = await import("../renew-certificate.ts");
   return keepAdministrator(options, isDue);

@@ -15,12 +15,12 @@ import { membershipService } from "../board-services.ts";
 const dayMs = 24 * 60 * 60 * 1000;
 /** A time server may become reachable at any moment. */
 const checkEveryMs = 5 * 60_000;
-/** While no voter knows the time, others are asked less often. */
+/** While the time is unknown, other voters are asked only at every twelfth check. */
 const checksPerQuestion = 12;
-/** Flash is written once a day at most, and not at all by a board that is restarted again and again. */
+/** The time is saved at most once a day, to limit flash wear; restarts cause no extra writes. */
 const writeEveryMs = dayMs;
 
-/** What is certain at a start: this code exists, the fleet has signed the board's certificate, and what was written. */
+/** Returns the earliest possible time: the latest of the built-in floor, the certificate's start and the saved time. */
 export async function clockFloor(certificatePem: string, directory: FleetDirectory): Promise<number> {
   const signedMs = Date.parse(new X509Certificate(certificatePem).validTo) - boardDays * dayMs;
   return Math.max(clockFloorMs, signedMs, (await directory.readClockFloor()) ?? 0);
@@ -30,7 +30,7 @@ export interface TimeOptions {
   readonly clock: FleetClock;
   readonly root: HostRoot;
   readonly directory: Pick<FleetDirectory, "readClockFloor" | "writeClockFloor">;
-  /** Another voter's time; undefined where none knows it. Never rejects. */
+  /** Asks another voter for the time; undefined if none has a reliable time. Never rejects. */
   readonly ask: () => Promise<number | undefined>;
 }
 

@@ -29,7 +29,7 @@ function startFirewall(context: Context): RunningPart {
     const digest = fnv1a(await listRules());
     if (known !== undefined && digest !== known.digest) services.rulesChanged.send();
     if (digest !== known?.digest) known = { digest, tables: await readFirewall({ run: runCommand }) };
-    const faults = judge(context, known.tables);
+    const faults = findFirewallFaults(context, known.tables);
     const isNew = faults.length > 0 && !wasBlocked;
     wasBlocked = faults.length > 0;
     if (isNew) return { againMs: confirmMs };
@@ -46,14 +46,17 @@ function startFirewall(context: Context): RunningPart {
   return loop;
 }
 
-/** Starts one process on most boards. Empty if nft fails, which other parts report. */
+/** Lists the firewall rules, usually with one process. Empty if nft fails, which other parts report. */
 async function listRules(): Promise<string> {
   const ofNft = await runCommand(["nft", "--stateless", "--terse", "list", "ruleset"]).catch(() => "");
   const hasLegacyTables = kernelText("/proc/self/net/ip_tables_names") !== "";
   return hasLegacyTables ? ofNft + (await runCommand(["iptables", "-w", "-S"]).catch(() => "")) : ofNft;
 }
 
-function judge({ node, board, desired, services }: Context, firewall: readonly FilterTable[]): readonly Fault[] {
+function findFirewallFaults(
+  { node, board, desired, services }: Context,
+  firewall: readonly FilterTable[],
+): readonly Fault[] {
   const { ports, podCidr, voterId } = board.identity;
   const hasPeers = desired.slice.value.objects.some(({ kind, metadata }) => kind === "Node" && metadata.name !== node);
   const isVoter = voterId !== undefined;

@@ -10,7 +10,7 @@ import { type BoardPartContext, definePart, type RunningPart, startLoop } from "
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 
 const checkMs = 9 * pulseMs;
-/** A weak power supply shows only briefly, under load. */
+/** How long low voltage stays reported, because a weak power supply shows only briefly, under load. */
 const lowVoltageLastsMs = 300_000;
 
 export const hardwarePart = definePart({ name: "hardware", start: startHardware });
@@ -43,7 +43,7 @@ export function startHardware(context: PartContext & Pick<BoardPartContext, "boa
   );
 }
 
-/** Checks without writing. */
+/** Whether the file system is read-only. Writes nothing to find out. */
 function isReadOnly(path: string): boolean {
   try {
     accessSync(path, constants.W_OK);

@@ -4,7 +4,7 @@ import { type ContextFor, definePart, type RunningPart } from "../../../platform
 import { ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
 import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";
-import { seekOnLan } from "../lan-discovery.ts";
+import { searchLanForVoters } from "../lan-discovery.ts";
 
 const needs = { membership: membershipService, voters: votersFeed, votersOnLan: votersOnLanFeed };
 type Context = ContextFor<typeof needs>;
@@ -41,7 +41,7 @@ function startLanSearch({ board, isConnected, services }: Context): RunningPart 
     votersOnLan.send(brokers);
     membership.setFound(brokers);
   };
-  const seeking = seekOnLan(
+  const seeking = searchLanForVoters(
     board,
     { isLost: () => !isConnected.value || membership.lacksLeader, onFound },
     stopping.signal,

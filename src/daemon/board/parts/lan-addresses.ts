@@ -1,4 +1,4 @@
-/** Lets this board answer for Services' addresses on its LANs, as soon as there is one. */
+/** Makes this board answer ARP requests for the LAN addresses of Services, once a Service has one. */
 
 import { networkInterfaces } from "node:os";
 import { podsService } from "../../../agent/agent-services.ts";
@@ -69,7 +69,7 @@ class LanAddresses {
   }
 
   async #reconcile(): Promise<Outcome> {
-    if (this.#services.size > 0) this.#holder ??= await this.#open();
+    if (this.#services.size > 0) this.#holder ??= await this.#openAddressHolder();
     const { node: self, desired } = this.#context;
     const { objects, view } = desired.slice.value;
     const own = view.node(self);
@@ -79,7 +79,7 @@ class LanAddresses {
     return { againMs: this.#services.size > 0 ? checkEveryMs : undefined };
   }
 
-  async #open(): Promise<AddressHolder> {
+  async #openAddressHolder(): Promise<AddressHolder> {
     const { node, reporter, clock, log, health } = this.#context;
     try {
       const lan = await createLanAnswers();
@@ -91,8 +91,8 @@ class LanAddresses {
         clock,
         log,
         health,
-        onHeld: (address) => this.#held(address),
-        onTaken: (address, by) => this.#taken(address, by),
+        onHeld: (address) => this.#reportAddressHeld(address),
+        onTaken: (address, by) => this.#reportAddressInUse(address, by),
       });
     } catch (error) {
       for (const { namespace, name, lan } of this.#services.values()) {
@@ -104,8 +104,8 @@ class LanAddresses {
     }
   }
 
-  /** With MetalLB's reason, which people and their tools know. */
-  #held({ address, service }: LanAddress): void {
+  /** Records that this board now holds an address. The event uses MetalLB's reason, which tools recognize. */
+  #reportAddressHeld({ address, service }: LanAddress): void {
     const { node, reporter, log } = this.#context;
     log.info("this board now answers ARP requests for a Service's address", { address, service: service.name });
     reporter.events.recordOf(
@@ -116,8 +116,8 @@ class LanAddresses {
     );
   }
 
-  #taken({ address, service, successors }: LanAddress, { hardwareAddress, isBoard }: Answerer): void {
-    // One report is enough.
+  #reportAddressInUse({ address, service, successors }: LanAddress, { hardwareAddress, isBoard }: Answerer): void {
+    // Only the first board in line reports the conflict, to avoid duplicate events.
     if (isBoard || successors[0] !== this.#context.node) return;
     this.#context.reporter.events.recordOf(
       { kind: "Service", ...service },

@@ -44,9 +44,9 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
       const traffic = await network.traffic();
       counters.clear();
       for (const each of traffic) counters.set(each.node, each);
-      return traffic.map((each) => countOf(each, counters));
+      return traffic.map((each) => peerTrafficCount(each, counters));
     },
-    answers: (node) => answers(counters.get(node)),
+    answers: (node) => isPeerReachable(counters.get(node)),
     probeIntervalMsMax: keepaliveSeconds * 1_000,
     onUnreachable(nodes) {
       services.unreachable.send(nodes);
@@ -66,13 +66,13 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
   return together(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
 }
 
-/** A board behind another one is as reachable as that one: the tunnel counts their packets together. */
-function countOf(peer: NodeTraffic, counters: Counters): PeerCount {
+/** Returns a peer's traffic counters. A relayed peer gets those of its relay, as the tunnel counts them together. */
+function peerTrafficCount(peer: NodeTraffic, counters: Counters): PeerCount {
   const { endpoint, sentBytes, receivedBytes } = counters.get(peer.via ?? peer.node) ?? peer;
   return { node: peer.node, hasEndpoint: endpoint !== undefined, sentBytes, receivedBytes };
 }
 
-async function answers(peer: NodeTraffic | undefined): Promise<boolean> {
+async function isPeerReachable(peer: NodeTraffic | undefined): Promise<boolean> {
   return peer !== undefined && isReachable(gatewayOf(peer.podCidr).address);
 }
 
@@ -99,7 +99,7 @@ function tunnelPart(context: Context, counters: Counters): Part {
       const fault = judgeTunnel(sight);
       // Sends probes, because a board's reachability is only updated when packets are sent to it.
       if (fault !== undefined || asked !== sight.unreachable)
-        for (const node of [...sight.voters, ...sight.others]) void answers(counters.get(node));
+        for (const node of [...sight.voters, ...sight.others]) void isPeerReachable(counters.get(node));
       asked = sight.unreachable;
       if (fault === undefined) return {};
       const againMs = metered ? meteredCheckMs : checkMs / 2;
@@ -134,7 +134,7 @@ function mtuPart({ board, services, reporter, clock, log }: Context, network: Bo
     peers: () =>
       Array.from(counters.values())
         .filter(({ node }) => !services.unreachable.value.has(node))
-        .map((peer) => ({ ...peer, ...countOf(peer, counters) })),
+        .map((peer) => ({ ...peer, ...peerTrafficCount(peer, counters) })),
     async carries(node, bytes) {
       const peer = counters.get(node);
       return peer !== undefined && carriesPacket(gatewayOf(peer.podCidr).address, bytes);

@@ -49,7 +49,7 @@ import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
 import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 
-/** A pod waits no longer for names: it may need none. */
+/** The longest time that a pod waits for the name server; the pod may not need DNS at all. */
 const namesMsMax = 5_000;
 
 const needs = {
@@ -107,7 +107,7 @@ async function startPods(context: Context) {
       spareSpace: services.spareSpace,
       runtime: logs.runtime,
       dropKeptLogs: () => logs.dropKept(),
-      network: networkAfterNames(context),
+      network: networkWaitingForDns(context),
       streams: {
         carrier,
         dialler: podDialler(clock),
@@ -155,8 +155,8 @@ function countingCarrier({ link, services: { traffic } }: Context): Carrier {
   };
 }
 
-/** Pods get their network once names are answered, so that a first process finds what it looks for. */
-function networkAfterNames({ services: { network, awaitsNames }, clock }: Context): PodNetwork {
+/** Delays attaching pods to the network until the name server answers, so that their first DNS lookups work. */
+function networkWaitingForDns({ services: { network, awaitsNames }, clock }: Context): PodNetwork {
   const { podNetwork } = network;
   const settled = Promise.withResolvers<void>();
   awaitsNames.follow((isAwaited) => isAwaited || settled.resolve());
@@ -178,13 +178,13 @@ function manifestSources({ path, url }: Board["staticPods"]): readonly ManifestS
   ];
 }
 
-/** How many pods of the slice have not ended. */
+/** Counts the unfinished pods in the slice. */
 function podCount({ desired }: Context): number {
   const { pods, mirrorPods } = desired.slice.value.view;
   return [...pods.values(), ...mirrorPods].filter((pod) => !isPodFinished(pod)).length;
 }
 
-/** Sends measurements to the board's home, unless the configuration says never. */
+/** Sends measurements to the home voter, unless the interval is 0. */
 function startMeasuring(context: Context, carrier: Carrier, gauge: BoardGauge, signal: AbortSignal): void {
   const { board, services, isConnected } = context;
   const intervalMs = board.telemetry.telemetryIntervalMs;

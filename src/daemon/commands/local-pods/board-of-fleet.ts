@@ -14,7 +14,7 @@ export function boardDataDir(dataDir: string): string | undefined {
   return [dataDir, join(dataDir, "alone")].find((directory) => existsSync(join(directory, "identity.json")));
 }
 
-/** Undefined also if a kubeconfig was named for another fleet: its pods may have the same names as this board's. */
+/** Returns undefined also if the kubeconfig is for another fleet, whose pods may have the same names as the local ones. */
 export async function findBoardOfFleet(files: AdministratorFiles): Promise<BoardOfFleet | undefined> {
   const isRoot = process.geteuid?.() === 0;
   const directory = boardDataDir(files.dataDir);

@@ -14,17 +14,19 @@ export interface BoardPod {
   readonly observed: ObservedPod;
 }
 
-/** The pod of `observed`, with its specification if `stored` has it. */
+/** Combines an observed pod with its stored specification, if there is one. */
 export function boardPod(observed: ObservedPod, stored: readonly Pod[]): BoardPod {
   const pod = stored.find(({ metadata }) => metadata.uid === observed.uid);
-  return { pod: pod ?? podOfLabels(observed), isStored: pod !== undefined, observed };
+  return { pod: pod ?? podFromLabels(observed), isStored: pod !== undefined, observed };
 }
 
 /** All pods that are stored or have containers, in the order of `LocalPods.list`. */
 export function listPods(containers: readonly RuntimeContainer[], stored: readonly Pod[], nowMs: number): LocalPod[] {
   const observed = observePods(containers);
   const uids = new Set([...observed.keys(), ...stored.flatMap(({ metadata }) => metadata.uid ?? [])]);
-  const pods = Array.from(uids, (uid) => summaryOf(boardPod(observed.get(uid) ?? observePod(uid, []), stored), nowMs));
+  const pods = Array.from(uids, (uid) =>
+    summarizePod(boardPod(observed.get(uid) ?? observePod(uid, []), stored), nowMs),
+  );
   return pods.sort(
     (a, b) => compare(a.namespace, b.namespace) || compare(a.name, b.name) || compare(b.createdAt, a.createdAt),
   );
@@ -34,7 +36,7 @@ function compare(one = "", other = ""): number {
   return Number(one > other) - Number(one < other);
 }
 
-function podOfLabels({ uid, namespace, name, containers, sandboxes }: ObservedPod): Pod {
+function podFromLabels({ uid, namespace, name, containers, sandboxes }: ObservedPod): Pod {
   const oldestFirst = containers.toSorted((a, b) => a.createdAtMs - b.createdAtMs);
   const withRole = (role: string) => {
     const images = new Map(oldestFirst.filter((one) => one.role === role).map((one) => [one.name, one.image]));
@@ -52,7 +54,7 @@ function podOfLabels({ uid, namespace, name, containers, sandboxes }: ObservedPo
   });
 }
 
-function summaryOf(board: BoardPod, nowMs: number): LocalPod {
+function summarizePod(board: BoardPod, nowMs: number): LocalPod {
   const { pod, isStored, observed } = board;
   const { namespace = "default", name, labels = {}, annotations, creationTimestamp } = pod.metadata;
   const newest = (container: { name: string }) => observed.containers.find((one) => one.name === container.name);
@@ -62,7 +64,7 @@ function summaryOf(board: BoardPod, nowMs: number): LocalPod {
     uid: observed.uid,
     namespace,
     name,
-    status: statusOf(board, nowMs),
+    status: localPodStatus(board, nowMs),
     running: lasting.filter((container) => newest(container)?.state === "running").length,
     desired: lasting.length,
     restarts: containersOf(pod).reduce((sum, container) => sum + (newest(container)?.attempt ?? 0), 0),
@@ -75,7 +77,7 @@ function summaryOf(board: BoardPod, nowMs: number): LocalPod {
 }
 
 /** Uses kubectl's status names, plus `Stopped`: a container is due to restart, but has not. */
-export function statusOf({ pod, observed }: BoardPod, nowMs: number): string {
+export function localPodStatus({ pod, observed }: BoardPod, nowMs: number): string {
   if (isTerminating(pod)) return "Terminating";
   if (pod.spec.containers.length === 0) return "Pending";
   if (pod.status.phase === "Failed") return pod.status.reason ?? "Error";

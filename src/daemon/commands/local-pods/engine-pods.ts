@@ -4,21 +4,21 @@ import { findLogged } from "../../../agent/streams/find-pod.ts";
 import type { LocalCommand, LocalLogOptions, LocalPods } from "../../../cli/local/local-pods.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { requireTerminal } from "../../../platform/host/clients/exec-client.ts";
-import { type BoardPod, listPods, statusOf } from "./board-pod.ts";
+import { type BoardPod, listPods, localPodStatus } from "./board-pod.ts";
 import { connectTerminal } from "./connect-terminal.ts";
-import { engineAnswer, type LocalContext, observe } from "./local-context.ts";
+import { type LocalContext, readPodState, withEngineTimeout } from "./local-context.ts";
 import { restartPod } from "./restart-pod.ts";
 
 export function enginePods(context: LocalContext): LocalPods {
   const { node, runtime, stored, clock } = context;
   return {
     node,
-    list: async () => listPods(await engineAnswer(clock, runtime.list(label.uid)), stored, clock.nowMs()),
+    list: async () => listPods(await withEngineTimeout(clock, runtime.list(label.uid)), stored, clock.nowMs()),
     async *log({ uid }, container, options, signal) {
-      yield* readLog(context, await observe(context, uid), container, options, signal);
+      yield* readLog(context, await readPodState(context, uid), container, options, signal);
     },
     exec: async ({ uid }, container, command, signal) =>
-      execute(context, await observe(context, uid), container, command, signal),
+      execute(context, await readPodState(context, uid), container, command, signal),
     restart: ({ uid }, options, progress) => restartPod(context, uid, options, progress),
   };
 }
@@ -38,7 +38,7 @@ async function* readLog(
     leftBytes -= bytes.length;
     if (leftBytes <= 0) return;
   }
-  if (follow && (await engineAnswer(clock, runtime.inspect(id)))?.state === "running")
+  if (follow && (await withEngineTimeout(clock, runtime.inspect(id)))?.state === "running")
     throw new UsageError(`the container engine ended the log while container ${name} still runs: try again`);
 }
 
@@ -55,9 +55,9 @@ async function execute(
   if (container?.state !== "running") {
     const pod = board.pod.metadata.name;
     throw new UsageError(
-      `container ${name} of pod ${pod} does not run (the pod's status is ${statusOf(board, clock.nowMs())}): see \`bramble local logs ${pod}\``,
+      `container ${name} of pod ${pod} does not run (the pod's status is ${localPodStatus(board, clock.nowMs())}): see \`bramble local logs ${pod}\``,
     );
   }
   const opening = runtime.openExec(container.id, command, { stdin, stdout: true, stderr: true, tty });
-  return connectTerminal(await engineAnswer(clock, opening), terminal, request, signal);
+  return connectTerminal(await withEngineTimeout(clock, opening), terminal, request, signal);
 }

@@ -11,7 +11,7 @@ import { type BoardPod, boardPod } from "./board-pod.ts";
 export interface LocalContext {
   readonly node: string;
   readonly runtime: Runtime;
-  /** The specifications on the board's disk. */
+  /** The pod specifications stored on the board's disk. */
   readonly stored: readonly Pod[];
   readonly clock: Clock;
   readonly terminal: Terminal;
@@ -25,7 +25,7 @@ export interface LocalContext {
 export const engineTimeoutMs = 15_000;
 
 /** Throws `UsageError` with `problem` if `answer` takes longer than `timeoutMs`. */
-export async function answerWithin<T>(
+export async function awaitWithTimeout<T>(
   clock: Clock,
   timeoutMs: number,
   answer: Promise<T>,
@@ -38,13 +38,13 @@ export async function answerWithin<T>(
   }
 }
 
-/** A frozen engine accepts connections and never answers. */
-export function engineAnswer<T>(clock: Clock, answer: Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
+/** Waits for the engine with a timeout, because a frozen engine accepts connections but never answers. */
+export function withEngineTimeout<T>(clock: Clock, answer: Promise<T>, timeoutMs = engineTimeoutMs): Promise<T> {
   const problem = `the container engine has not answered within ${timeoutMs / 1_000} s: it is frozen or overloaded; try again, or see \`bramble doctor\``;
-  return answerWithin(clock, timeoutMs, answer, problem);
+  return awaitWithTimeout(clock, timeoutMs, answer, problem);
 }
 
-/** The pod as it is now. */
-export async function observe({ runtime, stored, clock }: LocalContext, uid: string): Promise<BoardPod> {
-  return boardPod(observePod(uid, await engineAnswer(clock, runtime.list(`${label.uid}=${uid}`))), stored);
+/** Reads the pod's current state from the engine. */
+export async function readPodState({ runtime, stored, clock }: LocalContext, uid: string): Promise<BoardPod> {
+  return boardPod(observePod(uid, await withEngineTimeout(clock, runtime.list(`${label.uid}=${uid}`))), stored);
 }

@@ -16,7 +16,7 @@ import { systemClock as clock } from "../../../platform/host/system-clock.ts";
 import "../../run.ts";
 import { boardDataDir } from "./board-of-fleet.ts";
 import { enginePods } from "./engine-pods.ts";
-import { engineAnswer } from "./local-context.ts";
+import { withEngineTimeout } from "./local-context.ts";
 import { readSlicePods, readStaticPods } from "./stored-pods.ts";
 
 const pingTimeoutMs = 5_000;
@@ -30,7 +30,7 @@ export async function openLocalPods(dataDir: string, warn: (line: string) => voi
   if (directory === undefined)
     throw new UsageError(`${dataDir} belongs to no fleet: run this on a board, or name its --data-dir`);
   const socketPath = engineSocketPath(process.env);
-  await engineAnswer(clock, requireEngine(socketPath), pingTimeoutMs);
+  await withEngineTimeout(clock, requireEngine(socketPath), pingTimeoutMs);
 
   const node = await new FleetDirectory(directory).readIdentity().then(
     (identity) => identity.node,

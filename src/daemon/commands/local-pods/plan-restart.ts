@@ -7,7 +7,7 @@ import { containersOf, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { shortDuration } from "../../../api/printing.ts";
 import type { RestartOptions } from "../../../cli/local/local-pods.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { type BoardPod, statusOf } from "./board-pod.ts";
+import { type BoardPod, localPodStatus } from "./board-pod.ts";
 
 export interface ContainerRestart {
   readonly spec: Container;
@@ -40,11 +40,11 @@ export function planRestart(board: BoardPod, options: RestartOptions, nowMs: num
   if (plan.length > 0) return plan;
   const subject = options.container === undefined ? `pod ${name}` : `container ${options.container} of pod ${name}`;
   throw new UsageError(
-    `${subject} does not run, so it cannot be restarted (the pod's status is ${statusOf(board, nowMs)}): see \`bramble local logs ${name}\` and journalctl -u bramble`,
+    `${subject} does not run, so it cannot be restarted (the pod's status is ${localPodStatus(board, nowMs)}): see \`bramble local logs ${name}\` and journalctl -u bramble`,
   );
 }
 
-/** Empty for a container that has not started yet, or has finished. */
+/** Plans the restart of one container. Empty if it has not started yet, or has finished for good. */
 function planContainer(
   { pod, observed }: BoardPod,
   spec: Container,

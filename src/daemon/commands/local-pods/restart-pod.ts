@@ -8,13 +8,19 @@ import type { RestartOptions } from "../../../cli/local/local-pods.ts";
 import { delay } from "../../../lib/clock.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import type { BoardPod } from "./board-pod.ts";
-import { answerWithin, engineAnswer, engineTimeoutMs, type LocalContext, observe } from "./local-context.ts";
+import {
+  awaitWithTimeout,
+  engineTimeoutMs,
+  type LocalContext,
+  readPodState,
+  withEngineTimeout,
+} from "./local-context.ts";
 import { type ContainerRestart, planRestart } from "./plan-restart.ts";
 
 type Progress = (line: string) => void;
 
 const brambleTimeoutMs = 5_000;
-/** Counted from the end of the back-off. A start may first wait for a registry that does not answer. */
+/** How long to wait for the start after the back-off. The agent may first wait for an unreachable registry. */
 const startTimeoutMs = 90_000;
 const checkEveryMs = 250;
 /** A container that ends sooner than this has not really started. */
@@ -32,16 +38,16 @@ export async function restartPod(
   const { clock } = context;
   const frozen =
     "bramble does not answer on this board, so nothing would start the pod again: `systemctl restart bramble`";
-  if (!(await answerWithin(clock, brambleTimeoutMs, context.isBrambleRunning(), frozen)))
+  if (!(await awaitWithTimeout(clock, brambleTimeoutMs, context.isBrambleRunning(), frozen)))
     throw new UsageError(
       "bramble does not run on this board, so nothing would start the pod again: `systemctl start bramble`",
     );
-  const board = await observe(context, uid);
+  const board = await readPodState(context, uid);
   const plan = planRestart(board, options, clock.nowMs());
   await Promise.all(plan.map((step) => endContainer(context, board, step, progress)));
   for (const { spec, backoffMs } of plan.filter((step) => step.backoffMs >= 1_000))
     progress(`Container ${spec.name} starts again after its back-off of ${shortDuration(backoffMs)}.`);
-  await awaitSuccessors(context, board, plan);
+  await waitForNewContainers(context, board, plan);
 }
 
 async function endContainer(context: LocalContext, board: BoardPod, step: ContainerRestart, progress: Progress) {
@@ -52,7 +58,7 @@ async function endContainer(context: LocalContext, board: BoardPod, step: Contai
     progress(`Killing container ${spec.name}.`);
     // Kills directly, because the engine sends SIGTERM first even without a grace period.
     context.kill(container.pid);
-    return engineAnswer(clock, runtime.stop(container.id, 0));
+    return withEngineTimeout(clock, runtime.stop(container.id, 0));
   }
   const graceSeconds = board.pod.spec.terminationGracePeriodSeconds;
   progress(`Stopping container ${spec.name}, which may take ${graceSeconds} s.`);
@@ -63,7 +69,7 @@ async function endContainer(context: LocalContext, board: BoardPod, step: Contai
     const leftSeconds = graceSeconds - Math.floor((clock.monotonicMs() - startMs) / 1_000);
     return runtime.stop(container.id, Math.max(stopSecondsMin, leftSeconds));
   };
-  return engineAnswer(clock, stop(), graceSeconds * 1_000 + engineTimeoutMs);
+  return withEngineTimeout(clock, stop(), graceSeconds * 1_000 + engineTimeoutMs);
 }
 
 async function runPreStop(
@@ -82,13 +88,17 @@ async function runPreStop(
   if (!ok) progress(`warning: the preStop hook of container ${spec.name} failed: ${message}`);
 }
 
-async function awaitSuccessors(context: LocalContext, { pod, observed }: BoardPod, plan: readonly ContainerRestart[]) {
+async function waitForNewContainers(
+  context: LocalContext,
+  { pod, observed }: BoardPod,
+  plan: readonly ContainerRestart[],
+) {
   const { clock } = context;
   const { name } = pod.metadata;
   const timeoutMs = Math.max(...plan.map(({ backoffMs }) => backoffMs)) + startTimeoutMs;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
   const allRun = async () => {
-    const { containers } = (await observe(context, observed.uid)).observed;
+    const { containers } = (await readPodState(context, observed.uid)).observed;
     const successors = plan.map(({ container }) =>
       containers.findLast((one) => one.name === container.name && one.attempt > container.attempt),
     );

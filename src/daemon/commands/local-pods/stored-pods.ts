@@ -35,7 +35,7 @@ export async function readSlicePods(dataDir: string, node: string, scratchDir: s
   }
 }
 
-/** The pods of the board's own manifests. */
+/** Reads the static pods from the manifests that the board has saved. */
 export async function readStaticPods(dataDir: string, node: string): Promise<readonly Pod[]> {
   const { manifests } = await readKeptManifests(dataDir);
   return manifests.flatMap(({ place, documents }) =>
@@ -58,9 +58,9 @@ async function copyDatabase(directory: string, scratch: string): Promise<string>
     const copy = join(scratch, String(attempt));
     try {
       await mkdir(copy);
-      const before = await sizesIn(directory);
+      const before = await listFileSizes(directory);
       for (const [name] of before) await copyFile(join(directory, name), join(copy, name));
-      if (String(await sizesIn(directory)) === String(before)) return copy;
+      if (String(await listFileSizes(directory)) === String(before)) return copy;
       throw new Error(`${directory} keeps changing`);
     } catch (error) {
       if (attempt === copyAttemptsMax) throw error;
@@ -68,7 +68,7 @@ async function copyDatabase(directory: string, scratch: string): Promise<string>
   }
 }
 
-async function sizesIn(directory: string): Promise<readonly (readonly [string, number])[]> {
+async function listFileSizes(directory: string): Promise<readonly (readonly [string, number])[]> {
   const names = (await readdir(directory)).sort();
   return Promise.all(names.map(async (name) => [name, (await stat(join(directory, name))).size] as const));
 }

@@ -1,7 +1,7 @@
 /** Reads a project's text files, and parses a Compose file into values with their line numbers. */
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
 import { plainValue } from "../../../../api-machinery/yaml/plain-value.ts";
-import { parseYaml, refusingDepth, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
+import { catchDeepNesting, parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
@@ -68,7 +68,7 @@ export class FileReader {
       parseYaml(this.text(path, from)).map((document) => {
         const { contents } = document.parsed;
         const at = { file, line: document.lineOf(contents) };
-        return refusingDepth(() => this.#convertNode(document, contents, "a Compose file", at, []));
+        return catchDeepNesting(() => this.#convertNode(document, contents, "a Compose file", at, []));
       }),
     );
   }
