@@ -31,7 +31,7 @@ export interface AgentContext {
   readonly network: PodNetwork;
   readonly mounts: Mounts;
   readonly cloneRepository: CloneRepository | undefined;
-  /** Without it, the board cannot copy files from images. */
+  /** Needed to copy files from images; undefined if the board cannot do that. */
   readonly archiver: Archiver | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -56,28 +56,28 @@ export interface AgentContext {
   readonly board: () => BoardSettings;
   /** The Services as this board sees them. */
   readonly services: () => Iterable<BoardService>;
-  /** Resolves once other boards send no new connections to a pod of this board; undefined if it is no endpoint. */
+  /** Resolves once other boards send no new connections to this local pod. Undefined if the pod is not an endpoint. */
   readonly leavesServices: (uid: string) => Promise<void> | undefined;
   /** Whether the pod must wait: a pod with the same name is still terminating, or an extension blocks it. */
   readonly waitsForOther: (uid: string) => boolean;
-  /** Only for a pod that an extension has added: the image to run instead of the one that the pod names. */
+  /** Returns the stored image to run instead of `reference`. Set only for pods that an extension has added. */
   readonly keptImage?: (reference: string) => { readonly id: string; readonly digest?: string } | undefined;
-  /** Whether another board may run a pod of this name by now, since no voter has been heard yet. */
+  /** Whether another board may already run a replacement of the pod, because no voter has been reached yet. */
   readonly mayBeReplaced: (pod: Pod) => boolean;
-  /** Pods have ended, or are ending, because the engine is about to stop: until it is back, no step is taken. */
+  /** Whether pods are stopped because the engine is about to stop. No pod steps run until the engine is back. */
   readonly isEngineStopping: () => boolean;
-  /** Why the board has no room for the pod's new requests; undefined if it has. */
+  /** Returns why the pod's new resource requests do not fit on the board; undefined if they fit. */
   readonly resizeRefusal: (pod: Pod) => Refusal | undefined;
   readonly onPodGone: (uid: string) => void;
   /** Called before a pod with a new address is connected, so that its NetworkPolicies apply first. */
   readonly onPodAddressed: () => void;
-  /** Called whenever a worker has compared its pod. The status is undefined if nothing of the pod runs. */
+  /** Called after a worker has compared its pod with the engine's state. `status` is undefined if no container runs. */
   readonly onPodSeen: (uid: string, status: PodStatus | undefined) => void;
 }
 
 export interface BoardSettings extends NameResolution {
   readonly hostAddress: string | undefined;
-  /** See `PodPlace`. */
+  /** The address at which pods reach the API server. */
   readonly apiAddress?: string | undefined;
   readonly memoryBytes: number;
   readonly bootId: string;

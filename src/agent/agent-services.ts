@@ -21,7 +21,7 @@ export const spareSpaceService = defineService<SpareSpace>("spare space");
 
 export const streamServersList = defineServiceList<StreamServers>("stream servers");
 
-/** Additional data for the board's measurements. */
+/** Provides the disk usage of volumes for the board's measurements. */
 export const volumeUseService = defineService<() => Promise<readonly VolumeUse[]>>("use of volumes");
 export const uplinkUseService = defineService<() => UplinkUse>("use of the uplink");
 

@@ -23,15 +23,15 @@ import { type MirrorPods, withStaticPods } from "./static-pods/mirror-pods.ts";
 import type { StaticPods } from "./static-pods/static-pods.ts";
 import { VoterWait } from "./voter-wait.ts";
 
-/** Catches changes that the engine's events missed. */
+/** The interval of a full resync, which finds changes that the engine's events missed. */
 const resyncMs = 300_000;
-/** How long the rules of an earlier process stay while no voter sends the current Services. */
+/** How long the Service rules of an earlier process are kept if no voter sends the current Services. */
 const fleetTimeoutMs = 15_000;
 
 export interface BoardAgentOptions {
   readonly board: BoardContext;
   readonly extensions: readonly OpenExtension[];
-  /** See `PodPlace`. */
+  /** The address at which pods reach the API server. */
   readonly apiAddress: string | undefined;
   readonly nameResolution: Pick<Latest<NameResolution>, "value">;
   readonly services: ServicePublisher;
@@ -82,7 +82,7 @@ export class BoardAgent {
       ...shared,
       graceMsMax: () => this.graceMsMax,
       endPods: () => Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.endBeforeEngine())),
-      startPods: () => this.#compareAll(),
+      startPods: () => this.#compareAllPods(),
     });
     this.context = {
       ...shared,
@@ -98,11 +98,11 @@ export class BoardAgent {
       }),
       services: () => options.services.services,
       leavesServices: (uid) => options.services.leavesServices(uid),
-      waitsForOther: (uid) => this.#waitsForOther(uid),
+      waitsForOther: (uid) => this.#waitsForOtherPod(uid),
       hooks: this.#extensions,
       mayBeReplaced: (pod) => this.#voterWait.holdsBack(pod),
       isEngineStopping: () => this.#engineStop.isUnderWay,
-      resizeRefusal: (pod) => this.#resizeRefusal(pod),
+      resizeRefusal: (pod) => this.#findResizeRefusal(pod),
       onPodGone: (uid) => this.#onPodGone(uid),
       onPodSeen: (uid, status) => this.#onPodSeen(uid, status),
       onPodAddressed: () => options.policies.podsChanged(),
@@ -164,13 +164,13 @@ export class BoardAgent {
     this.#updateClaims();
   }
 
-  /** A voter has confirmed that the slice is current. */
+  /** Called when a voter has confirmed that the slice is current. */
   sliceConfirmed(): void {
     this.#updateClaims();
     this.#voterWait.sliceConfirmed();
   }
 
-  /** The engine answers and has these containers of Bramble. Running ones are adopted as they are. */
+  /** Called with Bramble's containers when the engine is connected. Adopts the running ones without a restart. */
   engineReady(containers: readonly RuntimeContainer[]): void {
     if (this.#ended) return;
     if (!this.#adopted) this.#voterWait.begin();
@@ -181,18 +181,18 @@ export class BoardAgent {
     this.#ensureWorkers();
     this.context.claims?.engineReady(containers);
     for (const extension of this.#extensions) extension.engineReady?.(containers);
-    this.#beginServices(containers.some(({ state }) => state === "running"));
+    this.#startPublishingServices(containers.some(({ state }) => state === "running"));
     this.#engineStop.engineIsBack();
-    this.#compareAll();
+    this.#compareAllPods();
     this.#updateClaims();
     this.#resyncLater();
   }
 
   /**
-   * After a power loss nothing runs, and the Services on disk are the newest known. Otherwise the rules of an earlier
-   * process may be newer.
+   * Starts publishing Services. After a power loss, the Services on disk are the newest known. If containers still run
+   * (`isTakenOver`), the rules of an earlier process may be newer, so this waits for a voter.
    */
-  #beginServices(isTakenOver: boolean): void {
+  #startPublishingServices(isTakenOver: boolean): void {
     const { services } = this.#options;
     services.engineWasRead({ isFleetDue: isTakenOver });
     this.#cancelFleetTimeout();
@@ -214,7 +214,7 @@ export class BoardAgent {
     await Promise.allSettled(Array.from(this.#workers.values(), (worker) => worker.shutDown()));
   }
 
-  /** See `EngineStop`. */
+  /** Terminates all pods gracefully before the container engine stops. */
   async endBeforeEngine(): Promise<void> {
     if (!this.#ended) await this.#engineStop.endPods();
   }
@@ -235,7 +235,7 @@ export class BoardAgent {
     await this.context.claims?.settled();
   }
 
-  /** Pods that do not fit on the board get no worker. */
+  /** Creates the missing pod workers, except for pods that do not fit on the board. */
   #ensureWorkers(): void {
     const isOnBoard = (uid: string) =>
       this.#workers.has(uid) || this.#found.has(uid) || this.#uidsWithFiles.includes(uid);
@@ -262,14 +262,14 @@ export class BoardAgent {
     worker.sliceChanged();
   }
 
-  #compareAll(): void {
+  #compareAllPods(): void {
     for (const worker of this.#workers.values()) worker.compare();
   }
 
   #resyncLater(): void {
     this.#cancelResync();
     this.#cancelResync = this.context.clock.after(resyncMs, () => {
-      this.#compareAll();
+      this.#compareAllPods();
       this.#compareMirrors();
       this.#updateClaims();
       this.#resyncLater();
@@ -280,7 +280,7 @@ export class BoardAgent {
     return this.#workers.get(uid)?.isGone === false;
   }
 
-  #waitsForOther(uid: string): boolean {
+  #waitsForOtherPod(uid: string): boolean {
     const own = this.#workers.get(uid);
     return this.#workers.values().some((other) => {
       if (own === undefined || other === own || other.isGone || other.namespace !== own.namespace) return false;
@@ -295,7 +295,7 @@ export class BoardAgent {
     if (pod !== undefined) for (const extension of this.#extensions) extension.podSeen?.(pod, status);
   }
 
-  #resizeRefusal(pod: Pod): Refusal | undefined {
+  #findResizeRefusal(pod: Pod): Refusal | undefined {
     const node = this.#ownNode();
     const others = Array.from(this.#view.pods.values()).filter(
       (other) => other !== pod && !isPodFinished(other) && this.#admission.isTaken(other.metadata.uid ?? ""),
@@ -327,7 +327,7 @@ export class BoardAgent {
     this.context.claims?.podsChanged(present, areAllKnown);
   }
 
-  /** The Node as it is registered, with the board's own resources. */
+  /** Returns the registered Node, updated with the capacity that the board has measured itself. */
   #ownNode(): Node | undefined {
     const registered = this.#view.node(this.context.node);
     const { reported } = this.#options.board.reporter.node;

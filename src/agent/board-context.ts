@@ -39,7 +39,7 @@ export interface BoardContextOptions<Link extends AgentLink = AgentLink> extends
   readonly onTime: (timeMs: number) => void;
 }
 
-/** Resolves once the slice on the disk is loaded; rejects if it cannot be read. The link may connect when all parts have started. */
+/** Loads the slice from disk, and rejects if it is unreadable. Connect the link only after all parts have started. */
 export async function openBoardContext<Link extends AgentLink>(
   options: BoardContextOptions<Link>,
 ): Promise<BoardContext<Link> & Disposable> {
@@ -106,7 +106,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
   });
   const take = async (message: SliceMessage) => {
     const outcome = await slice.take(message).catch((error: unknown) => {
-      health.set("slice", [notStored(messageOf(error))]);
+      health.set("slice", [sliceNotStoredFault(messageOf(error))]);
       throw error;
     });
     health.set("slice", []);
@@ -133,7 +133,7 @@ function openSessions(options: BoardContextOptions, { slice, fleetPart, desired,
   };
 }
 
-function notStored(cause: string): Fault {
+function sliceNotStoredFault(cause: string): Fault {
   return {
     reason: "SliceNotStored",
     message: `the board takes no changes from the fleet, because it cannot store them: ${cause}`,

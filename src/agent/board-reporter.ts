@@ -32,10 +32,10 @@ export class BoardReporter {
     this.ownNode = { kind: "Node", name: node, uid: node };
     this.overwritten = new Feed(onError);
     this.#log = log;
-    health.onChange((change) => this.#healthChanged(change));
+    health.onChange((change) => this.#reportHealthChange(change));
   }
 
-  #healthChanged(change: HealthChange): void {
+  #reportHealthChange(change: HealthChange): void {
     if (change.type === "repaired") {
       const { part, damage, count } = change;
       if ((count & (count - 1)) === 0) this.#log.warn("a part of the board was repaired", { part, damage, count });

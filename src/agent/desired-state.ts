@@ -17,7 +17,7 @@ export class DesiredState {
   readonly slice: Latest<BoardSlice>;
   /** Whether the board is connected to a voter that has confirmed the slice. */
   readonly isInStep: Latest<boolean>;
-  /** Sent when the board has the whole fleet part of its voter; may be repeated. */
+  /** Sent when the board has received all Services and endpoints from its voter. May be sent repeatedly. */
   readonly fleetPartCurrent: Feed<void>;
   /**
    * Changes of this board's Services. The first contains all Services, and is sent once the engine has listed the pods.

@@ -10,11 +10,11 @@ import type { SliceView } from "./slice/slice-view.ts";
 
 export type OpenExtension = (host: ExtensionHost) => AgentExtension;
 
-/** The agent, as its extensions see it. */
+/** The agent's interface for its extensions. */
 export interface ExtensionHost {
   readonly board: BoardContext;
   readonly context: AgentContext;
-  /** Plans the pod again. */
+  /** Makes the pod's worker plan its next step again. */
   readonly wake: (uid: string) => void;
   /** Whether the pod has a worker that has not finished removing it. */
   readonly isOnBoard: (uid: string) => boolean;
@@ -41,13 +41,13 @@ export interface AgentExtension extends PodHooks<AgentContext> {
   sliceChanged?(view: SliceView): void;
   /** Called when the engine connects or reconnects, once each pod on the board has a worker. */
   engineReady?(containers: readonly RuntimeContainer[]): void;
-  /** A worker has compared its pod. The status is undefined if nothing of the pod runs. */
+  /** Called after a worker has compared its pod with the engine's state. `status` is undefined if no container runs. */
   podSeen?(pod: Pod, status: PodStatus | undefined): void;
-  /** Nothing of the pod is left on the board. */
+  /** Called when the pod has been completely removed from the board. */
   podGone?(uid: string): void;
-  /** The board shuts down. Its pods are ended only after this has resolved. */
+  /** Called when the board shuts down. Pods are terminated only after this has resolved. */
   beforeShutDown?(): Promise<void>;
-  /** The agent stops, and leaves the pods as they are. */
+  /** Called when the agent stops and leaves the pods running. */
   stop?(): Promise<void>;
 }
 

@@ -41,28 +41,28 @@ import type { ClaimDriver } from "./volumes/claim-driver.ts";
  * Each start briefly needs memory: runc runs several times, each from a 10 MB copy that the kernel cannot evict. Eight
  * parallel starts stall a 512 MB board, and more than eight make no engine faster.
  */
-const startsAtOnce = (memoryBytes: number) => Math.min(8, Math.max(2, Math.round(memoryBytes / 256 / 1024 ** 2)));
+const parallelStartLimit = (memoryBytes: number) => Math.min(8, Math.max(2, Math.round(memoryBytes / 256 / 1024 ** 2)));
 
 export interface AgentOptions {
-  /** `/var/lib/bramble` */
+  /** The data directory, usually `/var/lib/bramble`. */
   readonly dataDir: string;
   readonly runtime: Runtime;
   readonly network: PodNetwork;
   readonly mounts: Mounts;
   readonly claims: ClaimDriver | undefined;
   readonly spareSpace: SpareSpace | undefined;
-  /** Without it, the board does not run pods with `gitRepo` volumes. */
+  /** Clones Git repositories. If undefined, the board does not run pods with `gitRepo` volumes. */
   readonly cloneRepository: CloneRepository | undefined;
-  /** Without it, the files of images cannot be copied. */
+  /** Needed to copy files from images; undefined if the board cannot do that. */
   readonly archiver: Archiver | undefined;
-  /** Without them, the board offers no logs, commands or forwarded ports. */
+  /** The ports for streams. If undefined, the board offers no logs, exec or port forwarding. */
   readonly streams: StreamPorts | undefined;
   readonly manifests: readonly ManifestSource[];
   /** Free space of the file system with `dataDir`. Without it, only that of the images is checked. */
   readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
-  /** Memory and processes that are left. Without it, no pods are evicted for their sake. */
+  /** Reads the free memory and process ids. If undefined, no pods are evicted for these resources. */
   readonly boardCapacity: (() => Promise<BoardCapacity>) | undefined;
-  /** What the files below a directory take, without other file systems. */
+  /** Measures the disk usage of a directory, without crossing into other file systems. */
   readonly directoryUse: (directory: string) => Promise<DiskUse>;
   /** Removes the logs of deleted pods, when the disk is full. */
   readonly dropKeptLogs?: () => Promise<void>;
@@ -74,25 +74,25 @@ export interface AgentOptions {
   readonly extensions: readonly OpenExtension[];
 }
 
-/** Disposing of it leaves the pods running, and resolves when no step is in progress any more. */
+/** The running agent. Disposing of it waits for the steps in progress, and leaves the pods running. */
 export interface Agent extends AsyncDisposable {
   /**
    * Ends the pods because the board shuts down: hooks run, and sidecars end last. Resolves when no container runs. The pods
    * start again with the board. `onBegin` gets the longest grace period.
    */
   shutDownPods(onBegin: (graceMsMax: number) => Promise<void>): Promise<void>;
-  /** See `EngineStop`. */
+  /** Terminates all pods gracefully before the container engine stops. */
   endPodsBeforeEngine(): Promise<void>;
 }
 
-/** From now on the pods of the slice are kept running as soon as the engine answers, with or without a voter. */
+/** Starts the agent. It runs the slice's pods as soon as the engine answers, with or without a voter. */
 export async function startAgent(context: BoardContext, options: AgentOptions): Promise<Agent> {
   const stopping = new AbortController();
   const { signal } = stopping;
   const built = await buildAgent(context, options, signal);
   const { agent, staticPods, images, disk, paused } = built;
   for (const extension of agent.extensions) await extension.start?.();
-  subscribe(context, options, agent);
+  subscribeToBoardChanges(context, options, agent);
   const closeStreams = options.streams && openStreams({ ...context, ...options, ...options.streams, paused }, agent);
   const engine = startEngine(context, options, built);
   const awaited = [...staticPods.parts, diskSpacePart(disk), podLinksPart(agent.workers, options.network)];
@@ -158,7 +158,7 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       events: reporter.events,
       paused,
       seccompDirectory: join(options.dataDir, "seccomp"),
-      starts: new Semaphore(startsAtOnce(facts.memoryBytes)),
+      starts: new Semaphore(parallelStartLimit(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
       onImagePulled: () => images.changed(),
       tokens: new PodTokens({ questions: new TokenRequester(link, clock, random), clock, log }),
@@ -222,7 +222,11 @@ function openPublishers({ node, desired }: BoardContext, { unreachable }: AgentO
   return { services, policies };
 }
 
-function subscribe({ desired, reporter, isConnected }: BoardContext, options: AgentOptions, agent: BoardAgent): void {
+function subscribeToBoardChanges(
+  { desired, reporter, isConnected }: BoardContext,
+  options: AgentOptions,
+  agent: BoardAgent,
+): void {
   const { workers } = agent;
   const { tokens } = agent.context;
   desired.slice.follow(() => agent.sliceChanged());

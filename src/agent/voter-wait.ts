@@ -33,18 +33,18 @@ export class VoterWait {
 
   /** Call it when the engine first answers. */
   begin(): void {
-    this.#cancelTimer = this.#context.clock.after(nameTimeoutMs, () => this.#reach(nameTimeoutMs));
+    this.#cancelTimer = this.#context.clock.after(nameTimeoutMs, () => this.#advanceWaitTo(nameTimeoutMs));
   }
 
   sliceConfirmed(): void {
-    this.#reach(Number.POSITIVE_INFINITY);
+    this.#advanceWaitTo(Number.POSITIVE_INFINITY);
   }
 
   cancel(): void {
     this.#cancelTimer();
   }
 
-  #reach(waitedMs: number): void {
+  #advanceWaitTo(waitedMs: number): void {
     if (waitedMs <= this.#waitedMs) return;
     const { clock, log, slice } = this.#context;
     this.#cancelTimer();
@@ -56,7 +56,7 @@ export class VoterWait {
           .some((pod) => this.holdsBack(pod))
       )
         log.warn("no voter answers: pods of claims with copies are started when one does, or in 5 minutes");
-      this.#cancelTimer = clock.after(claimTimeoutMs - waitedMs, () => this.#reach(claimTimeoutMs));
+      this.#cancelTimer = clock.after(claimTimeoutMs - waitedMs, () => this.#advanceWaitTo(claimTimeoutMs));
     }
     this.#onChange();
   }

@@ -30,7 +30,7 @@ import { Turns } from "./turns.ts";
 import { keepVoterLabel } from "./voter-label.ts";
 
 export interface BoardsOptions extends Environment {
-  /** Its writes are not fenced, because every voter writes the reports of its own boards. */
+  /** The API client. Its writes are not fenced, because every voter writes the reports of its own boards. */
   readonly client: ApiClient;
   /** Informers of `client` that are not running yet, so that the needed kinds can be requested. */
   readonly informers: SharedInformers;
@@ -61,7 +61,7 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
   // hundred boards reconnect at once and share a read.
   const podsShown = new SharedRead(async () => {
     await pods.caughtUp(latestVersion(await client.list(podResource, {}, signal)), signal);
-    // As new as the pods, because this voter has just caught up. An older list would lift restrictions from pods.
+    // This list is as new as the pods, since the voter has just caught up. An older one would lift pods' restrictions.
     const policies = await client.list(networkPolicyResource, { resourceVersion: "0" }, signal);
     await networkPolicies.caughtUp(latestVersion(policies), signal);
   });

@@ -5,7 +5,7 @@
 import type { Clock } from "../lib/clock.ts";
 import { Semaphore } from "../lib/semaphore.ts";
 
-/** High enough for the log to batch many requests into one disk write. */
+/** The maximum number of concurrent requests. High enough for the log to batch many of them into one disk write. */
 export const turnsMax = 64;
 /** A request that takes longer is waiting for something, such as a slow webhook, and must not block other boards. */
 export const turnMsMax = 1_000;
@@ -18,7 +18,7 @@ export class Turns {
     this.#clock = clock;
   }
 
-  /** Begins `work` in its turn, in the order of the calls. `work` must not reject. */
+  /** Runs `work` when a slot is free, in the order of the calls. `work` must not reject. */
   take(work: () => Promise<void>): void {
     void this.#turns.run(
       () =>

@@ -1,4 +1,4 @@
-/** A bug: the process ends, and its supervisor restarts it. Never use this for invalid input. */
+/** Signals a bug: the process exits, and its supervisor restarts it. Never use this for invalid input. */
 export class AssertionError extends Error {
   override readonly name = "AssertionError";
 }

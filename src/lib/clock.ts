@@ -51,12 +51,12 @@ export function endsWithin(clock: Clock, limitMs: number, work: Promise<unknown>
   });
 }
 
-/** The shortest interval at which parts of an idle board look at something. Longer ones are multiples of it. */
+/** The shortest interval of periodic checks on an idle board. Longer intervals are multiples of it. */
 export const pulseMs = 4_000 / 3;
 
 /**
- * Milliseconds until the next full multiple of `everyMs` on this clock. Regular work that waits for it falls together, so
- * that the process wakes up once for all of it.
+ * Returns the milliseconds until the next multiple of `everyMs`. This aligns periodic tasks, so that the process wakes
+ * up once for all of them.
  */
 export function untilNext(clock: Pick<Clock, "monotonicMs">, everyMs: number): number {
   const restMs = everyMs - (clock.monotonicMs() % everyMs);

@@ -27,7 +27,7 @@ const faults = [
   },
 ] as const;
 
-/** Undefined unless the error is a disk fault. */
+/** Returns advice for a disk error; undefined for other errors. */
 export function diskRemedy(thrown: unknown): string | undefined {
   const message = messageOf(thrown);
   const isOfLevel = (words: string) => message.includes("IO error: ") && message.endsWith(words);

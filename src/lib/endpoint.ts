@@ -15,7 +15,7 @@ export function formatEndpoint({ host, port }: Endpoint): string {
   return `${host}:${port}`;
 }
 
-/** The host of an endpoint that is known to be one. */
+/** Returns the host part of a valid `host:port` text. */
 export function hostOf(endpoint: string): string {
   return endpoint.slice(0, endpoint.lastIndexOf(":"));
 }

@@ -1,6 +1,6 @@
 import type { Clock } from "./clock.ts";
 
-/** A time server that can be reached has answered by then, and that was noticed. */
+/** The time within which a reachable time server is expected to have set the clock. */
 const timeoutMs = 10 * 60_000;
 
 /**
@@ -48,8 +48,8 @@ export class FleetClock implements Clock {
   }
 
   /**
-   * The time that schedules go by: certain, or shown by a clock that nobody has corrected for a while, as after `date -s` at
-   * a site without a time server. Undefined until then.
+   * The time to use for schedules: a certain time, or that of a clock that has run for a while without a time server,
+   * as after `date -s`. Undefined until one of these is available.
    */
   get scheduleMs(): number | undefined {
     const isSettled = !this.isBehind && this.#machine.monotonicMs() - this.#startedMs >= timeoutMs;

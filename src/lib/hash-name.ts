@@ -1,6 +1,6 @@
 import { fnv1a } from "./fnv.ts";
 
-/** Without vowels, so that no name is a word. */
+/** The letters for hashes. There are no vowels, so that no name forms a word. */
 const letters = "bcdfghjklm";
 
 /** A hash of `text` as up to ten letters, for use in names. */

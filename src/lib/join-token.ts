@@ -4,9 +4,9 @@ import type { Random } from "./random.ts";
 
 /** The secret part. The fleet stores it as Secret `bootstrap-token-<id>`, and the joining board presents it. */
 export interface TokenCredential {
-  /** 6 of `[a-z0-9]`; not secret. */
+  /** Six characters from `[a-z0-9]`; not secret. */
   readonly id: string;
-  /** 16 of `[a-z0-9]`. */
+  /** Sixteen characters from `[a-z0-9]`. */
   readonly secret: string;
 }
 
@@ -39,7 +39,7 @@ export function parseTokenCredential(text: string): TokenCredential | undefined 
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** `BR1<sha256 of the CA>::<id>.<secret>` */
+/** Formats a token as `BR1<sha256 of the CA>::<id>.<secret>`. */
 export function formatJoinToken(token: JoinToken): string {
   return `BR1${token.caSha256}::${formatTokenCredential(token)}`;
 }

@@ -1,6 +1,6 @@
 /** Reads JSON that may be invalid. */
 
-/** Undefined for a text that is not JSON. */
+/** Parses JSON. Returns undefined if the text is invalid. */
 export function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -16,7 +16,7 @@ interface Schema<T> {
 
 const utf8 = new TextDecoder();
 
-/** Undefined if `json` is absent, is not JSON, or does not fit the schema. Never throws. */
+/** Parses and validates JSON. Returns undefined if it is absent, invalid or does not fit the schema. Never throws. */
 export function jsonAs<T>(schema: Schema<T>, json: string | Uint8Array | undefined): T | undefined {
   if (json === undefined) return undefined;
   try {

@@ -9,7 +9,7 @@ export class Lazy<T> {
     this.#load = load;
   }
 
-  /** Undefined until something has needed the work. */
+  /** The loaded work; undefined until it is first needed. */
   get started(): Promise<T> | undefined {
     return this.#work;
   }

@@ -5,7 +5,7 @@ export type MetricType = "counter" | "gauge" | "histogram";
 type Labels = Readonly<Record<string, string>>;
 
 export interface Sample {
-  /** Follows the family's name: empty, `_bucket`, `_sum` or `_count`. */
+  /** The text appended to the family's name: empty, `_bucket`, `_sum` or `_count`. */
   readonly suffix: string;
   readonly labels: Labels;
   readonly value: number;
@@ -75,7 +75,7 @@ interface Series {
 export class MetricRegistry {
   readonly #families = new Map<string, { help: string; type: MetricType; series: Series[] }>();
 
-  /** `name` ends in `_total`. */
+  /** Registers a counter. `name` must end in `_total`. */
   counter(name: string, help: string, labels: Labels = {}): Counter {
     const counter = new Counter();
     this.#add(name, help, "counter", labels, () => [{ suffix: "", labels, value: counter.value }]);
@@ -87,7 +87,7 @@ export class MetricRegistry {
     this.#add(name, help, "counter", labels, () => [{ suffix: "", labels, value: read() }]);
   }
 
-  /** `read` is called for each scrape. */
+  /** Registers a gauge. `read` is called for each scrape. */
   gauge(name: string, help: string, read: () => number, labels: Labels = {}): void {
     this.#add(name, help, "gauge", labels, () => [{ suffix: "", labels, value: read() }]);
   }

@@ -1,16 +1,16 @@
-/** The known word that a mistyped one most likely stands for; undefined where none is near. */
+/** Returns the known word that is closest to a mistyped one; undefined if none is close. */
 export function nearestWord(typed: string, known: readonly string[]): string | undefined {
   const [nearest] = known
-    .map((word) => ({ word, distance: editDistance(plain(typed), plain(word)) }))
+    .map((word) => ({ word, distance: editDistance(normalizeWord(typed), normalizeWord(word)) }))
     .sort((a, b) => a.distance - b.distance);
   return nearest !== undefined && nearest.distance <= Math.max(2, typed.length / 3) ? nearest.word : undefined;
 }
 
-function plain(word: string): string {
+function normalizeWord(word: string): string {
   return word.toLowerCase().replaceAll(/[-_]/g, "");
 }
 
-/** How many letters must be put in, taken out or changed. */
+/** Returns the Levenshtein distance: the number of letters to insert, delete or replace. */
 function editDistance(from: string, to: string): number {
   let row = Array.from({ length: to.length + 1 }, (_, index) => index);
   for (let i = 1; i <= from.length; i += 1) {

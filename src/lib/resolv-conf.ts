@@ -35,7 +35,7 @@ function isAddress(text: string): boolean {
   return parseAddress(text) !== undefined || isIpv6(text.replace(/%[\w.-]+$/, ""));
 }
 
-/** Eight groups, or fewer and one `::`. An IPv4 address at the end stands for two. */
+/** Whether the text is an IPv6 address: eight groups, or fewer with one `::`. A final IPv4 address counts as two. */
 function isIpv6(text: string): boolean {
   const end = text.slice(text.lastIndexOf(":") + 1);
   const halves = (parseAddress(end) === undefined ? text : `${text.slice(0, -end.length)}0:0`).split("::");

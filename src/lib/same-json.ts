@@ -11,7 +11,7 @@ export function sameJson(a: unknown, b: unknown): boolean {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Allocates no copies, because the controllers compare objects at every change. */
+/** Compares two objects without allocating copies, because the controllers compare objects at every change. */
 function sameFields(a: Fields, b: Fields): boolean {
   let surplus = 0;
   for (const key of Object.keys(a)) {

@@ -12,7 +12,7 @@ export interface SilentPeersOptions {
   readonly probe: (peer: string) => void;
   /** The number of TCP retransmissions to each of these peers since its last acknowledgement. Never rejects. */
   readonly repeats: (peers: readonly string[]) => Promise<ReadonlyMap<string, number>>;
-  /** These machines are dead. `sinceMs` is when the first of them stopped answering. */
+  /** Called with peers whose machines are down. `sinceMs` is when the first of them stopped answering. */
   readonly onSilent: (peers: readonly string[], sinceMs: number) => void;
   readonly clock: Clock;
 }
@@ -20,9 +20,9 @@ export interface SilentPeersOptions {
 /** Tolerance for messages that are still on their way. */
 const lateMs = 100;
 const checkEveryMs = 100;
-/** On a LAN the third retransmission comes after 1.6 s; on slower links later. */
+/** The retransmissions after which a peer counts as down. On a LAN the third comes after 1.6 s; on slow links later. */
 const repeatsMin = 3;
-/** Fewer for the other peers, because they were probed a little later. */
+/** A lower limit for the other peers, because they were probed a little later. */
 const repeatsOfOthersMin = 2;
 /** A peer without retransmissions after this time has answered. */
 const answerMsMax = 2_000;
@@ -53,7 +53,7 @@ export class SilentPeers {
     if (this.#doubtedMs.has(peer)) return;
     this.#doubtedMs.set(peer, this.#options.clock.monotonicMs());
     this.#options.probe(peer);
-    this.#checkLater();
+    this.#scheduleCheck();
   }
 
   /** Stops watching the peer until it is heard again. */
@@ -69,17 +69,17 @@ export class SilentPeers {
     this.#cancelCheck?.();
   }
 
-  #checkLater(): void {
+  #scheduleCheck(): void {
     if (this.#cancelCheck !== undefined || this.#doubtedMs.size === 0) return;
     this.#cancelCheck = this.#options.clock.after(checkEveryMs, () => {
-      void this.#look().then(() => {
+      void this.#checkSuspectedPeers().then(() => {
         this.#cancelCheck = undefined;
-        this.#checkLater();
+        this.#scheduleCheck();
       });
     });
   }
 
-  async #look(): Promise<void> {
+  async #checkSuspectedPeers(): Promise<void> {
     const { clock, repeats, onSilent } = this.#options;
     const counts = await repeats(Array.from(this.#doubtedMs.keys()));
     const countOf = (peer: string) => counts.get(peer) ?? 0;

@@ -15,9 +15,9 @@ export class UnreadableTextError extends Error {
 
 const utf8 = new TextDecoder("utf-8", { fatal: true });
 
-/** Without its byte-order mark. Throws `UnreadableTextError` where the bytes are neither encoding. */
+/** Decodes the bytes and drops a byte-order mark. Throws `UnreadableTextError` if they are not valid UTF-8 or UTF-16. */
 export function textOfBytes(bytes: Uint8Array): string {
-  const encoding = encodingOf(bytes);
+  const encoding = detectEncoding(bytes);
   try {
     return (encoding === "utf-8" ? utf8 : new TextDecoder(encoding, { fatal: true })).decode(bytes);
   } catch {
@@ -27,8 +27,8 @@ export function textOfBytes(bytes: Uint8Array): string {
   }
 }
 
-/** By the mark, or by the zero that every second byte of plain letters is in UTF-16. */
-function encodingOf([first, second]: Uint8Array): string {
+/** Detects the encoding by the byte-order mark, or by the zero byte that ASCII letters have in UTF-16. */
+function detectEncoding([first, second]: Uint8Array): string {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le";
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return "utf-16be";
   return "utf-8";

@@ -1,11 +1,9 @@
-/**
- * Chooses the voter through which a board's pods reach the API: the first that answers, in an order of the board's own.
- */
+/** Chooses the voter through which a board's pods reach the API: the first that answers, in this board's order. */
 import type { Fault } from "../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../lib/parts/part-loop.ts";
 import type { Endpoint } from "./render/rule-table.ts";
 
-/** The link reports problems with its own voter earlier. On most boards it is the same voter. */
+/** The check interval. It can be long, because the board's link usually uses the same voter and notices problems first. */
 const checkEveryMs = 60_000;
 /** Interval while no voter answers. */
 const offlineCheckMs = 2_000;
@@ -31,12 +29,15 @@ export class ApiServerSelector {
       remedy: "see journalctl -u bramble on the board",
       condition: "Degraded",
     };
-    this.#loop = new PartLoop({ name: "api-route", failure, reconcile: (_, signal) => this.#search(signal) }, options);
+    this.#loop = new PartLoop(
+      { name: "api-route", failure, reconcile: (_, signal) => this.#selectVoter(signal) },
+      options,
+    );
   }
 
-  /** In the order in which they are tried. */
+  /** Sets the voters, in the order in which they are tried. */
   setVoters(voters: readonly Endpoint[]): void {
-    if (textOf(voters) === textOf(this.#voters)) return;
+    if (formatEndpoints(voters) === formatEndpoints(this.#voters)) return;
     this.#voters = voters;
     this.check();
   }
@@ -50,12 +51,12 @@ export class ApiServerSelector {
     return this.#loop.stop();
   }
 
-  async #search(signal: AbortSignal): Promise<Outcome> {
+  async #selectVoter(signal: AbortSignal): Promise<Outcome> {
     const { answers, onVoter, log } = this.#options;
     for (const voter of this.#voters) {
       if (!(await answers(voter))) continue;
       signal.throwIfAborted();
-      if (textOf([voter]) !== textOf(this.#current === undefined ? [] : [this.#current])) {
+      if (formatEndpoints([voter]) !== formatEndpoints(this.#current === undefined ? [] : [this.#current])) {
         this.#current = voter;
         log.info("pods reach the API through this voter", { voter: `${voter.address}:${voter.port}` });
         onVoter(voter);
@@ -67,6 +68,6 @@ export class ApiServerSelector {
   }
 }
 
-function textOf(endpoints: readonly Endpoint[]): string {
+function formatEndpoints(endpoints: readonly Endpoint[]): string {
   return endpoints.map(({ address, port }) => `${address}:${port}`).join(" ");
 }

@@ -43,7 +43,7 @@ export interface BoardMeshOptions {
   readonly node: string;
   /** The range of all boards' pod prefixes, `10.42.0.0/16`. */
   readonly podCidrFleet: string;
-  /** `10.43.0.0/16` */
+  /** The range of Service addresses, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
   /** Interval of keep-alive packets to peers, which keep the mapping of a NAT router open. */
   readonly keepaliveSeconds?: number;
@@ -100,7 +100,7 @@ export class BoardMesh {
   #lightChecksLeft = 0;
   /** The board's own addresses, as of the last full check. */
   #addresses: readonly InterfaceAddress[] = [];
-  /** The tunnel had fewer peers than it should when its counters were read last. */
+  /** Whether the tunnel had too few peers when its counters were last read. */
   #lacksPeers = false;
   #areSessionsLost = false;
   readonly #mtuLimits = new Map<string, number>();
@@ -119,7 +119,7 @@ export class BoardMesh {
     this.#routes = found.routes;
     this.#rotation = new KeyRotation(ports.tunnel);
     this.#paths = new PathWatch(options.node, options.keepaliveSeconds);
-    const probe = { everyMs: rulesProbeMs, runsBeforeReconcile: true, run: () => this.#probe() };
+    const probe = { everyMs: rulesProbeMs, runsBeforeReconcile: true, run: () => this.#probeForDamage() };
     const reconcile = (damage: string | undefined) =>
       this.#reconcile(damage).catch((error: unknown) => {
         this.#lightChecksLeft = 0;
@@ -152,7 +152,7 @@ export class BoardMesh {
     return this.#publicKey;
   }
 
-  /** See `BoardNetwork`, as for the next three. */
+  /** Sets the fleet's Nodes and voters. This method and the next three are documented in `BoardNetwork`. */
   update(nodes: readonly MeshNode[], voters: readonly string[]): void {
     const facts = `${meshFacts(nodes)}\n${voters.join()}`;
     // The slice changes with every pod, but the mesh depends only on a few fields of Nodes.
@@ -198,7 +198,7 @@ export class BoardMesh {
     this.check();
   }
 
-  /** See `PathMtuOptions.limit`. */
+  /** Sets or removes the MTU limit of the route to a board. Resolves with the route's new MTU. */
   async limitMtu(node: string, mtu: number | undefined): Promise<number> {
     if (mtu === undefined) this.#mtuLimits.delete(node);
     else this.#mtuLimits.set(node, mtu);
@@ -231,10 +231,10 @@ export class BoardMesh {
     return this.#loop.stop();
   }
 
-  async #probe(): Promise<string | undefined> {
+  async #probeForDamage(): Promise<string | undefined> {
     if (this.#podCidr === undefined) return undefined;
     const { probes } = this.#ports;
-    // The slow check comes first, so that the others are still true when the damage is named.
+    // Runs the slow check first, so that the results of the fast ones are still current when they are reported.
     const hasRules = await probes.hasRules("mesh");
     const routes = probes.routeCounts();
     // One route to the board's pods, and one to Services.
@@ -279,7 +279,7 @@ export class BoardMesh {
     ]);
     await links.forwardPackets();
     if (ofRules.status === "rejected") throw ofRules.reason;
-    const faults = isFull ? await this.#openFilter(nodes) : [];
+    const faults = isFull ? await this.#openDockerFilter(nodes) : [];
     if (faults.length > 0) this.#lightChecksLeft = 0;
     this.#onChecked(podCidr);
     this.#podCidr = podCidr;
@@ -303,7 +303,7 @@ export class BoardMesh {
       });
   }
 
-  /** A tunnel that cannot be changed still carries the packets of the peers that it has. */
+  /** Builds the fault for a failed tunnel update. The tunnel still carries packets for the peers that it has. */
   #tunnelFailure({ peers }: Mesh, cause: unknown): FaultError {
     const isCutOff = peers.length > 0 && !this.#ports.probes.routeCounts().has(tunnelName);
     const effect = isCutOff ? "pods cannot reach other boards" : "pods cannot reach boards that join or move";
@@ -315,8 +315,8 @@ export class BoardMesh {
     });
   }
 
-  /** A failure here blocks nothing else: on many boards Docker's filter drops no packets. */
-  async #openFilter(nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
+  /** Lets pod traffic through Docker's filter. A failure blocks nothing else: on many boards that filter drops nothing. */
+  async #openDockerFilter(nodes: readonly MeshNode[]): Promise<readonly Fault[]> {
     const relays = nodes.some(({ metadata }) => readPathReport(metadata.annotations).relayed.length > 0);
     try {
       await this.#ports.forwardFilter.accept({ relays });
@@ -335,7 +335,7 @@ export class BoardMesh {
     return awaited.length === 0;
   }
 
-  /** Takes a step of the key's rotation, if one is due. Returns whether none will follow. */
+  /** Runs the next step of a key rotation, if one is due. Returns true if no further step is pending. */
   async #rotateKey(nodes: readonly MeshNode[]): Promise<boolean> {
     const own = nodes.find(({ metadata }) => metadata.name === this.#options.node)?.metadata.annotations ?? {};
     const { publicKey, annotations, isSettled } = await this.#rotation.step(own, this.#ports.clock.monotonicMs());

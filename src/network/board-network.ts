@@ -19,11 +19,11 @@ export interface BoardNetworkPorts extends BoardMeshPorts, Omit<PolicyRulesOptio
   readonly podLinks: PodLinks;
 }
 
-/** The ports that change the board. */
+/** The adapters through which the network changes the board. */
 export type BoardTools = Omit<BoardNetworkPorts, keyof PartContext | "probes">;
 
 export interface BoardNetworkOptions extends BoardMeshOptions {
-  /** Ports that the board keeps on its own addresses, even if a Service or a pod asks for them. */
+  /** Ports that are reserved on the board's own addresses, even if a Service or a pod asks for them. */
   readonly keptPorts: readonly number[];
 }
 
@@ -39,15 +39,15 @@ export interface BoardNetwork {
   setBoardAddresses(addresses: ReadonlySet<string>): void;
   /** Sends a packet to every peer, which learns this board's current address from it. Never throws. */
   greetPeers(): Promise<void>;
-  /** Takes the boards that do not answer packets. */
+  /** Sets the boards that do not answer packets. */
   setUnreachable(nodes: ReadonlySet<string>): void;
   /** Routes the API's address to this voter. Never throws: failures are retried. */
   routeApiTo(route: ApiRoute): void;
   /** Routes port 53 of the fleet's name server to the one on this board. Never throws: failures are retried. */
   routeDnsTo(route: DnsRoute): void;
-  /** Takes changes of the Services on this board. The first change contains all of them. Never throws. */
+  /** Applies changes of this board's Services. The first change contains all of them. Never throws. */
   updateServices(change: BoardServiceChange): void;
-  /** Takes changes of the NetworkPolicies for this board's pods. Never throws: failures are retried. */
+  /** Applies changes of the NetworkPolicies for this board's pods. Never throws: failures are retried. */
   updatePolicies(change: BoardPolicyChange): void;
   /** Checks everything now, because another program may have changed it. */
   check(): void;

@@ -9,13 +9,13 @@ import { rotationAnnotation } from "./render/mesh.ts";
 /** The last request that the board has accepted. */
 const acceptedAnnotation = "bramble.io/rotated-wireguard-key";
 
-/** Boards get a changed Node within a second. */
+/** How long a new key is announced before it is used. Boards get a changed Node within a second. */
 const announcedMs = 10_000;
 
 export type Annotations = Readonly<Record<string, string>>;
 
 export interface RotationStep {
-  /** To be added to the board's Node; undefined if nothing has changed. */
+  /** Annotations to add to the board's Node; undefined if nothing has changed. */
   readonly annotations?: Annotations;
   /** The board's new public key, if this step has replaced it. */
   readonly publicKey?: string;

@@ -5,7 +5,7 @@ import { planPodLink, podLinkName, podLinkPrefix, renderBridgePort } from "./ren
 export interface AttachedPod {
   readonly uid: string;
   readonly sandboxPid: number;
-  /** `10.42.1.7` */
+  /** The pod's address, such as `10.42.1.7`. */
   readonly address: string;
   readonly hostPorts: readonly HostPort[];
 }
@@ -13,8 +13,8 @@ export interface AttachedPod {
 /** The pod network for the agent, and a method to remove it. */
 export interface PodNetwork {
   /**
-   * Gives the sandbox whose first process is `sandboxPid` an `eth0` with `address`, and leads host ports to it.
-   * Idempotent. Resolves with the ports that the board keeps for itself.
+   * Gives the sandbox whose first process is `sandboxPid` an `eth0` with `address`, and forwards host ports to it.
+   * Idempotent. Resolves with the host ports that are reserved for the board.
    */
   attach(pod: AttachedPod): Promise<readonly number[]>;
   /** False if the pod's link is gone, down or off the bridge. */
@@ -52,16 +52,16 @@ export function createPodNetwork(
 
     async detach(podUid) {
       forwardHostPorts(podUid, "", []);
-      await remove(links, await links.linksNamed(podLinkName(podUid)));
+      await deleteLinks(links, await links.linksNamed(podLinkName(podUid)));
     },
 
     async detachAll() {
-      await remove(links, await links.linksNamed(podLinkPrefix));
+      await deleteLinks(links, await links.linksNamed(podLinkPrefix));
     },
   };
 }
 
-async function remove(links: PodLinks, names: readonly string[]): Promise<void> {
+async function deleteLinks(links: PodLinks, names: readonly string[]): Promise<void> {
   for (const name of names) {
     try {
       await links.batch([`link del ${name}`]);

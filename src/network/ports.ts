@@ -7,12 +7,12 @@ import type { MeshPeer } from "./render/mesh.ts";
 export const bridgeName = "bramble0";
 export const tunnelName = "bramble-wg";
 export const tableName = "bramble";
-/** Of the bridge, the tunnel and pods: 1500 bytes of Ethernet minus WireGuard's 60 to 80. Routes may have a smaller one. */
+/** The MTU of the bridge, tunnel and pods: Ethernet's 1500 minus WireGuard's 60 to 80 bytes. Routes may use less. */
 export const mtuBytes = 1420;
 
-/** A step runs a few commands. A hanging command is reported before its own timeout ends it. */
+/** The time after which a step counts as stuck. It is short enough to report a hanging command before its timeout. */
 export const stepMsMax = 18_000;
-/** Rules that another program has removed are back within 2 s. */
+/** The interval of probes for removed rules. It lets the board restore them within 2 s. */
 export const rulesProbeMs = pulseMs;
 
 /** A WireGuard peer as the interface has it. */
@@ -23,7 +23,7 @@ export interface TunnelPeer {
    * moves.
    */
   readonly endpoint: string | undefined;
-  /** Prefixes, `10.42.2.0/24`. */
+  /** The prefixes routed to the peer, such as `10.42.2.0/24`. */
   readonly allowedIps: readonly string[];
   readonly keepaliveSeconds: number | undefined;
   /** Seconds since 1970; undefined before the first handshake. */
@@ -50,7 +50,7 @@ export interface Tunnel {
    * neither the kernel nor `wireguard-go` can create it, or if its port is taken.
    */
   open(): Promise<void>;
-  /** The public part of the key that is to replace the current one. If there is none, it is made if `isWanted`. */
+  /** Returns the public part of the next key, which will replace the current one. Creates it if missing and `isWanted`. */
   nextKey(options: { readonly isWanted: boolean }): Promise<string | undefined>;
   /** Replaces the board's key by the next one, and returns its public part. Sessions with all peers begin anew. */
   adoptNextKey(): Promise<string>;
@@ -58,26 +58,26 @@ export interface Tunnel {
   peers(): Promise<readonly TunnelPeer[] | undefined>;
   /** The counters of all peers since the interface was created. */
   traffic(): Promise<readonly TunnelTraffic[]>;
-  /** Arguments of `wg set bramble-wg`. */
+  /** Runs `wg set bramble-wg` with these arguments. */
   set(args: readonly string[]): Promise<void>;
-  /** Likewise, after a change of the board's address: the tunnel sends nothing more from the former one. */
+  /** Like `set`, after the board's address has changed. The tunnel then sends nothing more from the old address. */
   setFromNewAddress(args: readonly string[]): Promise<void>;
   close(): Promise<void>;
 }
 
 /** Remembers which board each peer is, for commands that run beside this process. */
 export interface PeerRecord {
-  /** Writes nothing if nothing has changed. */
+  /** Records the peers. Writes nothing if they have not changed. */
   write(peers: readonly MeshPeer[]): Promise<void>;
   remove(): Promise<void>;
 }
 
 export interface Route {
-  /** `10.42.2.0/24` */
+  /** The destination prefix, such as `10.42.2.0/24`. */
   readonly prefix: string;
-  /** `10.42.1.1` */
+  /** The source address, such as `10.42.1.1`. */
   readonly source: string | undefined;
-  /** Undefined if it is that of the interface. */
+  /** The route's MTU; undefined if it uses the interface's MTU. */
   readonly mtu?: number | undefined;
 }
 
@@ -87,7 +87,7 @@ export interface InterfaceAddress {
   readonly address: string;
   /** The length of the network's prefix. */
   readonly bits: number;
-  /** Of the interface. */
+  /** The interface's MTU. */
   readonly mtu: number;
 }
 
@@ -132,7 +132,7 @@ export interface NetworkProbes {
   /** The number of routes by link. A link that is down has none. */
   routeCounts(): ReadonlyMap<string, number>;
   forwardsPackets(): boolean;
-  /** Only wireguard-go can freeze; the kernel's WireGuard cannot. */
+  /** Whether wireguard-go is frozen. The kernel's WireGuard cannot freeze. */
   isTunnelFrozen(): Promise<boolean>;
 }
 

@@ -5,7 +5,7 @@ import type { MeshPeer } from "./render/mesh.ts";
 import { pathMtu } from "./render/path-mtu.ts";
 import { renderPeerChanges } from "./render/peer-changes.ts";
 
-/** Returns the board's addresses. */
+/** Brings the bridge and its routes up to date. Returns the board's addresses. */
 export async function reconcileBridge(
   links: Links,
   { podCidr, serviceCidr }: { readonly podCidr: string; readonly serviceCidr: string },
@@ -39,7 +39,7 @@ export interface TunnelState {
   readonly mtus: ReadonlyMap<string, number>;
 }
 
-/** Call it after `reconcileBridge`, because a route's source must be an address of the board. */
+/** Updates the tunnel's peers and routes. Call it after `reconcileBridge`: a route's source must be a local address. */
 export async function reconcileTunnel(tunnel: Tunnel, links: Links, request: TunnelRequest): Promise<TunnelState> {
   const { podCidr, peers, addresses, declared, mtuLimits } = request;
   let actualPeers = await tunnel.peers();

@@ -1,8 +1,6 @@
 /**
- * Decides which of the pods that were bound to a board the board takes, by a kubelet's rules and in its words. Pure.
- *
- * The scheduler binds only pods that fit. Pods that do not fit were bound by a person (`spec.nodeName`) or by another
- * scheduler.
+ * Decides which of its bound pods a board admits, with a kubelet's rules and messages. Pure. The scheduler binds only
+ * pods that fit, but a user (`spec.nodeName`) or another scheduler can bind any pod.
  */
 
 import { isBoardResource } from "../../api/board-resources.ts";
@@ -27,8 +25,8 @@ export interface Refusal {
 export type BoardAbilities = Pick<BoardFacts, "hasAppArmor">;
 
 /**
- * `taken` are the unfinished pods that the board has taken before. The pods that have `arrived` are considered in order
- * of creation, so that an older pod gets the port or the memory that both want. Returns the refusals by uid.
+ * Returns the refusals of the `arrived` pods, by uid. `taken` are the unfinished pods that were admitted earlier. Pods
+ * are checked in order of creation, so the older pod gets a port or memory that two pods need.
  */
 export function planAdmission(
   node: Node,
@@ -40,27 +38,32 @@ export function planAdmission(
   const refusals = new Map<string, Refusal>();
   const createdMs = ({ metadata }: Pod) => parseTime(metadata.creationTimestamp ?? "") ?? 0;
   for (const pod of arrived.toSorted((one, other) => createdMs(one) - createdMs(other))) {
-    const refusal = refusalOf(pod, node, others, board);
+    const refusal = findRefusal(pod, node, others, board);
     if (refusal === undefined) others = [...others, pod];
     else refusals.set(pod.metadata.uid ?? "", refusal);
   }
   return refusals;
 }
 
-const isNamed = (profile: string | undefined): boolean => profile !== undefined && profile !== "unconfined";
+const isNamedProfile = (profile: string | undefined): boolean => profile !== undefined && profile !== "unconfined";
 
-/** The first reason in a kubelet's order. */
-function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }: BoardAbilities): Refusal | undefined {
+/** Returns the first reason to refuse the pod, checking in the same order as a kubelet. */
+function findRefusal(
+  pod: Pod,
+  node: Node,
+  others: readonly Pod[],
+  { hasAppArmor }: BoardAbilities,
+): Refusal | undefined {
   const { securityContext } = pod.spec;
   const [sysctl] = hostWideSysctls(securityContext.sysctls, pod.spec);
   if (sysctl !== undefined)
     return { reason: "SysctlForbidden", message: `forbidden sysctl: "${sysctl}" belongs to the whole board` };
-  // The engine would ignore the profile. A pod that asks for the engine's own one gets what there is: none.
+  // // The engine would ignore a named profile. A pod that asks for the default profile runs without one.
   const profile = hasAppArmor
     ? undefined
     : containersOf(pod)
         .map((container) => appArmorOf(pod, container))
-        .find(isNamed);
+        .find(isNamedProfile);
   if (profile !== undefined)
     return {
       reason: "AppArmor",
@@ -70,23 +73,20 @@ function refusalOf(pod: Pod, node: Node, others: readonly Pod[], { hasAppArmor }
   const shortage = findShortages(pod, node, others).find(
     ({ name }) => !isUnknownDevice(name, node) && !isBoardResource(name),
   );
-  if (shortage !== undefined) return { reason: `OutOf${shortage.name}`, message: shortageText(shortage) };
+  if (shortage !== undefined) return { reason: `OutOf${shortage.name}`, message: describeShortage(shortage) };
   if (!matchesNodeSelectorAndAffinity(pod.spec, node))
-    return failed("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
+    return predicateRefusal("NodeAffinity", "node(s) didn't match Pod's node affinity/selector");
   if (hasHostPortConflict(pod, others))
-    return failed("NodePorts", "node(s) didn't have free ports for the requested pod ports");
+    return predicateRefusal("NodePorts", "node(s) didn't have free ports for the requested pod ports");
   return undefined;
 }
 
-/**
- * Why a running pod cannot get its new requests beside `others`: never (`Infeasible`), or not until others leave
- * (`Deferred`).
- */
+/** Returns why a running pod cannot be resized: it never fits (`Infeasible`), or only after `others` end (`Deferred`). */
 export function planResize(node: Node, others: readonly Pod[], pod: Pod): Refusal | undefined {
   const shortage = findShortages(pod, node, others).find(({ name }) => !isBoardResource(name));
   if (shortage === undefined) return undefined;
   const isHopeless = findShortages(pod, node, []).length > 0;
-  return { reason: isHopeless ? "Infeasible" : "Deferred", message: shortageText(shortage) };
+  return { reason: isHopeless ? "Infeasible" : "Deferred", message: describeShortage(shortage) };
 }
 
 /** Devices that nobody advertises on a node may belong to the whole cluster, so a kubelet does not count them. */
@@ -94,10 +94,10 @@ function isUnknownDevice(name: string, { status }: Node): boolean {
   return name.includes("/") && ownValue(status.allocatable, name) === undefined;
 }
 
-function shortageText({ name, requested, used, capacity }: Shortage): string {
+function describeShortage({ name, requested, used, capacity }: Shortage): string {
   return `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
 }
 
-function failed(predicate: string, why: string): Refusal {
+function predicateRefusal(predicate: string, why: string): Refusal {
   return { reason: predicate, message: `Predicate ${predicate} failed: ${why}` };
 }

@@ -1,8 +1,6 @@
 /**
- * Considers each pod once, before anything of it exists on the board, and reports the refused ones as failed.
- *
- * A pod that the board has begun to run is never refused, whatever has changed since: its containers or its directory
- * show that the board has taken it, also after a restart without any voter.
+ * Admits or refuses each new pod before anything is created for it, and reports refused pods as failed. A pod whose
+ * containers or directory exist is never refused, even after a restart without a voter.
  */
 import type { Node } from "../../api/kinds/node.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
@@ -38,14 +36,14 @@ export class PodAdmission {
     this.#onSecondCheck = onSecondCheck;
   }
 
-  /** Whether the board runs the pod, or ends it. */
+  /** Whether the pod was admitted, so that the board runs or terminates it. */
   isTaken(uid: string): boolean {
     return this.#taken.has(uid);
   }
 
   /**
-   * `pods` are all pods bound to the board, by uid. `node` is the board's Node; until it is known, every pod is taken.
-   * `isOnBoard`: containers or files of the pod exist.
+   * Admits or refuses the new ones among `pods`, which are all pods bound to the board, by uid. While `node` is
+   * unknown, every pod is admitted. `isOnBoard` tests whether containers or files of a pod exist.
    */
   consider(pods: ReadonlyMap<string, Pod>, node: Node | undefined, isOnBoard: (uid: string) => boolean): void {
     for (const known of [this.#taken, this.#refused, this.#doubtedMs])
@@ -59,15 +57,15 @@ export class PodAdmission {
     if (node === undefined || arrived.length === 0) return;
     const taken = Array.from(pods.values()).filter((pod) => this.#taken.has(uidOf(pod)) && !isPodFinished(pod));
     const refusals = planAdmission(node, taken, arrived, this.#board);
-    for (const pod of arrived) this.#settle(pod, refusals.get(uidOf(pod)));
-    this.#checkAgain();
+    for (const pod of arrived) this.#admitOrRefuse(pod, refusals.get(uidOf(pod)));
+    this.#scheduleSecondCheck();
   }
 
   end(): void {
     this.#cancelSecondCheck();
   }
 
-  #settle(pod: Pod, refusal: Refusal | undefined): void {
+  #admitOrRefuse(pod: Pod, refusal: Refusal | undefined): void {
     const uid = uidOf(pod);
     const nowMs = this.#context.clock.monotonicMs();
     const sinceMs = this.#doubtedMs.get(uid) ?? nowMs;
@@ -97,7 +95,7 @@ export class PodAdmission {
     report({ type: "podStatus", namespace, name, uid, status });
   }
 
-  #checkAgain(): void {
+  #scheduleSecondCheck(): void {
     this.#cancelSecondCheck();
     if (this.#doubtedMs.size === 0) return;
     const { clock } = this.#context;

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { makePod } from "../../client/testing/objects.ts";
-import { diskExcess, limitedParts } from "./disk-limits.ts";
+import { findExceededDiskLimit, partsWithDiskLimits } from "./disk-limits.ts";
 
 const container = (name: string, limit?: string) => ({
   name,
@@ -40,12 +40,15 @@ describe("a pod's limits for the disk", () => {
       'Container a exceeded its local ephemeral storage limit "1k". ',
     ],
   ])("are kept, or explain its end (%#)", (pod, use, expected) => {
-    expect(diskExcess(pod, use)).toBe(expected);
+    expect(findExceededDiskLimit(pod, use)).toBe(expected);
   });
 
   it("are measured only if there are any", () => {
-    expect(limitedParts(podOf([container("a")]))).toEqual({ emptyDirs: false, containers: false });
-    expect(limitedParts(podOf([container("a")], { sizeLimit: "1Mi" }))).toEqual({ emptyDirs: true, containers: false });
-    expect(limitedParts(podOf([container("a", "1Gi")]))).toEqual({ emptyDirs: true, containers: true });
+    expect(partsWithDiskLimits(podOf([container("a")]))).toEqual({ emptyDirs: false, containers: false });
+    expect(partsWithDiskLimits(podOf([container("a")], { sizeLimit: "1Mi" }))).toEqual({
+      emptyDirs: true,
+      containers: false,
+    });
+    expect(partsWithDiskLimits(podOf([container("a", "1Gi")]))).toEqual({ emptyDirs: true, containers: true });
   });
 });

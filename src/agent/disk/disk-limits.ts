@@ -1,19 +1,19 @@
-/** Whether a pod has written more than its own limits allow. Pure. */
+/** Checks whether a pod uses more disk space than its limits allow. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { addQuantities, formatQuantity, parseQuantity, quantityValue } from "../../api/meta/quantity.ts";
 import { ownValue } from "../../lib/own-value.ts";
 
-/** What a pod has written, in bytes. */
+/** A pod's disk usage, in bytes. */
 export interface WrittenBytes {
-  /** By volume; only empty directories on disk. */
+  /** The usage of each emptyDir volume on disk, by volume name. */
   readonly emptyDirs: ReadonlyMap<string, number>;
-  /** By container: its own layer and its log. */
+  /** The size of each container's writable layer and log, by container name. */
   readonly containers: ReadonlyMap<string, number>;
 }
 
 const resource = "ephemeral-storage";
 
-/** The empty directories on the board's disk. Those in memory cannot exceed their limits. */
+/** Returns the pod's emptyDir volumes on disk. Volumes in memory cannot exceed their limits. */
 export function emptyDirsOnDisk({ spec }: Pod): readonly { readonly name: string; readonly sizeLimit?: string }[] {
   return (spec.volumes ?? []).flatMap(({ name, emptyDir }) =>
     emptyDir === undefined || emptyDir.medium === "Memory"
@@ -23,34 +23,34 @@ export function emptyDirsOnDisk({ spec }: Pod): readonly { readonly name: string
 }
 
 /** Which parts of the pod must be measured. */
-export function limitedParts(pod: Pod): { readonly emptyDirs: boolean; readonly containers: boolean } {
-  const containers = limitsOf(pod).length > 0;
+export function partsWithDiskLimits(pod: Pod): { readonly emptyDirs: boolean; readonly containers: boolean } {
+  const containers = containerStorageLimits(pod).length > 0;
   // A limit of all containers together also counts the pod's empty directories.
   return { emptyDirs: containers || emptyDirsOnDisk(pod).some(({ sizeLimit }) => isLimit(sizeLimit)), containers };
 }
 
-/** The reason for an eviction, in a kubelet's words; undefined if the pod is within its limits. */
-export function diskExcess(pod: Pod, written: WrittenBytes): string | undefined {
+/** Returns a kubelet's eviction message if the pod exceeds a disk limit, otherwise undefined. */
+export function findExceededDiskLimit(pod: Pod, written: WrittenBytes): string | undefined {
   for (const { name, sizeLimit } of emptyDirsOnDisk(pod)) {
     if (isLimit(sizeLimit) && (written.emptyDirs.get(name) ?? 0) > quantityValue(sizeLimit))
       return `Usage of EmptyDir volume "${name}" exceeds the limit "${sizeLimit}". `;
   }
-  const limits = limitsOf(pod);
+  const limits = containerStorageLimits(pod);
   const total = limits.reduce((sum, { limit }) => sum + quantityValue(limit), 0);
   if (limits.length === pod.spec.containers.length && sum(written.emptyDirs) + sum(written.containers) > total)
-    return `Pod ephemeral local storage usage exceeds the total limit of containers ${totalText(limits)}. `;
+    return `Pod ephemeral local storage usage exceeds the total limit of containers ${formatTotalLimit(limits)}. `;
   const above = limits.find(({ name, limit }) => (written.containers.get(name) ?? 0) > quantityValue(limit));
   return above && `Container ${above.name} exceeded its local ephemeral storage limit "${above.limit}". `;
 }
 
-function limitsOf({ spec }: Pod): readonly { readonly name: string; readonly limit: string }[] {
+function containerStorageLimits({ spec }: Pod): readonly { readonly name: string; readonly limit: string }[] {
   return spec.containers.flatMap(({ name, resources }) => {
     const limit = ownValue(resources.limits, resource);
     return isLimit(limit) ? [{ name, limit }] : [];
   });
 }
 
-function totalText(limits: readonly { readonly limit: string }[]): string {
+function formatTotalLimit(limits: readonly { readonly limit: string }[]): string {
   const [first, ...others] = limits.flatMap(({ limit }) => parseQuantity(limit) ?? []);
   return first === undefined ? "0" : formatQuantity(others.reduce(addQuantities, first));
 }

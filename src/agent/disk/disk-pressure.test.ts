@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { diskPressure } from "./disk-pressure.ts";
+import { describeDiskPressure } from "./disk-pressure.ts";
 
 /** `.` or `!` for each look, as the free share of the disk goes through `percents`. */
 function looks(percents: readonly number[], disk: "images" | "data"): string {
@@ -8,7 +8,7 @@ function looks(percents: readonly number[], disk: "images" | "data"): string {
     .map((freeBytes) => {
       const room = { sizeBytes: 100, freeBytes };
       const roomy = { sizeBytes: 100, freeBytes: 90 };
-      const reason = diskPressure(
+      const reason = describeDiskPressure(
         disk === "images" ? { images: room, data: roomy } : { images: roomy, data: room },
         isPressed,
       );
@@ -25,8 +25,8 @@ it("is there below a kubelet's marks, and goes only when there is room to spare"
 
 it("says which disk, in words that stay the same from minute to minute", () => {
   const full = (freeBytes: number) => ({ sizeBytes: 100, freeBytes });
-  const reason = diskPressure({ images: full(5), data: undefined }, false);
+  const reason = describeDiskPressure({ images: full(5), data: undefined }, false);
   expect(reason).toMatch(/engine's images/);
-  expect(diskPressure({ images: full(4), data: undefined }, true)).toBe(reason);
-  expect(diskPressure({ images: full(90), data: full(5) }, false)).toMatch(/board's data/);
+  expect(describeDiskPressure({ images: full(4), data: undefined }, true)).toBe(reason);
+  expect(describeDiskPressure({ images: full(90), data: full(5) }, false)).toMatch(/board's data/);
 });

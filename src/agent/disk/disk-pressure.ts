@@ -27,18 +27,18 @@ export interface DiskSpaces {
  * Why the board is under disk pressure; undefined if it is not. The text has no measured values, because they would
  * change every minute.
  */
-export function diskPressure(
+export function describeDiskPressure(
   { images, data }: DiskSpaces,
   wasPressed: boolean,
   imageMarks = imageMarksDefault,
 ): string | undefined {
   const reasons = [
-    ...(isShort(images, imageMarks, wasPressed)
+    ...(isLowOnSpace(images, imageMarks, wasPressed)
       ? [
           `less than ${imageMarks.percentMin} % of the disk with the engine's images was free, and no unused image is left`,
         ]
       : []),
-    ...(data !== undefined && isShort(data, dataMarks, wasPressed)
+    ...(data !== undefined && isLowOnSpace(data, dataMarks, wasPressed)
       ? [`less than ${dataMarks.percentMin} % of the disk with the board's data was free`]
       : []),
   ];
@@ -46,17 +46,17 @@ export function diskPressure(
 }
 
 /**
- * Whether to remove unused images: it starts when less than `percentMin` is free, and continues (`isUnderWay`) until
- * `percentEnough` is.
+ * Whether to remove unused images. Removal starts below `percentMin` of free space. Once it has started (`isUnderWay`),
+ * it continues until `percentEnough` is free.
  */
 export function needsSpace(images: DiskSpace, isUnderWay: boolean, marks = imageMarksDefault): boolean {
   const { inodes } = images;
   const isOutOfInodes =
-    inodes !== undefined && isShort({ sizeBytes: inodes.total, freeBytes: inodes.free }, marks, isUnderWay);
-  return isOutOfInodes || isShort(images, marks, isUnderWay);
+    inodes !== undefined && isLowOnSpace({ sizeBytes: inodes.total, freeBytes: inodes.free }, marks, isUnderWay);
+  return isOutOfInodes || isLowOnSpace(images, marks, isUnderWay);
 }
 
-function isShort(
+function isLowOnSpace(
   { freeBytes, sizeBytes }: DiskSpace,
   { percentMin, percentEnough }: Marks,
   wasShort: boolean,

@@ -6,7 +6,7 @@ import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import type { StoredImage } from "../ports/runtime.ts";
 import { ImageHistory } from "./image-history.ts";
-import { removable } from "./watch-disk-space.ts";
+import { findRemovableImages } from "./watch-disk-space.ts";
 
 const hourMs = 3_600_000;
 let dataDir: string;
@@ -35,7 +35,7 @@ function add(name: string, change: Partial<StoredImage> = {}): void {
 }
 
 async function order(history: ImageHistory): Promise<readonly string[]> {
-  const { older, previous } = removable(await history.images(), new Set(), clock.nowMs());
+  const { older, previous } = findRemovableImages(await history.images(), new Set(), clock.nowMs());
   return [...older, ...previous].map(({ id }) => id);
 }
 

@@ -37,7 +37,7 @@ export class ImageHistory {
     this.#path = join(options.dataDir, "images.json");
   }
 
-  /** Never rejects: without its record, the board only keeps more images. */
+  /** Loads the history from disk. Never rejects: without a history, the board only keeps more images. */
   async load(): Promise<void> {
     try {
       const { images } = historySchema.parse(JSON.parse(await readFile(this.#path, "utf8")));
@@ -68,7 +68,7 @@ export class ImageHistory {
     const gone = new Map(this.#entries);
     const stored = await this.#options.runtime.images();
     const nowMs = this.#options.clock.nowMs();
-    const images = stored.map((image) => this.#complete(image, nowMs));
+    const images = stored.map((image) => this.#addHistory(image, nowMs));
     this.#hasListed = true;
     for (const { id } of stored) gone.delete(id);
     for (const [id, entry] of gone) {
@@ -80,7 +80,7 @@ export class ImageHistory {
     return images;
   }
 
-  #complete(image: StoredImage, nowMs: number): StoredImage {
+  #addHistory(image: StoredImage, nowMs: number): StoredImage {
     // Images in the first listing arrived before this process started, at an unknown time.
     const arrivedAtMs = this.#hasListed && image.taggedAtMs === 0 ? nowMs : 0;
     const known = this.#entries.get(image.id) ?? { isPulled: false, arrivedAtMs, usedAtMs: 0 };
@@ -94,7 +94,7 @@ export class ImageHistory {
     };
   }
 
-  /** One write at a time. A failed one, as on a full disk, is repeated with the next listing. */
+  /** Writes the history, one write at a time. A failed write (a full disk) is retried at the next listing. */
   #save(): Promise<void> {
     this.#saving = this.#saving.then(async () => {
       if (!this.#isUnsaved) return;

@@ -7,7 +7,7 @@ import type { Eviction } from "../pod/eviction.ts";
 import { label, observePods } from "../pod/observed-pod.ts";
 import type { DiskUse } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
-import { diskExcess, emptyDirsOnDisk, limitedParts } from "./disk-limits.ts";
+import { emptyDirsOnDisk, findExceededDiskLimit, partsWithDiskLimits } from "./disk-limits.ts";
 
 const checkMs = 30_000;
 
@@ -15,7 +15,7 @@ export interface DiskLimitsOptions {
   readonly runtime: Pick<Runtime, "list" | "diskUse">;
   /** The pods that the board is to run, by uid. */
   readonly pods: () => ReadonlyMap<string, Pod>;
-  /** What a volume in the pod's own directory takes. */
+  /** Measures the disk usage of a volume in the pod's directory. */
   readonly volumeUse: (podUid: string, volume: string) => Promise<DiskUse>;
   readonly evict: (podUid: string, eviction: Eviction) => void;
 }
@@ -33,18 +33,18 @@ export function diskLimitsPart(options: DiskLimitsOptions): Part {
     reconcileMsMax: slowDiskMs,
     retryMsMax: checkMs,
     async reconcile() {
-      await evictExcess(options);
+      await evictPodsOverLimit(options);
       return { againMs: checkMs };
     },
   };
 }
 
-async function evictExcess({ runtime, pods, volumeUse, evict }: DiskLimitsOptions): Promise<void> {
+async function evictPodsOverLimit({ runtime, pods, volumeUse, evict }: DiskLimitsOptions): Promise<void> {
   const limited = Array.from(pods()).filter(
-    ([, pod]) => !isPodFinished(pod) && !isTerminating(pod) && limitedParts(pod).emptyDirs,
+    ([, pod]) => !isPodFinished(pod) && !isTerminating(pod) && partsWithDiskLimits(pod).emptyDirs,
   );
   if (limited.length === 0) return;
-  const withContainers = limited.filter(([, pod]) => limitedParts(pod).containers);
+  const withContainers = limited.filter(([, pod]) => partsWithDiskLimits(pod).containers);
   const observed = withContainers.length > 0 ? observePods(await runtime.list(label.uid)) : undefined;
   const runningOf = (uid: string) => observed?.get(uid)?.containers.filter(({ state }) => state === "running") ?? [];
   const ids = withContainers.flatMap(([uid]) => runningOf(uid).map(({ id }) => id));
@@ -53,7 +53,7 @@ async function evictExcess({ runtime, pods, volumeUse, evict }: DiskLimitsOption
     const emptyDirs = new Map<string, number>();
     for (const { name } of emptyDirsOnDisk(pod)) emptyDirs.set(name, (await volumeUse(uid, name)).bytes);
     const containers = new Map(runningOf(uid).map(({ id, name }) => [name, use.get(id)?.bytes ?? 0]));
-    const message = diskExcess(pod, { emptyDirs, containers });
+    const message = findExceededDiskLimit(pod, { emptyDirs, containers });
     if (message !== undefined) evict(uid, { message, freesDisk: true });
   }
 }

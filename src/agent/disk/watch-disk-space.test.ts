@@ -7,7 +7,7 @@ import { label } from "../pod/observed-pod.ts";
 import type { StoredImage } from "../ports/runtime.ts";
 import { SimulatedRuntime } from "../testing/simulated-runtime.ts";
 import { nodeObject, podObject, TestBoard } from "../testing/test-board.ts";
-import { diskSpacePart, removable } from "./watch-disk-space.ts";
+import { diskSpacePart, findRemovableImages } from "./watch-disk-space.ts";
 
 /** On the simulated engine each image takes a tenth of the disk. */
 describe("a disk that images fill", () => {
@@ -130,7 +130,7 @@ describe("images that can go", () => {
       image("built over", { isFromRegistry: false, names: [], taggedAtMs: 0 }),
       image("just pulled", { taggedAtMs: nowMs - 60_000 }),
     ];
-    const found = removable(stored, new Set(["needed"]), nowMs).older.map(({ id }) => id);
+    const found = findRemovableImages(stored, new Set(["needed"]), nowMs).older.map(({ id }) => id);
     expect(found).toEqual(["built over", "older", "newer"]);
   });
 
@@ -143,7 +143,7 @@ describe("images that can go", () => {
       "registry.home:5000/tool:1",
       "registry.home:5000/tool:2",
     ].map((name, index) => image(name, { names: [name], taggedAtMs: index, isUsed: /shop:3|tool:2/.test(name) }));
-    const { older, previous } = removable(stored, new Set(), nowMs);
+    const { older, previous } = findRemovableImages(stored, new Set(), nowMs);
     expect(older.map(({ id }) => id)).toEqual(["shop:1", "old:1"]);
     expect(previous.map(({ id }) => id)).toEqual(["shop:2", "registry.home:5000/tool:1"]);
   });

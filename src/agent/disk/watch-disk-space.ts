@@ -8,7 +8,7 @@ import { pauseImage } from "../pause-image/pause-name.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { DiskSpace } from "../ports/machine.ts";
 import type { Runtime, StoredImage } from "../ports/runtime.ts";
-import { dataMarks, diskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
+import { dataMarks, describeDiskPressure, type Marks, needsSpace } from "./disk-pressure.ts";
 import type { SpareSpace } from "./spare-space.ts";
 
 const checkMs = 60_000;
@@ -19,7 +19,7 @@ const ageMsMin = 120_000;
  * they would count as new when space is needed.
  */
 const arrivalShare = 0.01;
-/** For so long, the logs of a pod that has ended stay readable, unless pods would be evicted for want of space. */
+/** How long the logs of a finished pod are kept, unless a full disk would cause evictions. */
 const logMsMin = 3_600_000;
 
 export interface DiskSpaceOptions {
@@ -38,7 +38,7 @@ export interface DiskSpaceOptions {
   /** Removes the caches of the agent's extensions. */
   readonly dropCaches?: (() => Promise<void>) | undefined;
   readonly spareSpace?: SpareSpace | undefined;
-  /** When unused images are removed; a kubelet's values unless given. */
+  /** The free-space thresholds for removing unused images. The defaults are those of a kubelet. */
   readonly marks?: Marks;
   /** Whether the Node has the condition `DiskPressure`. */
   readonly isPressed: () => boolean;
@@ -70,7 +70,7 @@ export function diskSpacePart(options: DiskSpaceOptions): Part {
       freeBytesMax = Math.max(freeBytesMax, images.freeBytes);
       const data = await dataSpace?.();
       await freeSpareSpace(options, data, dataMarks);
-      const message = diskPressure({ images, data: data && (await dataSpace?.()) }, isPressed(), marks);
+      const message = describeDiskPressure({ images, data: data && (await dataSpace?.()) }, isPressed(), marks);
       return { faults: message === undefined ? [] : [{ ...diskFull, message }], againMs: checkMs };
     },
   };
@@ -107,7 +107,7 @@ export async function makeSpace(
   return (await freeSpareSpace(options, room, options.marks, bytes)) ? options.runtime.imageSpace() : room;
 }
 
-/** Removes spare data until the disk has no pressure; returns whether it had. `bytes` is deducted in `space`. */
+/** Removes spare data while the disk is low on space; returns whether it was low. `space` already excludes `bytes`. */
 async function freeSpareSpace(
   { spareSpace, isPressed, log }: DiskSpaceOptions,
   space: DiskSpace | undefined,
@@ -137,15 +137,20 @@ async function removeImages(
   const room = await options.imageSpace();
   if (!needsSpace(room, isUrgent, marks)) return room;
   await options.dropCaches?.();
-  const after = await removeUnused(options, options.dropCaches ? await options.imageSpace() : room, signal, isUrgent);
+  const after = await removeUnusedImages(
+    options,
+    options.dropCaches ? await options.imageSpace() : room,
+    signal,
+    isUrgent,
+  );
   if (!needsSpace(after, true, marks)) return after;
-  const hadEnded = await removeEnded(options, signal, keepsLogs ? logMsMin : 0);
+  const hadEnded = await removeEndedContainers(options, signal, keepsLogs ? logMsMin : 0);
   if (!keepsLogs) await options.dropKeptLogs?.();
   if (!hadEnded) return keepsLogs ? after : options.imageSpace();
-  return removeUnused(options, await options.imageSpace(), signal, isUrgent);
+  return removeUnusedImages(options, await options.imageSpace(), signal, isUrgent);
 }
 
-async function removeUnused(
+async function removeUnusedImages(
   options: RemovalOptions,
   before: DiskSpace,
   signal: AbortSignal,
@@ -162,7 +167,7 @@ async function removeUnused(
     const image = await runtime.image(name);
     if (image !== undefined) needed.add(image.id);
   }
-  const { older, previous } = removable(stored, needed, clock.nowMs());
+  const { older, previous } = findRemovableImages(stored, needed, clock.nowMs());
   for (const image of [...older, ...previous]) {
     // A previous version is removed only while the disk is too full, not to gain a margin.
     const wantsMargin = isUrgent || options.isPressed() || older.includes(image);
@@ -175,8 +180,8 @@ async function removeUnused(
   return room;
 }
 
-/** Returns whether there were any ended containers to remove. */
-async function removeEnded(
+/** Removes the containers of finished pods. Returns whether there were any. */
+async function removeEndedContainers(
   { runtime, clock, log, hasEnded }: DiskSpaceOptions,
   signal: AbortSignal,
   sinceMsMin: number,
@@ -200,7 +205,7 @@ async function removeEnded(
  *
  * The last used version of an application that runs here is `previous`: a rollout may go back to it.
  */
-export function removable(
+export function findRemovableImages(
   stored: readonly StoredImage[],
   needed: ReadonlySet<string>,
   nowMs: number,

@@ -4,7 +4,7 @@ import { RuntimeUnavailableError } from "../ports/runtime.ts";
 /** Removing images, or counting the files of all pods, takes minutes on an SD card. */
 export const slowDiskMs = 1_800_000;
 
-/** The engine part reports this error, so other parts need not. */
+/** Whether the error means that the engine is unavailable. Only the engine part reports this error. */
 export function isEngineAway(error: unknown): boolean {
   return error instanceof RuntimeUnavailableError;
 }

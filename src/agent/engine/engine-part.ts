@@ -11,11 +11,11 @@ import { label } from "../pod/observed-pod.ts";
 import type { ContainerChange, Runtime, RuntimeContainer } from "../ports/runtime.ts";
 
 const pingEveryMs = 8 * pulseMs;
-/** An engine answers a ping without taking a lock, also while it starts a hundred containers. */
+/** The ping timeout. An engine answers pings without a lock, even while it starts a hundred containers. */
 const probeAnswerMs = 12_000;
 const retryAnswerMs = 5_000;
 
-const engineDown = (engine: EngineName): Fault => ({
+const engineDownFault = (engine: EngineName): Fault => ({
   reason: "ContainerEngineDown",
   message: "the container engine does not answer",
   remedy: `see \`systemctl status ${engines[engine].service}\` on the board`,
@@ -25,7 +25,7 @@ const engineDown = (engine: EngineName): Fault => ({
 interface EngineOptions extends PartContext {
   readonly runtime: Runtime;
   readonly arch: string;
-  /** The engine answers. `containers` are all containers of Bramble that it has. */
+  /** Called with all of Bramble's containers when the engine is connected. */
   readonly onReady: (engine: string, containers: readonly RuntimeContainer[]) => void;
   readonly onChange: (podUid: string, change: ContainerChange) => void;
 }
@@ -43,12 +43,12 @@ export class EnginePart {
     this.#loop = new PartLoop(
       {
         name: "engine",
-        failure: engineDown(options.runtime.engine),
+        failure: engineDownFault(options.runtime.engine),
         retryMsMax: 4_000,
         reconcile: (_, signal) => this.#reconcile(signal),
         probe: {
           everyMs: pingEveryMs,
-          run: async () => ((await this.#answers(probeAnswerMs)) ? undefined : "the container engine was frozen"),
+          run: async () => ((await this.#answersPing(probeAnswerMs)) ? undefined : "the container engine was frozen"),
         },
       },
       options,
@@ -56,7 +56,7 @@ export class EnginePart {
     this.#loop.wake();
   }
 
-  /** Does not wait for a frozen engine. */
+  /** Disconnects without waiting for the engine, which may be frozen. */
   stop(): void {
     void this.#loop.stop();
     this.#following?.abort();
@@ -66,8 +66,8 @@ export class EnginePart {
     const { clock, runtime } = this.#options;
     if (this.#silentSinceMs !== undefined) runtime.revive(clock.monotonicMs() - this.#silentSinceMs);
     const wasSilent = this.#silentSinceMs !== undefined;
-    if (!(await this.#answers(retryAnswerMs))) {
-      const down = engineDown(runtime.engine);
+    if (!(await this.#answersPing(retryAnswerMs))) {
+      const down = engineDownFault(runtime.engine);
       const message = `${down.message}: it accepts requests but does not answer them`;
       throw new FaultError({ ...down, message, isSteady: wasSilent && this.#following !== undefined });
     }
@@ -75,8 +75,8 @@ export class EnginePart {
     return { faults: this.#faults };
   }
 
-  /** Rejects if the engine refuses the connection. */
-  async #answers(limitMs: number): Promise<boolean> {
+  /** Whether the engine answers a ping within `limitMs`. Rejects if the engine refuses the connection. */
+  async #answersPing(limitMs: number): Promise<boolean> {
     const { runtime, clock } = this.#options;
     const silentSinceMs = this.#silentSinceMs ?? clock.monotonicMs();
     this.#silentSinceMs = undefined;
@@ -90,7 +90,7 @@ export class EnginePart {
   async #connect(signal: AbortSignal): Promise<void> {
     const { runtime, arch, onChange, onReady } = this.#options;
     const { name, version, problem } = await runtime.version();
-    this.#faults = problem === undefined ? [] : [tooOld(problem)];
+    this.#faults = problem === undefined ? [] : [engineTooOldFault(problem)];
     await ensurePauseImage(runtime, arch);
     signal.throwIfAborted();
     const following = new AbortController();
@@ -123,7 +123,7 @@ export class EnginePart {
   }
 }
 
-function tooOld(problem: string): Fault {
+function engineTooOldFault(problem: string): Fault {
   return {
     reason: "EngineTooOld",
     message: problem,

@@ -8,13 +8,13 @@ import { settledWithin } from "../pod/leave-services.ts";
 import type { Runtime } from "../ports/runtime.ts";
 
 /**
- * An engine that has crashed or hangs does not answer before it is started again, which waits until its pods have ended:
- * systemd keeps its socket open meanwhile.
+ * The timeout for asking the engine. A crashed or frozen engine does not answer until its restart, because systemd
+ * keeps its socket open, and the restart waits until the pods have ended.
  */
 const answerMsMax = 5_000;
-/** An engine that was to stop and still answers after this time runs on, and so do its pods. */
+/** If the engine has not stopped after this time, its pods are started again. */
 const stopMsMax = 30_000;
-/** What an engine may need in addition to a pod's grace period. */
+/** The time that the engine may need to stop a pod, in addition to the grace period. */
 const slackMs = 10_000;
 
 export interface EngineStopOptions {
@@ -53,8 +53,8 @@ export class EngineStop {
     await settledWithin(answerMsMax, asking, clock);
     if (!canEndPods) return;
     log.info("the container engine is about to stop, stopping its pods first");
-    // Whoever asks again must wait, too.
-    this.#ending ??= this.#end();
+    // A second caller waits for the same termination.
+    this.#ending ??= this.#terminatePods();
     await this.#ending;
   }
 
@@ -69,7 +69,7 @@ export class EngineStop {
     this.#cancelReturn();
   }
 
-  async #end(): Promise<void> {
+  async #terminatePods(): Promise<void> {
     const { clock, graceMsMax, endPods } = this.#options;
     this.#cancelReturn();
     await settledWithin(graceMsMax() + slackMs, endPods(), clock);

@@ -5,9 +5,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { ReportItem } from "../../protocol/board-link.ts";
 
 const rememberedMax = 300;
-/**
- * For each pod: this many events at once, and then one a minute. Every event is written to the voters' flash memory.
- */
+/** The rate limit per pod: this many events at once, then one a minute. Every event is written to the voters' flash. */
 const burst = 25;
 const refillMs = 60_000;
 
@@ -28,7 +26,7 @@ export type EventType = "Normal" | "Warning";
 export interface EventSubject {
   readonly apiVersion?: string;
   readonly kind: string;
-  /** Undefined for objects without a namespace: `kubectl describe` finds only events that name none either. */
+  /** Undefined for cluster-scoped objects, because `kubectl describe` then looks for events without a namespace. */
   readonly namespace?: string;
   readonly name: string;
   readonly uid: string;

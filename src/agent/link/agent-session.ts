@@ -27,7 +27,7 @@ import type { SliceHolder } from "./slice-holder.ts";
  * After this time without an answer the session starts again: a voter may have died without closing the connection.
  */
 const answerMsMax = 15_000;
-/** Between two parts of a message: 256 KiB over a link of 35 kbit/s. */
+/** The timeout between two parts of a message: enough for 256 KiB at 35 kbit/s. */
 const partMsMax = 60_000;
 const helloAgain = { delayMsMin: 1_000, delayMsMax: 60_000 };
 
@@ -61,7 +61,7 @@ export class AgentSession {
   readonly #parts = new PartCollector();
   #cancelPartTimer = () => {};
   #cancelTimer = () => {};
-  /** A separate timer from the answer timeout, because reports continue while a new session is due. */
+  /** Cancels the next `hello`. It has its own timer, because reports continue while a new session is pending. */
   #cancelHello = () => {};
   #pending: Promise<void> = Promise.resolve();
   #ended = false;
@@ -96,17 +96,17 @@ export class AgentSession {
     this.#forgetParts();
     if (!connected) return;
     this.#failures = 0;
-    this.#begin();
+    this.#startSession();
   }
 
-  #begin(): void {
+  #startSession(): void {
     if (this.#ended || !this.#connected) return;
     const { random, slice, version, fleetHeld } = this.#options;
     this.#session = `${random.below(2 ** 32).toString(16)}${random.below(2 ** 32).toString(16)}`;
     this.#sliceNext = undefined;
     this.#reportSequence = -1;
     this.#reports.restore();
-    this.#expectAnswer();
+    this.#startAnswerTimeout();
     this.#send("hello", {
       session: this.#session,
       digest: slice.digest,
@@ -117,7 +117,7 @@ export class AgentSession {
   }
 
   /** Starts a new session after a delay that grows each time, so that a voter with invalid answers is not flooded. */
-  #beginLater(why: string): void {
+  #restartSessionLater(why: string): void {
     const { clock, random, log } = this.#options;
     this.#cancelTimer();
     this.#forgetParts();
@@ -126,12 +126,12 @@ export class AgentSession {
     const delayMs = this.#failures === 0 ? 0 : backoffMs(helloAgain, this.#failures - 1, random);
     this.#failures += 1;
     this.#cancelHello();
-    this.#cancelHello = clock.after(delayMs, () => this.#begin());
+    this.#cancelHello = clock.after(delayMs, () => this.#startSession());
   }
 
-  #expectAnswer(): void {
+  #startAnswerTimeout(): void {
     this.#cancelTimer();
-    this.#cancelTimer = this.#options.clock.after(answerMsMax, () => this.#beginLater("no answer"));
+    this.#cancelTimer = this.#options.clock.after(answerMsMax, () => this.#restartSessionLater("no answer"));
   }
 
   #onMessage(kind: DownKind, payload: Uint8Array): void {
@@ -146,7 +146,7 @@ export class AgentSession {
         else await this.#onSlice(sliceMessageSchema.parse(body));
       } catch (thrown) {
         this.#options.log.error("cannot process a message from the voter", { kind, error: messageOf(thrown) });
-        this.#beginLater("unreadable message");
+        this.#restartSessionLater("unreadable message");
         // A board that cannot store its slice must still be able to report that failure.
         this.#sendReport();
       }
@@ -162,7 +162,7 @@ export class AgentSession {
     // The voter has answered, but the message is not complete.
     if (this.#sliceNext === undefined) this.#cancelTimer();
     this.#cancelPartTimer = this.#options.clock.after(partMsMax, () =>
-      this.#beginLater("a part of the slice is missing"),
+      this.#restartSessionLater("a part of the slice is missing"),
     );
     this.#send("part", collected.next);
     return undefined;
@@ -177,7 +177,7 @@ export class AgentSession {
     if (message.session !== this.#session || this.#ended) return;
     const isFirst = this.#sliceNext === undefined;
     if (isFirst ? message.type === "change" : message.sequence !== this.#sliceNext) {
-      this.#beginLater("a slice message is missing");
+      this.#restartSessionLater("a slice message is missing");
       return;
     }
     this.#sliceNext = message.sequence + 1;
@@ -185,7 +185,7 @@ export class AgentSession {
     const { changed, inStep } = await this.#options.slice.take(message);
     if (changed) this.#options.onSlice();
     if (!inStep) {
-      this.#beginLater("the slice differs from the voter's");
+      this.#restartSessionLater("the slice differs from the voter's");
       return;
     }
     if (!isFirst) return;
@@ -202,14 +202,14 @@ export class AgentSession {
     this.#sendReport();
   }
 
-  /** Only one report is in transit. New items wait for the next one. */
+  /** Sends the next report, unless one is still unacknowledged. New items then wait for the following report. */
   #sendReport(): void {
     if (!this.#connected || this.#sliceNext === undefined) return;
     const items = this.#reports.take();
     if (items === undefined) return;
     this.#reportSequence += 1;
     const report: Report = { session: this.#session, sequence: this.#reportSequence, items: [...items] };
-    this.#expectAnswer();
+    this.#startAnswerTimeout();
     this.#send("report", report);
   }
 

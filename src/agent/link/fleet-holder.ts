@@ -1,6 +1,6 @@
 /**
- * The board's copy of the fleet part (`protocol/fleet-part.ts`), and the effect of the voter's messages on it. While
- * something is missing there is a request for the voter, which changes with each answer.
+ * Holds the board's copy of the fleet part (`protocol/fleet-part.ts`), and applies the voter's messages to it. While
+ * entries are missing, it also holds the next request to the voter.
  */
 import { z } from "zod";
 import { type FleetHeld, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
@@ -9,14 +9,14 @@ import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "../../
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
 import type { FleetStore } from "../ports/slice-store.ts";
 
-/** They change often, and are useless to a board that starts without a link. */
+/** Kinds whose changes cause no disk write: they change often, and are useless to a board that starts offline. */
 const kindsInMemory = ["EndpointSlice", policyPeerKind];
 const noChange: FleetChange = { upserts: [], removes: [] };
 
 export class FleetHolder {
   readonly #store: FleetStore;
   readonly #isMetered: boolean;
-  /** By `sliceKey`. */
+  /** The resource version of each object, by `sliceKey`. */
   readonly #versions = new Map<string, string>();
   readonly #digest = new FleetDigest();
   #revisions: Readonly<Record<string, string>> = {};
@@ -44,43 +44,43 @@ export class FleetHolder {
     return this.#question;
   }
 
-  /** Whether it had everything that the voter had at its last message. */
+  /** Whether the board had all of the voter's entries at the time of the last message. */
   get isInStep(): boolean {
     return this.#position !== undefined && this.#question === undefined;
   }
 
-  /** For the `hello` to a voter, which answers with the position of its stream. */
+  /** Returns the state to send in `hello`. The voter answers with the position of its stream. */
   stateForHello(): FleetHeld {
     // Missing entries may have arrived meanwhile, or be in other ranges at another voter.
     if (this.#question !== undefined) this.#position = undefined;
     this.#question = undefined;
-    return this.#held();
+    return this.#heldState();
   }
 
-  /** Returns the changes from `message`. */
+  /** Applies a message from the voter, and returns the resulting changes. */
   take(message: FleetMessage): FleetChange {
     switch (message.type) {
       case "current":
         this.#position = { epoch: message.epoch, sequence: message.sequence };
         this.#revisions = message.revisions;
         this.#question = undefined;
-        if (message.digest !== this.#digest.whole) this.#compare();
+        if (message.digest !== this.#digest.whole) this.#requestComparison();
         return noChange;
       case "arcs":
         this.#position = { epoch: message.epoch, sequence: message.sequence };
         this.#revisions = message.revisions;
-        this.#askFor(differing(this.#digest.arcs, message.arcs));
+        this.#requestRanges(findDifferingRanges(this.#digest.arcs, message.arcs));
         return noChange;
       case "ranges":
-        return this.#takeRanges(message);
+        return this.#applyRanges(message);
       case "change":
-        return this.#takeChange(message);
+        return this.#applyChangeMessage(message);
     }
   }
 
   /**
-   * Stores a change on the disk, except for endpoints and peers of policies. A pod that changes on another board must not
-   * wear out this board's card, and is written together with the next write that is needed anyway.
+   * Writes a change to disk. Changes of endpoints and policy peers wait for the next write that is needed anyway, so
+   * that pods on other boards do not wear out this board's SD card.
    */
   async save({ upserts, removes }: FleetChange): Promise<void> {
     this.#store.keepFleet({ upserts: [...upserts, revisionsObject(this.#revisions)], removes });
@@ -90,7 +90,7 @@ export class FleetHolder {
     if (isDue) await this.#store.writeFleet();
   }
 
-  #takeRanges({ epoch, ranges, objects }: Extract<FleetMessage, { type: "ranges" }>): FleetChange {
+  #applyRanges({ epoch, ranges, objects }: Extract<FleetMessage, { type: "ranges" }>): FleetChange {
     const isAnswer = this.#question?.type === "ranges" && this.#position?.epoch === epoch;
     if (!isAnswer || ranges[0]?.from !== this.#missing[0]?.from) return noChange;
     const there = new Set(objects.map(sliceKey));
@@ -98,7 +98,7 @@ export class FleetHolder {
       const place = placeOf(key);
       return !there.has(key) && ranges.some(({ from, to }) => place >= from && place < to);
     });
-    this.#askFor(
+    this.#requestRanges(
       this.#missing.flatMap((asked, at) => {
         const to = ranges[at]?.to ?? asked.from;
         return to < asked.to ? [{ from: to, to: asked.to }] : [];
@@ -107,10 +107,10 @@ export class FleetHolder {
     return this.#apply({ upserts: objects, removes });
   }
 
-  #takeChange(message: Extract<FleetMessage, { type: "change" }>): FleetChange {
+  #applyChangeMessage(message: Extract<FleetMessage, { type: "change" }>): FleetChange {
     const { epoch, sequence, after, digest, revisions } = message;
     if (this.#position?.epoch !== epoch || after > this.#position.sequence) {
-      this.#compare();
+      this.#requestComparison();
       return noChange;
     }
     if (sequence < this.#position.sequence) return noChange;
@@ -120,24 +120,24 @@ export class FleetHolder {
     const isInStep = this.#question !== undefined || digest === undefined || digest === this.#digest.whole;
     // The sequence numbers agree but the digests do not. Comparing the entries shows where they differ.
     if (!isInStep) this.#position = undefined;
-    if (!isInStep) this.#compare();
+    if (!isInStep) this.#requestComparison();
     return change;
   }
 
-  #askFor(missing: readonly RingRange[]): void {
+  #requestRanges(missing: readonly RingRange[]): void {
     this.#missing = missing;
     const epoch = this.#position?.epoch;
     const isWhole = missing.length === 0 || epoch === undefined;
     this.#question = isWhole ? undefined : { type: "ranges", epoch, ranges: [...missing] };
   }
 
-  #compare(): void {
+  #requestComparison(): void {
     if (this.#question?.type === "compare") return;
     if (this.#question !== undefined) this.#position = undefined;
-    this.#question = { type: "compare", held: this.#held() };
+    this.#question = { type: "compare", held: this.#heldState() };
   }
 
-  #held(): FleetHeld {
+  #heldState(): FleetHeld {
     return {
       digest: this.#digest.whole,
       position: this.#position,
@@ -146,15 +146,15 @@ export class FleetHolder {
     };
   }
 
-  /** Returns the part of `change` that was new. */
+  /** Applies the change, and returns only the entries that really changed. */
   #apply({ upserts, removes }: FleetChange): FleetChange {
     return {
-      removes: removes.filter((key) => this.#set(key, undefined)),
-      upserts: upserts.filter((object) => this.#set(sliceKey(object), object.metadata.resourceVersion)),
+      removes: removes.filter((key) => this.#setVersion(key, undefined)),
+      upserts: upserts.filter((object) => this.#setVersion(sliceKey(object), object.metadata.resourceVersion)),
     };
   }
 
-  #set(key: string, version: string | undefined): boolean {
+  #setVersion(key: string, version: string | undefined): boolean {
     const before = this.#versions.get(key);
     if (before === version) return false;
     if (before !== undefined) this.#digest.toggle(key, before);
@@ -167,8 +167,8 @@ export class FleetHolder {
   }
 }
 
-/** The arcs in which two sides differ. Adjacent arcs form one range. */
-function differing(own: readonly string[], theirs: readonly string[]): readonly RingRange[] {
+/** Returns the ranges of the hash ring whose digests differ. Adjacent arcs are merged into one range. */
+function findDifferingRanges(own: readonly string[], theirs: readonly string[]): readonly RingRange[] {
   const ranges: RingRange[] = [];
   for (const [arc, digest] of theirs.entries()) {
     if (own[arc] === digest) continue;
@@ -182,7 +182,7 @@ function differing(own: readonly string[], theirs: readonly string[]): readonly 
 
 const revisionsSchema = z.object({ revisions: z.record(z.string(), z.string()) });
 
-/** Stored among the entries on the disk although it is none: see `FleetHeld.revisions`. */
+/** Wraps the revisions in an object, so that they can be stored with the entries. See `FleetHeld.revisions`. */
 function revisionsObject(revisions: Readonly<Record<string, string>>): SliceObject {
   const metadata = { name: "fleet", resourceVersion: Object.values(revisions).join("-") };
   return { apiVersion: "bramble.io/v1", kind: "Revisions", metadata, revisions };

@@ -27,21 +27,21 @@ export class FleetSession {
   #pending: Promise<void> = Promise.resolve();
   #asked: FleetQuestion | undefined;
   #cancelTimer = () => {};
-  /** From a `hello` until the connection is lost. */
+  /** True from sending `hello` until the connection is lost. */
   #isOpen = false;
 
   constructor(options: FleetSessionOptions) {
     this.#options = options;
     options.link.onMessage((kind, payload) => {
       // One message at a time: changes are on the disk before the next message is processed.
-      if (kind === "fleet") this.#pending = this.#pending.then(() => this.#take(payload));
+      if (kind === "fleet") this.#pending = this.#pending.then(() => this.#handleMessage(payload));
     });
     options.link.onConnection((connected) => {
       if (!connected) this.end();
     });
   }
 
-  /** For the `hello` to a voter. Older voters ignore it and never send the fleet part. */
+  /** Returns the state to send in `hello`. Older voters ignore it and never send the fleet part. */
   stateForHello(): FleetHeld {
     this.end();
     this.#isOpen = true;
@@ -54,13 +54,13 @@ export class FleetSession {
     this.#asked = undefined;
   }
 
-  async #take(payload: Uint8Array): Promise<void> {
+  async #handleMessage(payload: Uint8Array): Promise<void> {
     const { holder, log, onChange, onInStep } = this.#options;
     try {
       const change = holder.take(fleetMessageSchema.parse(JSON.parse(new TextDecoder().decode(payload))));
-      if (holder.question !== this.#asked) this.#ask(0);
+      if (holder.question !== this.#asked) this.#sendRequest(0);
       const isNew = change.upserts.length + change.removes.length > 0;
-      // Before the write to disk, which may take long and only matters for the next start.
+      // Notifies before the disk write, which may be slow and only matters for the next start.
       if (isNew) onChange(change);
       if (holder.isInStep) onInStep?.();
       if (isNew) await holder.save(change);
@@ -69,7 +69,7 @@ export class FleetSession {
     }
   }
 
-  #ask(attempt: number): void {
+  #sendRequest(attempt: number): void {
     const { holder, link, clock, random, log } = this.#options;
     const { question } = holder;
     this.#cancelTimer();
@@ -78,6 +78,6 @@ export class FleetSession {
     link.send("fleet", new TextEncoder().encode(JSON.stringify(question))).catch((error: unknown) => {
       log.debug("cannot request the Services and endpoints from the voter", { error: messageOf(error) });
     });
-    this.#cancelTimer = clock.after(backoffMs(askAgain, attempt, random), () => this.#ask(attempt + 1));
+    this.#cancelTimer = clock.after(backoffMs(askAgain, attempt, random), () => this.#sendRequest(attempt + 1));
   }
 }

@@ -5,7 +5,7 @@ export type Collected =
   /** The complete message. */
   | { readonly type: "whole"; readonly text: string }
   | { readonly type: "partial"; readonly next: PartQuestion }
-  /** It is not the requested part. */
+  /** The received part is not the one that was requested. */
   | { readonly type: "outOfTurn" };
 
 export class PartCollector {

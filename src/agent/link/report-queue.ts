@@ -6,7 +6,7 @@ import type { ReportItem } from "../../protocol/board-link.ts";
 /** While the board is disconnected, the oldest events are dropped, but never a status. */
 const eventsMax = 500;
 const itemsPerReport = 200;
-/** The largest size of a report with several items: other people's brokers accept a megabyte or more. */
+/** The maximum size of a report with several items. Third-party brokers accept a megabyte or more. */
 const charactersPerReport = 128 * 1_024;
 
 export class ReportQueue {
@@ -18,11 +18,11 @@ export class ReportQueue {
     // Deleted first, so that a newer item about the same object moves to the end.
     this.#waiting.delete(key);
     if (item.type === "podGone") this.#waiting.delete(`status ${item.uid}`);
-    if (item.type === "event") this.#makeSpace();
+    if (item.type === "event") this.#dropOldestEvents();
     this.#waiting.set(key, item);
   }
 
-  #makeSpace(): void {
+  #dropOldestEvents(): void {
     const events = [...this.#waiting.keys()].filter((key) => key.startsWith("event "));
     for (const key of events.slice(0, Math.max(0, events.length - eventsMax + 1))) this.#waiting.delete(key);
   }
@@ -41,12 +41,12 @@ export class ReportQueue {
     return [...this.#inFlight.values()];
   }
 
-  /** The report in transit is committed. */
+  /** Drops the items in transit, after the voter has committed their report. */
   acknowledge(): void {
     this.#inFlight.clear();
   }
 
-  /** The report in transit may be lost. Its items wait again, unless there are newer ones about the same objects. */
+  /** Queues the items in transit again, since their report may be lost. Newer items about the same objects win. */
   restore(): void {
     const later = [...this.#waiting];
     this.#waiting.clear();

@@ -19,7 +19,7 @@ export class SliceHolder {
     const objects = await this.#store.load();
     if (objects === undefined) return;
     this.#known = true;
-    this.#hold(new Map(objects.map((object) => [sliceKey(object), object])));
+    this.#setObjects(new Map(objects.map((object) => [sliceKey(object), object])));
   }
 
   /** False until the board has received its slice once, in this process or an earlier one. */
@@ -46,7 +46,7 @@ export class SliceHolder {
     if (message.type === "whole") {
       await this.#store.replace(message.objects);
       this.#known = true;
-      this.#hold(new Map(message.objects.map((object) => [sliceKey(object), object])));
+      this.#setObjects(new Map(message.objects.map((object) => [sliceKey(object), object])));
     } else {
       if (!this.#known) return { changed: false, inStep: false };
       const next = new Map(this.#objects);
@@ -65,7 +65,7 @@ export class SliceHolder {
     return { changed: true, inStep: message.digest === this.#digest };
   }
 
-  #hold(objects: Map<string, SliceObject>): void {
+  #setObjects(objects: Map<string, SliceObject>): void {
     this.#objects = objects;
     this.#inventory = new SliceInventory(objects.values());
     this.#digest = this.#inventory.digest;

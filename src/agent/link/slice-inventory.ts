@@ -10,15 +10,15 @@ export class SliceInventory {
   readonly #lines: string[];
 
   constructor(objects: Iterable<SliceObject>) {
-    this.#lines = Array.from(objects, lineOf).sort();
+    this.#lines = Array.from(objects, inventoryLine).sort();
   }
 
   /** Replaces `before`, the object with the same key. `after` is undefined if the object was removed. */
   replace(before: SliceObject | undefined, after: SliceObject | undefined): void {
-    if (before !== undefined) this.#lines.splice(this.#placeOf(lineOf(before)), 1);
+    if (before !== undefined) this.#lines.splice(this.#findLineIndex(inventoryLine(before)), 1);
     if (after === undefined) return;
-    const line = lineOf(after);
-    this.#lines.splice(this.#placeOf(line), 0, line);
+    const line = inventoryLine(after);
+    this.#lines.splice(this.#findLineIndex(line), 0, line);
   }
 
   get digest(): string {
@@ -26,7 +26,7 @@ export class SliceInventory {
   }
 
   /** The index of the first line that does not sort before `line`. */
-  #placeOf(line: string): number {
+  #findLineIndex(line: string): number {
     let low = 0;
     let high = this.#lines.length;
     while (low < high) {
@@ -38,6 +38,6 @@ export class SliceInventory {
   }
 }
 
-function lineOf(object: SliceObject): string {
+function inventoryLine(object: SliceObject): string {
   return `${sliceKey(object)} ${object.metadata.resourceVersion}`;
 }

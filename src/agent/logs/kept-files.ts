@@ -25,14 +25,14 @@ export interface SizedFile extends KeptFile {
 /** Even a short log occupies one disk block, and its pod's directory another. */
 const overheadBytes = 8 * 1024;
 
-/** Part 0 holds the older lines, part 1 the newer ones. */
+/** Returns the path of a kept log file. Part 0 holds the older lines, part 1 the newer ones. */
 export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, nowMs: number): string {
   const { namespace, owner, pod, container, run, startMs, endMs = nowMs, exitCode = "" } = logged;
   const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
   return join(root, namespace, owner.resource, owner.name, pod, `${name}.log`);
 }
 
-/** Resolves with the bytes that are kept now. An empty or missing file is not kept. */
+/** Hard-links a log file, and returns the disk space that it uses. Skips an empty or missing file. */
 export async function keepFile(source: string, target: string): Promise<number> {
   const { size = 0 } = (await stat(source).catch(() => undefined)) ?? {};
   if (size === 0) return 0;
@@ -42,7 +42,7 @@ export async function keepFile(source: string, target: string): Promise<number> 
 }
 
 /** Lists the kept files of one namespace, or of all. The parts of a run are in order. */
-export async function keptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
+export async function listKeptFiles(root: string, namespace = ""): Promise<KeptFile[]> {
   if (!/^[a-z0-9-]*$/.test(namespace)) return [];
   const entries =
     (await readdir(join(root, namespace), { recursive: true, withFileTypes: true }).catch(ignoreMissing)) ?? [];

@@ -5,11 +5,11 @@
 import { createReadStream } from "node:fs";
 import type { RuntimeLogOptions } from "../ports/runtime.ts";
 
-/** Longer than any entry, also with every byte escaped. */
+/** A length that no log entry reaches, even with every byte escaped. */
 const entryLengthMax = 128 * 1024;
 /** The limit for a line joined from pieces; the rest becomes a new line. */
 const lineLengthMax = 1024 * 1024;
-/** Texts here have one character for each byte: a piece may end within a character, and a log need not be UTF-8. */
+/** An encoding with one character per byte. An entry may end inside a character, and a log need not be UTF-8. */
 const bytewise = "latin1";
 /** `2026-01-02T08:49:05.123456789+05:45 stdout F text`, with `P` for a piece that does not end its line. */
 const textEntry = /^\0*(\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)) (stdout|stderr) ([FP]) /;
@@ -22,7 +22,7 @@ interface Line {
   readonly log: string;
 }
 
-/** `paths` are the parts of one log, the oldest first. */
+/** Reads one log from its files. `paths` lists the oldest file first. */
 export function readLogFiles(paths: readonly string[], options: Options): AsyncGenerator<Uint8Array> {
   async function* written(): Chunks {
     for (const path of paths) {
@@ -42,10 +42,10 @@ export async function* readLog(written: () => Chunks, options: Options, entries:
   let skipped = 0;
   if (options.tailLines !== undefined) {
     // Counts the lines first, so that none has to stay in memory.
-    for await (const lines of logLines(written(), options)) skipped += lines.length;
+    for await (const lines of parseLogLines(written(), options)) skipped += lines.length;
     skipped = Math.max(0, skipped - options.tailLines);
   }
-  for await (const lines of logLines(entries, options)) {
+  for await (const lines of parseLogLines(entries, options)) {
     const shown = lines.slice(skipped).map(({ time, log }) => {
       const end = log.endsWith("\n") || options.isVerbatim === true ? "" : "\n";
       return `${options.timestamps ? `${toUtcTimestamp(time)} ` : ""}${log}${end}`;
@@ -57,20 +57,20 @@ export async function* readLog(written: () => Chunks, options: Options, entries:
 
 /** Converts the engine's timestamped log lines to JSON log entries. */
 export async function* asJsonLog(chunks: Chunks): AsyncGenerator<string> {
-  for await (const lines of linesOf(chunks)) {
+  for await (const lines of splitLines(chunks)) {
     for (const line of lines) {
       const blank = line.indexOf(" ");
-      yield `${JSON.stringify({ log: `${decoded(line.slice(blank + 1))}\n`, time: line.slice(0, blank) })}\n`;
+      yield `${JSON.stringify({ log: `${decodeUtf8(line.slice(blank + 1))}\n`, time: line.slice(0, blank) })}\n`;
     }
   }
 }
 
 /** Yields the complete lines after each chunk. */
-async function* logLines(chunks: Chunks, { sinceMs }: Options): AsyncGenerator<readonly Line[]> {
+async function* parseLogLines(chunks: Chunks, { sinceMs }: Options): AsyncGenerator<readonly Line[]> {
   /** The unfinished line of each stream. */
   const begun = new Map<unknown, Line>();
   const isWanted = ({ time }: Line) => sinceMs === undefined || Date.parse(time) >= sinceMs;
-  for await (const texts of linesOf(chunks)) {
+  for await (const texts of splitLines(chunks)) {
     const lines: Line[] = [];
     for (const entry of texts.flatMap((text) => parseEntry(text) ?? [])) {
       const { time = entry.time, log = "" } = begun.get(entry.stream) ?? {};
@@ -90,7 +90,7 @@ function parseEntry(text: string): (Line & { readonly stream: unknown }) | undef
   if (head !== undefined && written !== undefined)
     return { time: written, stream, log: text.slice(head.length) + (tag === "F" ? "\n" : "") };
   try {
-    const { log, time, stream } = JSON.parse(decoded(text.slice(text.indexOf("{"))));
+    const { log, time, stream } = JSON.parse(decodeUtf8(text.slice(text.indexOf("{"))));
     if (typeof log !== "string" || typeof time !== "string") return undefined;
     return { log: Buffer.from(log).toString(bytewise), time, stream };
   } catch {
@@ -105,11 +105,11 @@ function toUtcTimestamp(time: string): string {
   return `${whole.slice(0, 19)}.${digits.padEnd(9, "0")}Z`;
 }
 
-function decoded(text: string): string {
+function decodeUtf8(text: string): string {
   return Buffer.from(text, bytewise).toString();
 }
 
-async function* linesOf(chunks: Chunks): AsyncGenerator<readonly string[]> {
+async function* splitLines(chunks: Chunks): AsyncGenerator<readonly string[]> {
   let rest = "";
   for await (const { buffer, byteOffset, length } of chunks) {
     const lines = (rest + Buffer.from(buffer, byteOffset, length).toString(bytewise)).split("\n");

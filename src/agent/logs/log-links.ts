@@ -8,16 +8,16 @@ export const systemLogDirectory = "/var/log";
 
 const nameLengthMax = 255;
 
-/** Writes nothing if the links exist. `root` is `/var/log`. */
+/** Creates the links to a container's log below `root` (`/var/log`). Writes nothing if they exist. */
 export async function linkLog(root: string, container: LoggedContainer): Promise<void> {
   if (container.logFile === undefined) return;
-  const [ofPod, ofContainer] = linksOf(root, container);
+  const [ofPod, ofContainer] = logLinkPaths(root, container);
   await ensureLink(container.logFile, ofPod);
   await ensureLink(ofPod, ofContainer);
 }
 
 export async function unlinkLog(root: string, container: LoggedContainer): Promise<void> {
-  const [ofPod, ofContainer] = linksOf(root, container);
+  const [ofPod, ofContainer] = logLinkPaths(root, container);
   await rm(ofContainer, { force: true });
   await rm(ofPod, { force: true });
   await removeIfEmpty(dirname(ofPod), 2);
@@ -38,7 +38,7 @@ export async function removeDeadLinks(root: string): Promise<void> {
   }
 }
 
-/** Also removes empty parents, up to `levels` directories in total. */
+/** Removes the directory and then its parents while they are empty, up to `levels` directories in total. */
 export async function removeIfEmpty(directory: string, levels: number): Promise<void> {
   try {
     for (let path = directory, left = levels; left > 0; path = dirname(path), left -= 1) await rmdir(path);
@@ -47,7 +47,7 @@ export async function removeIfEmpty(directory: string, levels: number): Promise<
   }
 }
 
-function linksOf(root: string, { namespace, pod, podUid, container, attempt, id }: LoggedContainer) {
+function logLinkPaths(root: string, { namespace, pod, podUid, container, attempt, id }: LoggedContainer) {
   const podName = pod.slice(0, nameLengthMax - `${namespace}__${podUid}`.length);
   const flat = `${pod}_${namespace}_${container}-${id}`.slice(0, nameLengthMax - ".log".length);
   return [

@@ -17,7 +17,7 @@ export interface LoggedContainer extends BoardRun {
 /** No name that the API accepts has a slash or an underscore, or begins with a dot. */
 const fileName = /^[a-z0-9][a-z0-9.-]*$/i;
 
-/** Undefined for a sandbox, for a container that has never run, and for one whose labels are not valid names. */
+/** Reads the facts from a container. Undefined for a sandbox, a container that never ran, or invalid labels. */
 export function loggedContainer(container: RuntimeContainer): LoggedContainer | undefined {
   const { id, labels, state, startedAtMs: startMs, finishedAtMs, exitCode, logFile } = container;
   const [namespace = "", pod = "", podUid = "", name = "", attempt = ""] = [

@@ -34,7 +34,7 @@ export function filesOverBudget<File extends BudgetedFile>(
   return [...files.filter(isOld), ...surplus.map(({ file }) => file)];
 }
 
-/** The Jobs of one CronJob count together. */
+/** Returns a key for the file's workload. All Jobs of one CronJob share a key. */
 function workloadOf({ namespace, owner: { resource, name } }: BudgetedFile): string {
   return `${namespace}/${resource}/${resource === "jobs" ? name.replace(/-\d{5,}$/, "") : name}`;
 }

@@ -17,7 +17,7 @@ import { label } from "../pod/observed-pod.ts";
 import { plainContainer } from "../testing/plain-container.ts";
 import { openStream } from "../testing/stream-bench.ts";
 import { podObject } from "../testing/test-board.ts";
-import { keptFiles } from "./kept-files.ts";
+import { listKeptFiles } from "./kept-files.ts";
 import { readLogFiles } from "./log-file.ts";
 import { PodLogs, type PodLogsOptions } from "./pod-logs.ts";
 
@@ -86,9 +86,9 @@ function openRun(id: string): ReturnType<typeof openStream> {
 }
 
 const links = async (folder: string) => (await readdir(join(linkDirectory, folder))).sort();
-const keptPods = async () => (await keptFiles(kept)).map(({ pod }) => pod);
+const keptPods = async () => (await listKeptFiles(kept)).map(({ pod }) => pod);
 const keptText = async () => {
-  const paths = (await keptFiles(kept)).map(({ path }) => path);
+  const paths = (await listKeptFiles(kept)).map(({ path }) => path);
   return text(readLogFiles(paths, { timestamps: false, tailLines: undefined, sinceMs: undefined }));
 };
 
@@ -100,7 +100,7 @@ it("links a log under a kubelet's names, and keeps the very same file when its c
   expect(line).toMatch(hello);
   const { ino } = await stat(join(linkDirectory, "pods/home_web-1_uid-web-1/main/0.log"));
   await logs.runtime.remove(id);
-  const [file] = await keptFiles(kept);
+  const [file] = await listKeptFiles(kept);
   expect(file).toMatchObject({ namespace: "home", owner: { resource: "deployments", name: "web" }, exitCode: 3 });
   expect((await stat(file?.path ?? "")).ino).toBe(ino);
   expect([await links("pods"), await links("containers"), await keptText()]).toEqual([[], [], "hello\n"]);
@@ -178,7 +178,7 @@ it.runIf(engine.engine === "docker")("copies the log of a container that an earl
   await exited(container.id);
   await startLogs().runtime.remove(container.id);
   expect(await keptText()).toBe("from before\n");
-  expect(await keptFiles(kept)).toMatchObject([{ owner: { resource: unknownOwner, name: "web-1" } }]);
+  expect(await listKeptFiles(kept)).toMatchObject([{ owner: { resource: unknownOwner, name: "web-1" } }]);
 });
 
 it("makes room at the cost of the workload that talks most", async () => {

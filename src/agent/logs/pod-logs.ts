@@ -11,7 +11,7 @@ import { isEngineAway, slowDiskMs } from "../engine/engine-away.ts";
 import { label } from "../pod/observed-pod.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
-import { keepFile, keptFiles, keptPath, withSizes } from "./kept-files.ts";
+import { keepFile, keptPath, listKeptFiles, withSizes } from "./kept-files.ts";
 import { linkLog, removeDeadLinks, removeIfEmpty, unlinkLog } from "./log-links.ts";
 import { type LoggedContainer, loggedContainer } from "./logged-container.ts";
 import { filesOverBudget } from "./plan.ts";
@@ -49,8 +49,8 @@ export class PodLogs {
     this.#options = options;
     this.runtime = {
       ...runtime,
-      start: (id) => runtime.start(id).then(() => void this.#started(id)),
-      remove: (id) => this.#removing(id).then(() => runtime.remove(id)),
+      start: (id) => runtime.start(id).then(() => void this.#linkStartedLog(id)),
+      remove: (id) => this.#keepLogBeforeRemoval(id).then(() => runtime.remove(id)),
     };
     this.#loop = new PartLoop(
       {
@@ -90,7 +90,7 @@ export class PodLogs {
 
   async #reconcile(): Promise<Outcome> {
     const { runtime, linkDirectory } = this.#options;
-    const outcome = await this.#sweep();
+    const outcome = await this.#removeLogsOverBudget();
     if (this.#areLinked) return outcome;
     await this.#turns.run(async () => {
       const all = (await runtime.list(label.uid)).flatMap((container) => loggedContainer(container) ?? []);
@@ -103,11 +103,11 @@ export class PodLogs {
     return outcome;
   }
 
-  async #sweep(): Promise<Outcome> {
+  async #removeLogsOverBudget(): Promise<Outcome> {
     const { budget, clock } = this.#options;
     const root = await this.keptDirectory();
     const before = this.#keptBytes;
-    const files = await withSizes(await keptFiles(root));
+    const files = await withSizes(await listKeptFiles(root));
     const surplus = new Set(
       filesOverBudget(files, { ...budget, bytesMax: budget.bytesMax * (1 - spareShare) }, clock.nowMs()),
     );
@@ -123,11 +123,11 @@ export class PodLogs {
     return this.#keptBytes === 0 ? {} : { againMs: Math.max(dueMs, Math.min(sweepMsMin, budget.ageMsMax)) };
   }
 
-  /** Never rejects, and no pod waits for it. */
-  async #started(id: string): Promise<void> {
+  /** Links the log of a started container. Never rejects, and no pod waits for it. */
+  async #linkStartedLog(id: string): Promise<void> {
     try {
       await this.#turns.run(async () => {
-        const container = await this.#find(id);
+        const container = await this.#findContainer(id);
         if (container !== undefined) await linkLog(this.#options.linkDirectory, container);
       });
     } catch {
@@ -137,17 +137,17 @@ export class PodLogs {
     }
   }
 
-  /** Rejects only while the engine is unavailable: a failure to keep the log must not block the container's removal. */
-  async #removing(id: string): Promise<void> {
+  /** Keeps a container's log before its removal. Rejects only if the engine is down, so as not to block removal. */
+  async #keepLogBeforeRemoval(id: string): Promise<void> {
     const { budget, linkDirectory, log } = this.#options;
-    const container = await this.#find(id);
+    const container = await this.#findContainer(id);
     if (container === undefined) return;
     const root = await this.keptDirectory();
     const before = this.#keptBytes;
     await this.#turns.run(async () => {
       await unlinkLog(linkDirectory, container).catch(() => {});
       if (budget.bytesMax === 0) return;
-      await this.#keep(root, container).catch((thrown: unknown) =>
+      await this.#keepLog(root, container).catch((thrown: unknown) =>
         log.warn("cannot save the log of a removed container", { pod: container.pod, error: messageOf(thrown) }),
       );
     });
@@ -155,7 +155,7 @@ export class PodLogs {
     if (this.#keptBytes > budget.bytesMax || (before === 0 && this.#keptBytes > 0)) this.#loop.wake();
   }
 
-  async #keep(root: string, container: LoggedContainer): Promise<void> {
+  async #keepLog(root: string, container: LoggedContainer): Promise<void> {
     const { logFile, id } = container;
     const pathOf = (part: 0 | 1) => keptPath(root, container, part, this.#options.clock.nowMs());
     if (logFile !== undefined) {
@@ -172,7 +172,7 @@ export class PodLogs {
     this.#keptBytes += file.bytesWritten;
   }
 
-  async #find(id: string): Promise<LoggedContainer | undefined> {
+  async #findContainer(id: string): Promise<LoggedContainer | undefined> {
     const container = await this.#options.runtime.inspect(id);
     return container && loggedContainer(container);
   }

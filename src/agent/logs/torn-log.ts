@@ -5,7 +5,7 @@ import { ignoreMissing } from "../../lib/errors.ts";
 const blockBytes = 16 * 1024;
 const lineFeed = 10;
 
-/** Call it only after the container has ended. Writes nothing if the log is intact. */
+/** Cuts an incomplete last entry off the log of an ended container. Writes nothing if the log is intact. */
 export async function truncatePartialEntry(path: string): Promise<void> {
   const file = await open(path).catch(ignoreMissing);
   if (file === undefined) return;

@@ -20,9 +20,9 @@ export interface BoardState {
   /** `docker://20.10.24`; undefined until the engine has answered once. */
   readonly engine: string | undefined;
   readonly health: readonly HealthRow[];
-  /** What the board keeps for its own programs. */
+  /** The settings that reserve resources for the board's own programs. */
   readonly upkeep: UpkeepSettings;
-  /** Undefined while the engine has not listed them. */
+  /** The board's images; undefined until the engine has listed them. */
   readonly images: NodeStatus["images"];
   readonly annotations: Readonly<Record<string, string>>;
   /** Amounts of extended resources; see `isBoardResource`. */
@@ -88,7 +88,7 @@ export function boardNode(state: BoardState, previous: readonly NodeCondition[],
   };
 }
 
-/** As in Kubernetes: without what is reserved, and without what must be left so that no pod is evicted. */
+/** Returns the capacity minus the system reserve and the eviction threshold, as in Kubernetes. */
 function allocatableBytes(
   { memoryBytes, storageBytes }: BoardFacts,
   { systemReserved, evictionHard }: UpkeepSettings,
@@ -107,7 +107,7 @@ function boardLabels(node: string, facts: BoardFacts): Record<string, string> {
     "kubernetes.io/hostname": node,
     "kubernetes.io/arch": facts.arch,
     "kubernetes.io/os": "linux",
-    // Nodes of every Kubernetes have the former names, too, and many published manifests select by them.
+    // Kubernetes still sets these deprecated labels, and many published manifests select by them.
     "beta.kubernetes.io/arch": facts.arch,
     "beta.kubernetes.io/os": "linux",
     ...(model !== "" && { "bramble.io/board-model": model }),

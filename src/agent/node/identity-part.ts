@@ -3,7 +3,13 @@ import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
-import { addressIn, identityTokenAnnotation, judgeIdentityTokens, noTokens, tokenText } from "./identity-token.ts";
+import {
+  describeOtherAddress,
+  formatTokens,
+  identityTokenAnnotation,
+  judgeIdentityTokens,
+  noTokens,
+} from "./identity-token.ts";
 
 /** How long the fault is shown. A refused clone never reconnects, so the board cannot detect that it was fixed. */
 const shownMs = 120_000;
@@ -29,7 +35,7 @@ export function startIdentityPart(
     };
   };
   const loop = new PartLoop(
-    { name: "identity", failure: clonedCardFault(node, addressIn(undefined)), reconcile },
+    { name: "identity", failure: clonedCardFault(node, describeOtherAddress(undefined)), reconcile },
     context,
   );
 
@@ -44,11 +50,11 @@ export function startIdentityPart(
     );
     const endpoint = annotations[endpointAnnotation];
     tokens = verdict.tokens;
-    if (verdict.finding === "refused") return onRefused(addressIn(endpoint));
-    reporter.node.annotate({ [identityTokenAnnotation]: tokenText(tokens) });
+    if (verdict.finding === "refused") return onRefused(describeOtherAddress(endpoint));
+    reporter.node.annotate({ [identityTokenAnnotation]: formatTokens(tokens) });
     if (verdict.finding !== "none") reporter.node.repeat();
     if (verdict.finding !== "copyFound") return;
-    clone = { address: addressIn(endpoint, ownAddress), seenMs: clock.monotonicMs() };
+    clone = { address: describeOtherAddress(endpoint, ownAddress), seenMs: clock.monotonicMs() };
     loop.wake();
   };
   desired.slice.subscribe(judge);

@@ -1,12 +1,12 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
 import {
-  addressIn,
+  describeOtherAddress,
+  formatTokens,
   type IdentityTokens,
   judgeIdentityTokens,
   noTokens,
   type TokenVerdict,
-  tokenText,
 } from "./identity-token.ts";
 
 /** The Node, which each write gives a new revision. */
@@ -43,7 +43,7 @@ class Boot {
   }
 
   write(node: SharedNode): void {
-    if (this.#isDue && !this.isRefused) node.write(tokenText(this.tokens));
+    if (this.#isDue && !this.isRefused) node.write(formatTokens(this.tokens));
     this.#isDue = false;
   }
 
@@ -110,5 +110,5 @@ it.each([
   ["10.0.0.2:51820", "an unknown address"],
   [undefined, "an unknown address"],
 ])("a copy that announces %s to the board at 10.0.0.2 is at %s", (endpoint, told) => {
-  expect(addressIn(endpoint, "10.0.0.2")).toBe(told);
+  expect(describeOtherAddress(endpoint, "10.0.0.2")).toBe(told);
 });

@@ -30,7 +30,7 @@ export interface TokenVerdict {
   readonly finding: "none" | "overwritten" | "copyFound" | "refused";
 }
 
-/** `shown` must come from a slice that a voter has confirmed. */
+/** Compares the tokens on the Node (`shown`) with this board's own. `shown` must come from a confirmed slice. */
 export function judgeIdentityTokens(tokens: IdentityTokens, shown: ShownTokens, bootId: string): TokenVerdict {
   const [holder = "", ...refused] = shown.text.split(" ");
   const { own } = tokens;
@@ -49,17 +49,17 @@ export function judgeIdentityTokens(tokens: IdentityTokens, shown: ShownTokens, 
   return { tokens: { ...tokens, refused: [holder, ...others].slice(0, refusedMax) }, finding: "copyFound" };
 }
 
-export function tokenText({ own, refused }: IdentityTokens): string {
+export function formatTokens({ own, refused }: IdentityTokens): string {
   return [own, ...refused].join(" ");
 }
 
 /** The other machine's address for messages, from the Node's endpoint. A voter's clone announces `ownAddress` too. */
-export function addressIn(endpoint: string | undefined, ownAddress?: string): string {
+export function describeOtherAddress(endpoint: string | undefined, ownAddress?: string): string {
   const address = endpoint?.split(":")[0];
   return address === undefined || address === ownAddress ? "an unknown address" : address;
 }
 
-/** False if either token is invalid. If two boards started at the same revision, the boot id decides. */
+/** Whether token `one` is older; false if either is invalid. At equal revisions, the boot id decides. */
 function isBefore(one: string, other: string): boolean {
   const difference = Number.parseInt(one, 10) - Number.parseInt(other, 10);
   return difference < 0 || (difference === 0 && one < other);

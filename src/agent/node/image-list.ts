@@ -8,10 +8,10 @@ import type { Runtime, StoredImage } from "../ports/runtime.ts";
 
 export type NodeImages = NonNullable<NodeStatus["images"]>;
 
-/** The limits of Kubernetes. */
+/** The maximum number of images in a Node's status, as in Kubernetes. */
 const imagesMax = 50;
 const namesMax = 5;
-/** Containers often start several at a time. */
+/** The delay before images are listed, because several containers often start together. */
 const gatherMs = 2_000;
 
 export interface ImageListOptions {
@@ -32,13 +32,13 @@ export class ImageList {
     this.#options = options;
   }
 
-  /** The engine was connected, or images were removed. */
+  /** Call it after the engine was connected or images were removed. */
   changed(): void {
     this.#known = undefined;
     this.#readSoon();
   }
 
-  /** A container has started or ended. The engine is asked only if the list lacks an image that a pod needs. */
+  /** Call it when a container starts or ends. Lists the images again only if a needed one is missing from the list. */
   containerChanged(): void {
     const known = this.#known;
     const needed = this.#options.neededImages() ?? [];
@@ -63,13 +63,13 @@ export class ImageList {
       this.#known = new Set(stored.flatMap(({ names }) => publicNames(names).map(fullImageName)));
       onImages(nodeImages(stored));
     } catch (error) {
-      // Read again when the engine is back, or with the next container.
+      // The list is read again when the engine is back, or when the next container changes.
       log.debug("cannot list the board's images", { error: messageOf(error) });
     }
   }
 }
 
-/** The largest ones, which take longest to pull. Pure. */
+/** Returns the largest images for the Node's status, because they take longest to pull. Pure. */
 export function nodeImages(stored: readonly StoredImage[]): NodeImages {
   return stored
     .filter(({ names }) => publicNames(names).length > 0)

@@ -35,7 +35,7 @@ export class NodeReporter {
     this.#options = options;
   }
 
-  /** Undefined until the engine has answered, or is known to be down. */
+  /** The Node as last reported. Undefined until the engine has answered or is known to be down. */
   get reported(): BoardNode | undefined {
     return this.#reported;
   }
@@ -69,7 +69,7 @@ export class NodeReporter {
     this.update();
   }
 
-  /** Until the first call, the Node keeps the amounts that an earlier process has reported. */
+  /** Sets the extended resources. Until the first call, the Node keeps those that an earlier process reported. */
   setResources(resources: NonNullable<BoardState["resources"]>): void {
     if (sameJson(resources, this.#resources)) return;
     this.#resources = resources;

@@ -23,7 +23,7 @@ function elf64(machine: Machine, text: Uint8Array): Uint8Array {
   const headers = 64 + 56;
   const file = new Uint8Array(headers + text.length);
   const view = new DataView(file.buffer);
-  identify(file, 2);
+  writeElfIdentification(file, 2);
   view.setUint16(16, executable, true);
   view.setUint16(18, machine.code, true);
   view.setUint32(20, 1, true);
@@ -48,7 +48,7 @@ function elf32(machine: Machine, text: Uint8Array): Uint8Array {
   const headers = 52 + 32;
   const file = new Uint8Array(headers + text.length);
   const view = new DataView(file.buffer);
-  identify(file, 1);
+  writeElfIdentification(file, 1);
   view.setUint16(16, executable, true);
   view.setUint16(18, machine.code, true);
   view.setUint32(20, 1, true);
@@ -69,7 +69,7 @@ function elf32(machine: Machine, text: Uint8Array): Uint8Array {
   return file;
 }
 
-function identify(file: Uint8Array, elfClass: 1 | 2): void {
+function writeElfIdentification(file: Uint8Array, elfClass: 1 | 2): void {
   const littleEndian = 1;
   const version = 1;
   file.set([0x7f, 0x45, 0x4c, 0x46, elfClass, littleEndian, version]);

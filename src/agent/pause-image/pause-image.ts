@@ -14,8 +14,8 @@ export async function ensurePauseImage(runtime: Runtime, arch: string): Promise<
 
 /** The image in the format of `docker save`. Its bytes are always the same. */
 export async function pauseImageArchive(architecture: PauseArchitecture): Promise<Uint8Array> {
-  const layer = await tarOf([{ name: "pause", bytes: pauseProgram(architecture), mode: 0o755 }]);
-  const config = json({
+  const layer = await packTar([{ name: "pause", bytes: pauseProgram(architecture), mode: 0o755 }]);
+  const config = encodeJson({
     architecture,
     os: "linux",
     created: "1970-01-01T00:00:00Z",
@@ -24,8 +24,8 @@ export async function pauseImageArchive(architecture: PauseArchitecture): Promis
     history: [{ created: "1970-01-01T00:00:00Z", created_by: "bramble" }],
   });
   const configName = `${sha256(config)}.json`;
-  const manifest = json([{ Config: configName, RepoTags: [pauseImage], Layers: ["layer.tar"] }]);
-  return tarOf([
+  const manifest = encodeJson([{ Config: configName, RepoTags: [pauseImage], Layers: ["layer.tar"] }]);
+  return packTar([
     { name: configName, bytes: config, mode: 0o644 },
     { name: "layer.tar", bytes: layer, mode: 0o644 },
     { name: "manifest.json", bytes: manifest, mode: 0o644 },
@@ -38,8 +38,8 @@ interface TarEntry {
   readonly mode: number;
 }
 
-async function tarOf(entries: readonly TarEntry[]): Promise<Uint8Array> {
-  // Late: an engine needs the image once. The package is CommonJS: a bundle has its exports under `default` only.
+async function packTar(entries: readonly TarEntry[]): Promise<Uint8Array> {
+  // Imported lazily, as it is rarely needed. The package is CommonJS, so a bundle exports it only as `default`.
   const { default: tarStream } = await import("tar-stream");
   const tar = tarStream.pack();
   for (const { name, bytes, mode } of entries) tar.entry({ name, mode, mtime: new Date(0) }, Buffer.from(bytes));
@@ -49,7 +49,7 @@ async function tarOf(entries: readonly TarEntry[]): Promise<Uint8Array> {
   return Buffer.concat(chunks);
 }
 
-function json(value: unknown): Uint8Array {
+function encodeJson(value: unknown): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value));
 }
 

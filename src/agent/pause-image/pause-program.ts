@@ -20,7 +20,7 @@ export function pauseProgram(architecture: PauseArchitecture): Uint8Array {
 }
 
 /** `struct sigaction` whose handler is SIG_IGN and whose other members are zero. */
-function ignore(size: number): number[] {
+function ignoreSigaction(size: number): number[] {
   return [1, ...Array<number>(size - 1).fill(0)];
 }
 
@@ -38,11 +38,11 @@ function amd64Text(): Uint8Array {
     ...[0x0f, 0x05], // syscall
     ...[0xeb, 0xf7], // jmp -9
   ];
-  return Uint8Array.from([...code, ...padding(code.length, 36), ...ignore(32)]);
+  return Uint8Array.from([...code, ...padding(code.length, 36), ...ignoreSigaction(32)]);
 }
 
 function arm64Text(): Uint8Array {
-  return words(
+  return encodeInstructions(
     [
       // rt_sigaction(SIGCHLD, &ignore, NULL, 8)
       0xd2800220, // mov x0, #17
@@ -61,12 +61,12 @@ function arm64Text(): Uint8Array {
       0x17fffffa, // b -6 instructions
       0xd503201f, // nop: aligns what follows
     ],
-    ignore(32),
+    ignoreSigaction(32),
   );
 }
 
 function armText(): Uint8Array {
-  return words(
+  return encodeInstructions(
     [
       // rt_sigaction(SIGCHLD, &ignore, NULL, 8)
       0xe3a00011, // mov r0, #17
@@ -80,11 +80,11 @@ function armText(): Uint8Array {
       0xef000000, // svc #0
       0xeafffffc, // b -2 instructions
     ],
-    ignore(20),
+    ignoreSigaction(20),
   );
 }
 
-function words(instructions: readonly number[], data: readonly number[]): Uint8Array {
+function encodeInstructions(instructions: readonly number[], data: readonly number[]): Uint8Array {
   const text = new Uint8Array(instructions.length * 4 + data.length);
   const view = new DataView(text.buffer);
   for (const [index, instruction] of instructions.entries()) view.setUint32(index * 4, instruction, true);

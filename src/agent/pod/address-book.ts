@@ -4,7 +4,7 @@ import type { ObservedPod } from "./observed-pod.ts";
 
 export class AddressBook {
   readonly #byPod = new Map<string, string>();
-  /** Addresses are assigned in a circle, so that packets for a deleted pod do not reach a new one. */
+  /** The last assigned address. Addresses rotate, so that packets for a deleted pod do not reach a new one. */
   #latest: string | undefined;
 
   /**

@@ -1,13 +1,13 @@
-/** Tells containers that a restart of their board ended from those that ended by themselves. */
+/** Distinguishes containers that a board restart ended from containers that exited by themselves. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { boardRestartsCondition, disruptionCondition } from "../../api/kinds/pod-disruption.ts";
 import type { PodCondition, PodPhase } from "../../api/kinds/pod-status.ts";
-import { latest, type ObservedPod, type PodContainer } from "./observed-pod.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 
-/** What engines report of containers that lost their power, were killed or were asked to end. */
+/** The exit codes of containers after a power loss, SIGKILL or SIGTERM. */
 const exitCodes: ReadonlySet<number> = new Set([255, 137, 143]);
 
-/** `bootId` is that of the board now. */
+/** Whether a restart of the board ended the container. `bootId` is the current boot id. */
 function endedWithBoard(container: PodContainer, bootId: string): boolean {
   return isOfEarlierBoot(container, bootId) && exitCodes.has(container.exitCode) && !container.outOfMemory;
 }
@@ -26,7 +26,7 @@ export function boardRestartsAfter({ spec }: Pod, ended: PodContainer | undefine
   return ended.boardRestarts + (hasEndedWell || endedWithBoard(ended, bootId) ? 1 : 0);
 }
 
-/** For Jobs and rollouts, which count failures: whether the pod failed with its board, and how often the board restarted it. */
+/** Returns conditions that mark failures and restarts caused by the board. Jobs and rollouts use them to count failures. */
 export function boardRestartConditions(
   pod: Pod,
   observed: ObservedPod,
@@ -39,7 +39,7 @@ export function boardRestartConditions(
     const counts = observed.containers.map((container) => boardRestartsAfter(pod, container, bootId));
     return [boardRestartsCondition(Math.max(0, ...counts))].filter((condition) => condition !== undefined);
   }
-  const containers = spec.containers.flatMap(({ name }) => latest(observed, "app", name) ?? []);
+  const containers = spec.containers.flatMap(({ name }) => findLatestContainer(observed, "app", name) ?? []);
   if (spec.restartPolicy === "Never" && phase === "Failed") {
     const failed = containers.filter(({ exitCode }) => exitCode !== 0);
     const isDisrupted = failed.length > 0 && failed.every((container) => endedWithBoard(container, bootId));

@@ -1,4 +1,4 @@
-/** Computes a container's limits, and its order when memory runs out. Pure. */
+/** Computes a container's resource limits and its OOM score adjustment. Pure. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { qosClassOf, sidecarsOf } from "../../api/kinds/pod-state.ts";
@@ -9,7 +9,7 @@ import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 type ResourceList = Readonly<Record<string, string>>;
 
 const cpuSharesPerCpu = 1024;
-/** Limits of the kernel. */
+/** The kernel's minimum and maximum for CPU shares. */
 export const cpuSharesMin = 2;
 const cpuSharesMax = 262_144;
 
@@ -47,7 +47,7 @@ function toResources(limits: ResourceList | undefined, requests: ResourceList | 
   };
 }
 
-/** Equal for containers with the same CPU and memory. */
+/** Formats a container's CPU and memory settings as text, so that they can be compared. */
 export function limitsText(pod: Pod, container: Container): string {
   const { cpuMilli = 0, cpuShares, memoryBytes = 0 } = containerLimits(pod, container, 1);
   return [cpuMilli, cpuShares, memoryBytes].join(" ");
@@ -65,7 +65,7 @@ function oomScoreAdjust(pod: Pod, container: Container, boardMemoryBytes: number
   return Math.min(999, Math.max(2, 1000 - Math.floor((1000 * requested) / boardMemoryBytes)));
 }
 
-/** What the pod requests beyond its containers' requests, divided among them. */
+/** Returns each container's share of the memory that the pod requests beyond its containers' requests. */
 function sharedMemory(pod: Pod): number {
   const { resources, containers } = pod.spec;
   const members = [...sidecarsOf(pod), ...containers];

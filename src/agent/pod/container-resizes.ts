@@ -1,4 +1,4 @@
-/** Changes of requests and limits that running containers have not got yet. */
+/** Tracks changes of requests and limits that are not yet applied to running containers. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { withObservedGeneration } from "../../api/kinds/pod-conditions.ts";
@@ -6,7 +6,7 @@ import { type PodCondition, type PodStatus, resizeConditions } from "../../api/k
 import { withCondition } from "../../api/meta/condition.ts";
 import { limitsText } from "./container-limits.ts";
 import type { Problem, ResizeFacts } from "./container-status.ts";
-import { latest, type ObservedPod, type PodContainer } from "./observed-pod.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";
 
 /** A running container whose limits differ from those in the pod. */
 export interface Resize {
@@ -27,7 +27,7 @@ export class ContainerResizes {
       ...pod.spec.containers.map((container) => ["app", container] as const),
     ];
     return specs.flatMap(([role, container]) => {
-      const target = latest(observed, role, container.name);
+      const target = findLatestContainer(observed, role, container.name);
       if (target === undefined || !running.has(target.id)) return [];
       const wanted = limitsText(pod, container);
       const current = this.#limits.get(target.id) ?? target.limits;
@@ -77,7 +77,7 @@ function mustRestart({ resizePolicy = [] }: Container, before: string, after: st
   );
 }
 
-/** Adds the resources that running containers have. Those that wait for a resize keep what was reported before. */
+/** Adds the resources of running containers to their statuses. During a resize, the previous values stay. */
 export function withResources(
   statuses: Statuses,
   containers: readonly Container[],

@@ -9,8 +9,8 @@ import type { RuntimeContainerSpec } from "../ports/runtime.ts";
 import { configError } from "./step-error.ts";
 
 /**
- * `named` replaces the `USER` of the image. Throws `StepError` if the container would run as root although `runAsNonRoot`
- * forbids it.
+ * Returns the user that the container runs as; `named` replaces the image's `USER`. Throws `StepError` if that is root
+ * although `runAsNonRoot` is set.
  */
 export function userOf(pod: Pod, container: Container, ofImage: string, named?: string): string | undefined {
   const imageUser = named ?? ofImage;
@@ -32,7 +32,7 @@ function isRoot(user: string | number): boolean {
   return /^([+-]?0*|root)$/.test(name ?? "");
 }
 
-/** `seccompProfile`: the text of the profile that `localSeccompProfile` names. */
+/** Returns a container's security settings. `seccompProfile` is the content of its local seccomp profile. */
 export function containerSecurity(
   pod: Pod,
   container: Container,

@@ -1,4 +1,4 @@
-/** Converts a pod's containers into the engine's terms. Pure. */
+/** Converts a pod's containers into container specs for the engine. Pure. */
 
 import type { Container } from "../../api/kinds/container.ts";
 import { runtimeHandlerAnnotation } from "../../api/kinds/node/runtime-class.ts";
@@ -8,7 +8,7 @@ import { pauseImage } from "../pause-image/pause-name.ts";
 import type { RuntimeContainerSpec, RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { containerLimits, cpuSharesMin, limitsText, sandboxOomScoreAdjust } from "./container-limits.ts";
 import { containerSecurity, podSysctls, userOf } from "./container-security.ts";
-import { expand } from "./expand.ts";
+import { expandVariables } from "./expand.ts";
 import type { FoundImage } from "./image.ts";
 import { type ContainerRole, label, type PodContainer, workloadOf } from "./observed-pod.ts";
 import { podHostname } from "./pod-files.ts";
@@ -21,7 +21,7 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
   const { hostNetwork, hostIPC, hostPID, shareProcessNamespace, terminationGracePeriodSeconds } = pod.spec;
   const sysctls = podSysctls(pod);
   const isVisible = shareProcessNamespace === true || hostPID === true;
-  const name = engineName(pod, "sandbox", attempt);
+  const name = engineContainerName(pod, "sandbox", attempt);
   return {
     name,
     image: pauseImage,
@@ -44,7 +44,7 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
     ipc: hostIPC === true ? "host" : "own",
     pid: hostPID === true ? "host" : "own",
     mounts: [],
-    // It ignores all signals except SIGKILL. Its end takes other containers down only if they share its PID namespace.
+    // The sandbox ignores all signals except SIGKILL. Its end kills other containers only in a shared PID namespace.
     stopSeconds: shareProcessNamespace === true ? terminationGracePeriodSeconds : 0,
     ...(Object.keys(sysctls).length > 0 && { sysctls }),
     resources: { cpuShares: cpuSharesMin, oomScoreAdjust: sandboxOomScoreAdjust },
@@ -56,8 +56,8 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
       capabilitiesAdd: [],
       capabilitiesDrop: ["ALL"],
       groups: [],
-      // The engine needs a fifth of the sandbox's start for a filter of system calls. The sandbox's only program just
-      // sleeps, and no container can make it do anything else, unless it sees the sandbox's process.
+      // A seccomp filter costs a fifth of the sandbox's start time. It is not needed, because the sandbox only sleeps,
+      // unless other containers can see its process and could take it over.
       ...(!isVisible && { seccomp: "unconfined" }),
     },
   };
@@ -70,7 +70,7 @@ export function sandboxSpec(pod: Pod, address: string | undefined, attempt: numb
 export function imageHolderSpec(pod: Pod, volume: string, image: string): RuntimeContainerSpec {
   return {
     ...sandboxSpec(pod, undefined, 0),
-    name: engineName(pod, `volume-${volume}`, 0),
+    name: engineContainerName(pod, `volume-${volume}`, 0),
     image,
     // No container of a pod can have this name.
     labels: { ...podLabels(pod, "init"), [label.container]: `volume ${volume}` },
@@ -88,7 +88,7 @@ export interface ContainerStart {
   readonly attempt: number;
   readonly backoffLevel: number;
   readonly boardRestarts: number;
-  /** The id of the container whose processes it sees. */
+  /** The id of the container whose PID namespace this container joins. */
   readonly targetId?: string;
 }
 
@@ -101,7 +101,7 @@ export interface ContainerContext {
   /** The profile that `localSeccompProfile` names, as JSON. */
   readonly seccompProfile: string | undefined;
   readonly boardMemoryBytes: number;
-  /** Of the pod, from `Runtime.limitTogether`. */
+  /** The pod's cgroup, from `Runtime.limitTogether`. */
   readonly group?: string | undefined;
   readonly bootId: string;
   readonly logFileBytesMax?: number | undefined;
@@ -127,12 +127,12 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
   const shim = sandbox.labels[label.shim];
   const inSandbox = { sandbox: sandbox.id };
   const ownProcesses = targetId === undefined ? "own" : { sandbox: targetId };
-  const args = container.args?.map((argument) => expand(argument, variables));
-  const command = container.command?.map((argument) => expand(argument, variables));
+  const args = container.args?.map((argument) => expandVariables(argument, variables));
+  const command = container.command?.map((argument) => expandVariables(argument, variables));
   const devices = [...context.devices, ...additions.flatMap((added) => added.devices ?? [])];
   const security = containerSecurity(pod, container, context.seccompProfile);
   return {
-    name: engineName(pod, container.name, attempt),
+    name: engineContainerName(pod, container.name, attempt),
     image: image.name,
     labels: {
       ...podLabels(pod, role),
@@ -185,8 +185,8 @@ function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {
   };
 }
 
-/** Readable in `docker ps`, and unique: the uid distinguishes pods with the same name. */
-function engineName(pod: Pod, part: string, attempt: number): string {
+/** Returns a container name that is readable in `docker ps`. The uid distinguishes pods with the same name. */
+function engineContainerName(pod: Pod, part: string, attempt: number): string {
   const { namespace, name, uid } = pod.metadata;
   return `bramble_${namespace}_${name}_${part}_${uid}_${attempt}`;
 }

@@ -6,9 +6,9 @@ import type { ContainerState, ContainerStatus } from "../../api/kinds/pod-status
 import { formatTime } from "../../api/meta/time.ts";
 import { withDigest } from "../../api/rules/images/image-name.ts";
 import { type ContainerRole, label, type ObservedPod, type PodContainer } from "./observed-pod.ts";
-import { policyOf, restartAtMs, restartDelayMs, restarts } from "./restart.ts";
+import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "./restart.ts";
 
-/** What the status says about changes of requests and limits; see `ContainerResizes`. */
+/** The state of a pod's resize, for its status; see `ContainerResizes`. */
 export interface ResizeFacts {
   /** Names of containers that still have their former resources. */
   readonly waiting: ReadonlySet<string>;
@@ -31,7 +31,7 @@ export interface ContainerFacts {
   readonly unready: ReadonlySet<string>;
   /** The termination messages of ended containers, by container id. */
   readonly terminationMessages: ReadonlyMap<string, string>;
-  /** No container of the pod is started again. */
+  /** True if no container of the pod will be started again. */
   readonly isOver?: boolean;
   readonly resize: ResizeFacts;
   readonly nowMs: number;
@@ -44,13 +44,13 @@ export function containerStatus(
   facts: ContainerFacts,
 ): ContainerStatus {
   const [newest, before] = facts.observed.containers.filter((one) => one.role === role && one.name === container.name);
-  const state = stateOf(pod, container, role, newest, facts);
+  const state = computeContainerState(pod, container, role, newest, facts);
   const last = state.terminated === undefined && newest?.state === "exited" ? newest : before;
   const started = newest?.state === "running" && !facts.starting.has(newest.id);
   return {
     name: container.name,
     state,
-    lastState: last?.state === "exited" ? terminated(last, facts) : {},
+    lastState: last?.state === "exited" ? terminatedState(last, facts) : {},
     ready:
       role === "init" && !isSidecar(container)
         ? state.terminated?.exitCode === 0
@@ -63,13 +63,13 @@ export function containerStatus(
   };
 }
 
-/** The digest is the same on every board; the engine's id depends on its store and its architecture. */
+/** Returns the status's `imageID`. Prefers the digest, because the engine's id differs between boards. */
 function imageIdOf({ image, imageId, labels }: PodContainer): string {
   const digest = labels[label.imageDigest];
   return digest === undefined ? `docker://${imageId}` : `docker-pullable://${withDigest(image, digest)}`;
 }
 
-function stateOf(
+function computeContainerState(
   pod: Pod,
   container: Container,
   role: Exclude<ContainerRole, "sandbox">,
@@ -82,10 +82,11 @@ function stateOf(
   }
   if (newest?.state === "exited") {
     const hasEnded = facts.isOver === true || pod.metadata.deletionTimestamp !== undefined;
-    if (hasEnded || !restarts(policyOf(pod, container, role), newest)) return terminated(newest, facts);
+    if (hasEnded || !shouldRestart(restartPolicyOf(pod, container, role), newest))
+      return terminatedState(newest, facts);
     if (problem !== undefined) return { waiting: problem };
-    if (restartAtMs(newest, facts.nowMs) > facts.nowMs) return { waiting: crashLoop(pod, container, newest) };
-    return terminated(newest, facts);
+    if (restartAtMs(newest, facts.nowMs) > facts.nowMs) return { waiting: crashLoopProblem(pod, container, newest) };
+    return terminatedState(newest, facts);
   }
   if (problem !== undefined) return { waiting: problem };
   const ofPod = facts.problems.get("");
@@ -93,7 +94,7 @@ function stateOf(
   return { waiting: ofPod === undefined ? { reason } : { reason, message: ofPod.message } };
 }
 
-function crashLoop(pod: Pod, container: Container, ended: PodContainer): Problem {
+function crashLoopProblem(pod: Pod, container: Container, ended: PodContainer): Problem {
   const seconds = restartDelayMs(ended) / 1000;
   const { namespace, name, uid } = pod.metadata;
   return {
@@ -105,7 +106,7 @@ function crashLoop(pod: Pod, container: Container, ended: PodContainer): Problem
 /** The exit code that Kubernetes gives a container whose program could not be started. */
 const neverStarted = 128;
 
-function terminated(container: PodContainer, { terminationMessages }: ContainerFacts): ContainerState {
+function terminatedState(container: PodContainer, { terminationMessages }: ContainerFacts): ContainerState {
   const { exitCode, outOfMemory, startedAtMs, finishedAtMs, error, id } = container;
   const message = terminationMessages.get(id) || error;
   const hasStarted = startedAtMs !== undefined || error === "";

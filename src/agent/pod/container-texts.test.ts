@@ -6,9 +6,9 @@ import { freeAddress } from "./address-book.ts";
 import { appArmorOf } from "./container-security.ts";
 import { containerSpec, sandboxSpec } from "./container-spec.ts";
 import { fieldValue, resourceValue } from "./downward-api.ts";
-import { expand, missingVariable } from "./expand.ts";
+import { expandVariables, missingVariable } from "./expand.ts";
 import { observePod } from "./observed-pod.ts";
-import { hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
+import { describeOmittedEntries, hostsFile, podHostname, resolvConf } from "./pod-files.ts";
 
 const aPod = (spec: object = {}, metadata: object = {}) => podSchema.parse(podObject("web", spec, metadata));
 
@@ -25,7 +25,7 @@ describe("expand", () => {
     ["$$$(A)", "$1"],
     ["$(NONE) $A $", "$(NONE) $A $"],
     ["$(A", "$(A"],
-  ])("%s becomes %s", (text, expected) => expect(expand(text, variables)).toBe(expected));
+  ])("%s becomes %s", (text, expected) => expect(expandVariables(text, variables)).toBe(expected));
 });
 
 it("a name without a value is found, where no directory may be called by it", () => {
@@ -126,7 +126,7 @@ describe("a pod's files", () => {
     });
     expect(resolvConf(pod, resolution)).toBe("nameserver 192.0.2.7\nsearch a.example\n");
     expect(hostsFile(pod, undefined, "")).not.toContain("192.0.2.");
-    expect(leftOutEntries(pod)).toHaveLength(4);
+    expect(describeOmittedEntries(pod)).toHaveLength(4);
   });
 
   it("leaves out the board's lone dot, and servers on an interface that the pod does not have", () => {

@@ -7,7 +7,7 @@ import { ownValue } from "../../lib/own-value.ts";
 export interface PodPlace {
   readonly hostAddress: string | undefined;
   readonly podAddress: string | undefined;
-  /** At which pods find the API; that of `defaultServiceRange` unless given. */
+  /** The address at which pods reach the API server. The default comes from `defaultServiceRange`. */
   readonly apiAddress?: string | undefined;
   /** The board's resources, for containers without limits. */
   readonly allocatable: Readonly<Record<string, string>>;
@@ -29,9 +29,9 @@ export function fieldValue(pod: Pod, place: PodPlace, fieldPath: string): string
     case "metadata.uid":
       return metadata.uid;
     case "metadata.labels":
-      return asLines(metadata.labels);
+      return formatKeyValueLines(metadata.labels);
     case "metadata.annotations":
-      return asLines(metadata.annotations);
+      return formatKeyValueLines(metadata.annotations);
     case "spec.nodeName":
       return spec.nodeName;
     case "spec.serviceAccountName":
@@ -47,7 +47,7 @@ export function fieldValue(pod: Pod, place: PodPlace, fieldPath: string): string
   }
 }
 
-function asLines(map: Readonly<Record<string, string>> | undefined): string {
+function formatKeyValueLines(map: Readonly<Record<string, string>> | undefined): string {
   return Object.entries(map ?? {})
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)

@@ -8,12 +8,12 @@ import type { BoardService } from "../../api/services/board-service.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { fieldValue, type PodPlace, resourceValue } from "./downward-api.ts";
-import { expand } from "./expand.ts";
+import { expandVariables } from "./expand.ts";
 import { serviceVariables } from "./service-environment.ts";
 import { configError } from "./step-error.ts";
 
 /** Variables by name. Throws `StepError` (`CreateContainerConfigError`) that names a missing object or key. */
-export function environment(
+export function buildEnvironment(
   pod: Pod,
   container: Container,
   slice: SliceView,
@@ -22,7 +22,8 @@ export function environment(
 ): ReadonlyMap<string, string> {
   const variables = new Map(serviceVariables(pod, services, place.apiAddress));
   for (const source of container.envFrom ?? []) {
-    for (const [key, value] of fromWhole(pod, source, slice)) variables.set(`${source.prefix ?? ""}${key}`, value);
+    for (const [key, value] of readEnvFromSource(pod, source, slice))
+      variables.set(`${source.prefix ?? ""}${key}`, value);
   }
   for (const variable of container.env ?? []) {
     const value = variableValue(pod, container, variable, slice, place, variables);
@@ -31,7 +32,7 @@ export function environment(
   return variables;
 }
 
-function fromWhole(pod: Pod, source: EnvFromSource, slice: SliceView): [string, string][] {
+function readEnvFromSource(pod: Pod, source: EnvFromSource, slice: SliceView): [string, string][] {
   const namespace = pod.metadata.namespace ?? "";
   if (source.configMapRef !== undefined) {
     const { name = "", optional } = source.configMapRef;
@@ -56,18 +57,18 @@ function variableValue(
   place: PodPlace,
   before: ReadonlyMap<string, string>,
 ): string | undefined {
-  if (valueFrom === undefined) return expand(value ?? "", before);
+  if (valueFrom === undefined) return expandVariables(value ?? "", before);
   const namespace = pod.metadata.namespace ?? "";
   const { configMapKeyRef, secretKeyRef, fieldRef, resourceFieldRef } = valueFrom;
   if (configMapKeyRef !== undefined) {
     const from = slice.configMap(namespace, configMapKeyRef.name ?? "");
-    return keyOrError("configmap", configMapKeyRef, from !== undefined, ownValue(from?.data, configMapKeyRef.key));
+    return requireKeyValue("configmap", configMapKeyRef, from !== undefined, ownValue(from?.data, configMapKeyRef.key));
   }
   if (secretKeyRef !== undefined) {
     const from = slice.secret(namespace, secretKeyRef.name ?? "");
     const encoded = ownValue(from?.data, secretKeyRef.key);
     const found = encoded === undefined ? undefined : decodeText(encoded);
-    return keyOrError("secret", secretKeyRef, from !== undefined, found);
+    return requireKeyValue("secret", secretKeyRef, from !== undefined, found);
   }
   if (fieldRef !== undefined) {
     const found = fieldValue(pod, place, fieldRef.fieldPath);
@@ -89,7 +90,7 @@ interface KeyReference {
   readonly optional?: boolean | undefined;
 }
 
-function keyOrError(kind: string, reference: KeyReference, exists: boolean, value: string | undefined) {
+function requireKeyValue(kind: string, reference: KeyReference, exists: boolean, value: string | undefined) {
   if (value !== undefined || reference.optional === true) return value;
   const { name = "", key } = reference;
   throw configError(exists ? `couldn't find key ${key} in ${kind} "${name}"` : `${kind} "${name}" not found`);

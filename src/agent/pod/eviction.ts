@@ -1,7 +1,7 @@
-/** A pod that its board ends for good, because it uses more than it may or than the board can spare. */
+/** The permanent termination of a pod that exceeds its limits, or uses a resource that the board is short of. */
 export interface Eviction {
-  /** Why, for the pod's status and an event, in a kubelet's words where it has any. */
+  /** The reason, for the pod's status and an event. Uses a kubelet's message if there is one. */
   readonly message: string;
-  /** Whether the pod's containers, logs and empty directories are removed, too, for their space. */
+  /** Whether the pod's containers, logs and emptyDir volumes are also removed, to free disk space. */
   readonly freesDisk: boolean;
 }

@@ -6,7 +6,7 @@ import { byteText } from "../../lib/byte-text.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { type Credentials, FetchError, type FetchedImage, ImageRefusedError } from "../ports/images.ts";
 import { type EngineImage, InvalidImageNameError, type Runtime } from "../ports/runtime.ts";
-import { isOutOfSpace, pullFailure } from "./pull-failure.ts";
+import { describePullFailure, isOutOfSpace } from "./pull-failure.ts";
 import { StepError } from "./step-error.ts";
 
 export interface FoundImage extends EngineImage {
@@ -43,7 +43,7 @@ export interface PullOptions {
   readonly credentials: Credentials;
   /** The board's architecture, `arm64`. */
   readonly arch: string;
-  /** Removes unused images because there is no room for a new one. */
+  /** Removes unused images to free disk space for a new one. */
   readonly makeSpace: () => Promise<void>;
   /** The container has run in this pod before. */
   readonly isRestart?: boolean;
@@ -73,7 +73,7 @@ export async function ensureImage(
   const { image: reference = "", imagePullPolicy: policy = "IfNotPresent" } = container;
   const { isRestart = false, signal } = options;
   if (reference === "") throw new StepError("InvalidImageName", "the container has no image: set its field image");
-  const local = await findNamed(reference, runtime);
+  const local = await findImageByName(reference, runtime);
   const build = await options.chooseBuild?.(local);
   const isLoaded = build?.origin === "loaded";
   const isLocalEnough = policy !== "Always" && (build === undefined || isRestart);
@@ -85,14 +85,16 @@ export async function ensureImage(
   }
   options.beforePullAhead?.();
   try {
-    const { sources, ...pulled } = await bring(reference, build, runtime, options);
+    const { sources, ...pulled } = await pullImage(reference, build, runtime, options);
     const image = await runtime.image(pulled.name);
     if (image === undefined) throw new Error("the image is missing although it was just pulled");
     return { ...image, ...pulled, isPulled: true, message: `Successfully pulled image "${reference}"${sources}` };
   } catch (thrown) {
     const waitsForBuild = (isLoaded && !isRestart) || (build !== undefined && options.beforePullAhead !== undefined);
     if (local === undefined || signal.aborted || waitsForBuild) {
-      throw new StepError("ErrImagePull", pullFailure(reference, thrown, options.arch, isLoaded), { cause: thrown });
+      throw new StepError("ErrImagePull", describePullFailure(reference, thrown, options.arch, isLoaded), {
+        cause: thrown,
+      });
     }
     return {
       ...local,
@@ -101,9 +103,9 @@ export async function ensureImage(
   }
 }
 
-async function findNamed(reference: string, runtime: Runtime): Promise<FoundImage | undefined> {
+async function findImageByName(reference: string, runtime: Runtime): Promise<FoundImage | undefined> {
   const named = await runtime.image(reference).catch((thrown: unknown) => {
-    throw invalidName(reference, thrown) ?? thrown;
+    throw toInvalidNameError(reference, thrown) ?? thrown;
   });
   if (named !== undefined) return { ...named, name: reference };
   const digest = splitImageName(reference).version;
@@ -128,7 +130,7 @@ export async function findBuild(
   return undefined;
 }
 
-async function bring(
+async function pullImage(
   reference: string,
   build: ImageBuild | undefined,
   runtime: Runtime,
@@ -138,7 +140,7 @@ async function bring(
   try {
     if (fetch !== undefined && isImageName(reference)) {
       const { tag, digest, bytesFrom } = await pullWithSpaceRetry(() => fetch(build), options);
-      return { name: tag, digest, sources: sourcesText(bytesFrom) };
+      return { name: tag, digest, sources: formatSources(bytesFrom) };
     }
   } catch (thrown) {
     const mayHelp =
@@ -148,18 +150,18 @@ async function bring(
     options.onFallback?.(messageOf(thrown));
   }
   const name = build === undefined ? reference : withDigest(reference, build.digest);
-  await pullWithSpaceRetry(() => pullOnce(name, runtime, options), options);
+  await pullWithSpaceRetry(() => pullWithCredentials(name, runtime, options), options);
   return { name, ...(build !== undefined && { digest: build.digest }), sources: "" };
 }
 
 /** Formats the sources as `: 12.0 MB from docker.io, 40.1 MB from shed`. */
-function sourcesText(bytesFrom: FetchedImage["bytesFrom"]): string {
+function formatSources(bytesFrom: FetchedImage["bytesFrom"]): string {
   const largest = [...bytesFrom].sort(([, one], [, other]) => other - one).slice(0, 3);
   return largest.map(([source, bytes], at) => `${at === 0 ? ":" : ","} ${byteText(bytes)} from ${source}`).join("");
 }
 
-/** In a kubelet's words. Undefined if the engine has refused something else than the name. */
-function invalidName(reference: string, thrown: unknown): StepError | undefined {
+/** Converts an invalid-name error of the engine to a `StepError` with a kubelet's message. Undefined for other errors. */
+function toInvalidNameError(reference: string, thrown: unknown): StepError | undefined {
   if (!(thrown instanceof InvalidImageNameError)) return undefined;
   // Some engines put the name before the reason.
   const why = thrown.message.split(`${reference}: `).at(-1);
@@ -178,7 +180,11 @@ async function pullWithSpaceRetry<T>(pull: () => Promise<T>, { signal, makeSpace
 }
 
 /** Tries each credential until one is accepted, or pulls anonymously if there are none. Throws the last refusal. */
-async function pullOnce(reference: string, runtime: Runtime, { signal, credentials }: PullOptions): Promise<void> {
+async function pullWithCredentials(
+  reference: string,
+  runtime: Runtime,
+  { signal, credentials }: PullOptions,
+): Promise<void> {
   const known = credentials(reference);
   let refusal: unknown;
   for (const credential of known.length === 0 ? [undefined] : known) {

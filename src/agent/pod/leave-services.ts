@@ -12,7 +12,7 @@ const otherBoardsMs = 2_000;
 /** Longest wait, because a pod must be able to end even if no leader updates the endpoints. */
 const waitMsMax = 10_000;
 
-/** Waits for half of the grace period at most, and not at all for a pod that is no endpoint. */
+/** Waits until clients stop using the pod, for at most half the grace period. Returns at once if it is not an endpoint. */
 export async function leaveServices(
   uid: string,
   graceMs: number,

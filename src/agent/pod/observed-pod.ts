@@ -51,11 +51,11 @@ export interface PodContainer extends RuntimeContainer {
   /** The pod's address, only on the sandbox; undefined on the host network. */
   readonly address: string | undefined;
   readonly graceSeconds: number;
-  /** The board's boot in which it was made; empty for one that an earlier release made. */
+  /** The boot id at the container's creation; empty if an earlier release created it. */
   readonly bootId: string;
-  /** The `limitsText` with which it was made; empty for one that an earlier release made. */
+  /** The container's `limitsText` at its creation; empty if an earlier release created it. */
   readonly limits: string;
-  /** How many of the `attempt`s before it ended with the board. */
+  /** How many earlier attempts were ended by a restart of the board. */
   readonly boardRestarts: number;
 }
 
@@ -66,7 +66,7 @@ export interface ObservedPod {
   readonly workload?: string | undefined;
   /** Newest first. */
   readonly sandboxes: readonly PodContainer[];
-  /** The highest attempt of each name first. */
+  /** The pod's containers, sorted by attempt, highest first. */
   readonly containers: readonly PodContainer[];
 }
 
@@ -102,22 +102,26 @@ function toPodContainer(container: RuntimeContainer): PodContainer | undefined {
     role,
     name: labels[label.container] ?? "",
     image: labels[label.image] ?? "",
-    attempt: natural(labels[label.attempt]),
-    backoffLevel: natural(labels[label.backoffLevel]),
+    attempt: parseCount(labels[label.attempt]),
+    backoffLevel: parseCount(labels[label.backoffLevel]),
     sandboxId: labels[label.sandbox] ?? "",
     address: labels[label.address],
-    graceSeconds: natural(labels[label.graceSeconds]),
+    graceSeconds: parseCount(labels[label.graceSeconds]),
     bootId: labels[label.bootId] ?? "",
     limits: labels[label.limits] ?? "",
-    boardRestarts: natural(labels[label.boardRestarts]),
+    boardRestarts: parseCount(labels[label.boardRestarts]),
   };
 }
 
-function natural(text: string | undefined): number {
+function parseCount(text: string | undefined): number {
   return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : 0;
 }
 
 /** The newest container with that name, in any sandbox. */
-export function latest(observed: ObservedPod, role: ContainerRole, name: string): PodContainer | undefined {
+export function findLatestContainer(
+  observed: ObservedPod,
+  role: ContainerRole,
+  name: string,
+): PodContainer | undefined {
   return observed.containers.find((container) => container.role === role && container.name === name);
 }

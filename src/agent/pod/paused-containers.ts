@@ -2,10 +2,10 @@
 
 export class PausedContainers {
   readonly #resumptions = new Map<string, Promise<void>>();
-  /** One for each call of `whileRunning` in progress. */
+  /** One entry per running `whileRunning` call, which records whether its container was paused meanwhile. */
   readonly #watches = new Set<{ readonly id: string; wasPaused: boolean }>();
 
-  /** Call it before the pause. Returns the function to call after it. */
+  /** Marks a container as paused; call it before pausing. Returns a function to call after resuming. */
   begin(id: string): () => void {
     const { promise, resolve } = Promise.withResolvers<void>();
     this.#resumptions.set(id, promise);

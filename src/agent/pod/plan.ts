@@ -10,9 +10,9 @@ import { boardRestartsAfter } from "./board-restart.ts";
 import type { Problem } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
 import type { ContainerRole, ObservedPod, PodContainer } from "./observed-pod.ts";
-import { latest } from "./observed-pod.ts";
+import { findLatestContainer } from "./observed-pod.ts";
 import { initProgress, isOver } from "./progress.ts";
-import { nextBackoffLevel, policyOf, restartAtMs, restarts } from "./restart.ts";
+import { nextBackoffLevel, restartAtMs, restartPolicyOf, shouldRestart } from "./restart.ts";
 
 export interface PodView {
   /** Undefined if the pod is no longer in the slice. */
@@ -38,13 +38,13 @@ export interface PodMemory {
   readonly starting: ReadonlySet<string>;
   /** The sandbox that has the pod's address. */
   readonly attachedSandbox: string | undefined;
-  /** Running containers whose CPU or memory must change, by id; see `pendingResizes`. */
+  /** Running containers whose CPU or memory must change, by id; see `ContainerResizes`. */
   readonly resizes: ReadonlyMap<string, "inPlace" | "restart">;
   /** When a failed step may be repeated, by container name; the empty name stands for the pod. */
   readonly retryAtMs: ReadonlyMap<string, number>;
   /** Whether the pod waits for another pod: a terminating one with the same name, or one that an extension names. */
   readonly nameTaken: boolean;
-  /** Another board may run a pod of this name by now: one that runs here goes on, but none is started. */
+  /** Whether another board may already run a replacement. If so, a running pod continues, but none is started. */
   readonly mayBeReplaced: boolean;
   readonly filesGone: boolean;
   readonly verdicts?: ContainerVerdicts;
@@ -73,10 +73,10 @@ export type PodStep =
       readonly attempt: number;
       readonly backoffLevel: number;
       readonly boardRestarts: number;
-      /** The id of the container whose processes it sees. */
+      /** The id of the container whose PID namespace this container joins. */
       readonly targetId?: string;
     }
-  /** Stopped in parallel, within one grace period. */
+  /** Stops the containers in parallel, within one grace period. */
   | {
       readonly type: "stop";
       readonly containers: readonly PodContainer[];
@@ -108,26 +108,26 @@ export type PodPlan =
   /** Nothing of the pod is left on the board. */
   | { readonly type: "gone" };
 
-/** The board is short of something that the pod uses up, and cannot wait for long. */
+/** The maximum grace period of an eviction. It is short because the board urgently needs the resource. */
 const evictionGraceSecondsMax = 5;
 
 const settled: PodPlan = { type: "wait", untilMs: undefined };
 
 export function planPod(view: PodView): PodPlan {
   const { pod, observed, nowMs, deadlineMs } = view;
-  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return planEnd(view);
+  if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return planDeletion(view);
   if (view.eviction !== undefined) return planEviction(view, pod, view.eviction);
   if (isOver(pod, observed)) return planFinished(pod, observed, "podFinished");
   if (deadlineMs !== undefined && nowMs >= deadlineMs) return planFinished(pod, observed, "deadlineExceeded");
   const plan = planLeftovers(observed, pod) ?? planSandbox(view, pod) ?? planContainers(view, pod);
-  return plan.type === "wait" ? { ...plan, untilMs: earlier(plan.untilMs, deadlineMs) } : plan;
+  return plan.type === "wait" ? { ...plan, untilMs: earlierTime(plan.untilMs, deadlineMs) } : plan;
 }
 
-function earlier(one: number | undefined, other: number | undefined): number | undefined {
+function earlierTime(one: number | undefined, other: number | undefined): number | undefined {
   return one === undefined || other === undefined ? (one ?? other) : Math.min(one, other);
 }
 
-function planEnd({ pod, observed, memory }: PodView): PodPlan {
+function planDeletion({ pod, observed, memory }: PodView): PodPlan {
   const running = observed.containers.filter(({ state }) => state === "running");
   if (running.length > 0) {
     const graceSeconds =
@@ -152,7 +152,7 @@ function planFinished(pod: Pod, observed: ObservedPod, why: StopReason): PodPlan
   return settled;
 }
 
-/** An eviction for want of disk space also removes all that the pod has written, except to its claims. */
+/** Plans an eviction. If it must free disk space, it also removes all of the pod's data except that in claims. */
 function planEviction({ observed, memory }: PodView, pod: Pod, { freesDisk }: Eviction): PodPlan {
   const plan = planFinished(pod, observed, "evicted");
   if (plan.type === "stop") return { ...plan, graceSeconds: Math.min(plan.graceSeconds, evictionGraceSecondsMax) };
@@ -175,23 +175,23 @@ function planLeftovers(observed: ObservedPod, pod: Pod): PodPlan | undefined {
   const stale = observed.sandboxes.filter((sandbox) => sandbox !== live);
   if (stale.length > 0) return { type: "removeSandbox", sandboxes: stale };
   const useless = observed.containers.filter(
-    (container) => container.state === "created" || isForgotten(container, observed),
+    (container) => container.state === "created" || isObsoleteAttempt(container, observed),
   );
   return useless.length > 0 ? { type: "remove", containers: useless } : undefined;
 }
 
-/** Keeps the newest two containers of each name: `state` and `lastState` in the status. */
-function isForgotten(container: PodContainer, observed: ObservedPod): boolean {
-  const newest = latest(observed, container.role, container.name);
+/** Whether the container is older than the last two attempts, which the status needs for `state` and `lastState`. */
+function isObsoleteAttempt(container: PodContainer, observed: ObservedPod): boolean {
+  const newest = findLatestContainer(observed, container.role, container.name);
   return newest !== undefined && container.attempt < newest.attempt - 1;
 }
 
-/** A user may restart an ended container by hand while its replacement is already running. */
+/** Whether a newer attempt exists. A user may have restarted the old container by hand. */
 function isReplaced(container: PodContainer, observed: ObservedPod): boolean {
-  return container !== latest(observed, container.role, container.name);
+  return container !== findLatestContainer(observed, container.role, container.name);
 }
 
-/** A sandbox that ended and runs again was restarted by hand. Its containers may not share its new namespaces. */
+/** Finds the running sandbox. Skips one that was restarted by hand, since its containers may not share its namespaces. */
 function liveSandbox(observed: ObservedPod): PodContainer | undefined {
   return observed.sandboxes.find(({ state, finishedAtMs }) => state === "running" && finishedAtMs === undefined);
 }
@@ -223,16 +223,16 @@ function planContainers(view: PodView, pod: Pod): PodPlan {
   if (progress.next !== undefined) due.push(planContainer(view, pod, progress.next, "init", sandbox));
   if (progress.done)
     for (const container of pod.spec.containers) due.push(planContainer(view, pod, container, "app", sandbox));
-  return soonest(due);
+  return chooseSoonestPlan(due);
 }
 
-/** An ephemeral container for debugging. It runs once, in any phase of the pod. */
+/** Plans the start of an ephemeral debug container, which runs once, in any phase of the pod. */
 function planEphemeral(
   { observed, memory, nowMs }: PodView,
   container: EphemeralContainer,
   sandbox: PodContainer,
 ): PodPlan {
-  if (latest(observed, "ephemeral", container.name) !== undefined) return settled;
+  if (findLatestContainer(observed, "ephemeral", container.name) !== undefined) return settled;
   const untilMs = memory.retryAtMs.get(container.name);
   if (untilMs !== undefined && untilMs > nowMs) return { type: "wait", untilMs };
   const start = {
@@ -258,7 +258,7 @@ function planContainer(
   sandbox: PodContainer,
 ): PodPlan {
   const { observed, memory, nowMs, bootId } = view;
-  const newest = latest(observed, role, container.name);
+  const newest = findLatestContainer(observed, role, container.name);
   const verdict = memory.verdicts?.get(container.name);
   if (verdict?.type === "wait") return settled;
   if (newest?.state === "running") {
@@ -291,11 +291,11 @@ function planContainer(
   if (newest !== undefined && newest.sandboxId === sandbox.id) {
     // The back-off starts again with a new image.
     const isSame = newest.image === (container.image ?? "");
-    if (isSame && !restarts(policyOf(pod, container, role), newest)) return settled;
+    if (isSame && !shouldRestart(restartPolicyOf(pod, container, role), newest)) return settled;
     const backsOff = isSame && verdict?.type !== "startAtOnce";
     if (backsOff) untilMs = Math.max(untilMs, restartAtMs(newest, nowMs));
     backoffLevel = backsOff ? nextBackoffLevel(newest) : 0;
-  } else if (newest !== undefined && role === "app" && !restarts(pod.spec.restartPolicy, newest)) {
+  } else if (newest !== undefined && role === "app" && !shouldRestart(pod.spec.restartPolicy, newest)) {
     return settled;
   }
   if (untilMs > nowMs) return { type: "wait", untilMs };
@@ -305,7 +305,7 @@ function planContainer(
 }
 
 /** The first step that is possible now, or else the shortest wait. */
-function soonest(plans: readonly PodPlan[]): PodPlan {
+function chooseSoonestPlan(plans: readonly PodPlan[]): PodPlan {
   let wait: PodPlan = settled;
   for (const plan of plans) {
     if (plan.type !== "wait") return plan;

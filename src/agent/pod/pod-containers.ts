@@ -1,6 +1,6 @@
 /**
- * A pod's containers as the engine last showed them. The engine's events name those that have changed, and only these
- * are inspected again.
+ * Caches a pod's containers as the engine last reported them. Only containers that appear in the engine's events are
+ * inspected again.
  */
 import type { ContainerChange, Runtime, RuntimeContainer } from "../ports/runtime.ts";
 import { label } from "./observed-pod.ts";
@@ -18,19 +18,19 @@ export class PodContainers {
     this.#runtime = runtime;
   }
 
-  /** Changes may have been missed: the next `read` lists all containers. */
+  /** Invalidates the cache, so that the next `read` lists all containers. */
   forget(): void {
     this.#isOutdated = true;
   }
 
-  /** The agent has started, stopped or removed these containers. */
+  /** Marks containers that the agent has started, stopped or removed, so that they are inspected again. */
   changed(...ids: readonly string[]): void {
     for (const id of ids) this.#changed.add(id);
   }
 
-  /** Returns false for the start of a container that was seen running already, because the agent has started it. */
+  /** Records an engine event. Returns false for the start of a container that is already known to be running. */
   note({ id, hasStarted }: ContainerChange): boolean {
-    // While the engine is asked, its answer may be older than the start.
+    // The result of a read in progress may be older than the start event.
     const isCurrent = !this.#isReading && !this.#changed.has(id);
     if (hasStarted && isCurrent && this.#known.get(id)?.state === "running") return false;
     this.#changed.add(id);
@@ -38,15 +38,15 @@ export class PodContainers {
   }
 
   async read(): Promise<readonly RuntimeContainer[]> {
-    // What changes from here on is read by the next call.
+    // The next call reads all changes that happen from now on.
     const changed = this.#changed;
     const isOutdated = this.#isOutdated;
     this.#changed = new Set();
     this.#isOutdated = false;
     this.#isReading = true;
     try {
-      if (isOutdated) await this.#list();
-      else for (const id of changed) this.#keep(id, await this.#runtime.inspect(id));
+      if (isOutdated) await this.#listContainers();
+      else for (const id of changed) this.#updateCache(id, await this.#runtime.inspect(id));
     } catch (thrown) {
       this.#isOutdated = true;
       throw thrown;
@@ -56,13 +56,13 @@ export class PodContainers {
     return [...this.#known.values()];
   }
 
-  async #list(): Promise<void> {
+  async #listContainers(): Promise<void> {
     const listed = await this.#runtime.list(`${label.uid}=${this.#uid}`);
     this.#known.clear();
     for (const container of listed) this.#known.set(container.id, container);
   }
 
-  #keep(id: string, container: RuntimeContainer | undefined): void {
+  #updateCache(id: string, container: RuntimeContainer | undefined): void {
     if (container === undefined) this.#known.delete(id);
     else this.#known.set(id, container);
   }

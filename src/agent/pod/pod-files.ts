@@ -5,7 +5,7 @@ import { parseResolvConf, type ResolvConf } from "../../lib/resolv-conf.ts";
 import { StepError } from "./step-error.ts";
 
 const resolvConfNameserversMax = 3;
-/** Linux's limit, which is shorter than that of a DNS name. */
+/** The maximum length of a Linux host name. DNS names may be longer. */
 const hostnameLengthMax = 64;
 
 /** The pod's host name. Throws `StepError` if `setHostnameAsFQDN` gives a name that is too long for the kernel. */
@@ -26,7 +26,7 @@ function shortHostname({ spec, metadata }: Pod): string {
   return spec.hostnameOverride || spec.hostname || metadata.name.slice(0, 63).replace(/[-.]+$/, "");
 }
 
-/** Undefined if the pod has no subdomain, or a host name that replaces all others. */
+/** Returns the pod's fully qualified host name; undefined without a subdomain, or with `hostnameOverride`. */
 function qualifiedHostname(pod: Pod): string | undefined {
   const { subdomain } = pod.spec;
   return subdomain && !pod.spec.hostnameOverride
@@ -34,12 +34,12 @@ function qualifiedHostname(pod: Pod): string | undefined {
     : undefined;
 }
 
-/** Docker 28 and newer write no `/etc/hostname` for a sandbox without a network of the engine's. */
+/** Whether the agent writes `/etc/hostname`. Docker 28 and newer write none for a sandbox without a Docker network. */
 export function hasOwnHostname({ spec }: Pod): boolean {
   return spec.hostNetwork !== true;
 }
 
-/** On the host network the engine provides the board's own file, unless the pod adds `hostAliases`. */
+/** Whether the agent writes `/etc/hosts`. Host-network pods without `hostAliases` get the board's file from the engine. */
 export function hasOwnHosts({ spec }: Pod): boolean {
   return spec.hostNetwork !== true || (spec.hostAliases ?? []).length > 0;
 }
@@ -114,18 +114,18 @@ function optionEntries({ spec }: Pod): string[] {
 
 /** Drops entries that would break a line: static pods and pods from earlier releases may have any text here. */
 function singleLineEntries(entries: readonly string[] = []): string[] {
-  return entries.filter((entry) => !breaksLine(entry)).flatMap((entry) => entry.trim() || []);
+  return entries.filter((entry) => !hasControlCharacter(entry)).flatMap((entry) => entry.trim() || []);
 }
 
-function breaksLine(entry: string): boolean {
+function hasControlCharacter(entry: string): boolean {
   return /(?!\t)[\p{Cc}\u2028\u2029]/u.test(entry.trim());
 }
 
 /** A message for each entry of `dnsConfig` and `hostAliases` that the pod's files leave out. */
-export function leftOutEntries(pod: Pod): string[] {
+export function describeOmittedEntries(pod: Pod): string[] {
   const { nameservers = [], searches = [] } = pod.spec.dnsConfig ?? {};
   return [...nameservers, ...searches, ...optionEntries(pod), ...aliasEntries(pod)]
-    .filter(breaksLine)
+    .filter(hasControlCharacter)
     .map(
       (entry) =>
         `${JSON.stringify(entry.slice(0, 80))} is left out, because it contains a line break or control character: correct the pod's dnsConfig or hostAliases`,

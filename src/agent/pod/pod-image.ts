@@ -11,7 +11,7 @@ import { ensureImage, type ImageRequest, type LocalImage, namesOfBuild } from ".
 import { firstAnswer } from "./pod-hooks.ts";
 import { pullCredentials } from "./pull-credentials.ts";
 
-/** Throws `StepError` as `ensureImage` does. */
+/** Makes sure that a container's image is on the board. Throws `StepError` like `ensureImage`. */
 export async function ensurePodImage(
   pod: Pod,
   container: Pick<Container, "name" | "image" | "imagePullPolicy">,
@@ -63,9 +63,7 @@ export function namesOfBuilds(pod: Pod, context: AgentContext): readonly string[
   });
 }
 
-/**
- * Records an event if a pull Secret is missing. The image is pulled anyway, because the registry may need no login.
- */
+/** Returns the pod's pull Secrets. A missing one only causes an event, because the registry may need no login. */
 function pullSecretsOf(pod: Pod, context: AgentContext): readonly Secret[] {
   const { namespace = "" } = pod.metadata;
   const names = (pod.spec.imagePullSecrets ?? []).map(({ name }) => name ?? "");

@@ -5,7 +5,7 @@ import type { AgentContext } from "../agent-context.ts";
 import { label, type ObservedPod, observePod } from "./observed-pod.ts";
 import { stopContainers } from "./stop-containers.ts";
 
-/** Stands for the boot of containers that ended with the engine: no boot has this id. */
+/** A fake boot id for containers that were stopped with the engine. No real boot has this id. */
 const beforeEngineStop = "before the engine's stop";
 
 export class PodInterruptions {
@@ -20,7 +20,7 @@ export class PodInterruptions {
   }
 
   async stopForBoard(pod: Pod | undefined): Promise<void> {
-    const observed = await this.#observe();
+    const observed = await this.#observePod();
     await this.#stopRunning(pod, observed, "boardStops");
     // A sandbox ignores SIGTERM. Podman leaves it to systemd, which would wait 90 s for it.
     for (const { id } of observed.sandboxes) await this.#context.runtime.stop(id, 0);
@@ -28,10 +28,10 @@ export class PodInterruptions {
 
   /** Returns whether any container was running. */
   async stopForEngine(pod: Pod | undefined): Promise<boolean> {
-    return this.#stopRunning(pod, await this.#observe(), "engineStops");
+    return this.#stopRunning(pod, await this.#observePod(), "engineStops");
   }
 
-  /** For Jobs, which count failures, a stop of the engine is like a restart of the board. */
+  /** Marks containers that stopped with the engine as if the board had restarted, so that Jobs count no failure. */
   mark(observed: ObservedPod): ObservedPod {
     if (this.#interrupted.size === 0) return observed;
     const containers = observed.containers.map((container) =>
@@ -40,7 +40,7 @@ export class PodInterruptions {
     return { ...observed, containers };
   }
 
-  async #observe(): Promise<ObservedPod> {
+  async #observePod(): Promise<ObservedPod> {
     return observePod(this.#uid, await this.#context.runtime.list(`${label.uid}=${this.#uid}`));
   }
 

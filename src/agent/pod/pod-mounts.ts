@@ -9,9 +9,9 @@ import type { RuntimeDevice, RuntimeMount } from "../ports/runtime.ts";
 import { type ClaimVolume, claimVolumeOf } from "../volumes/claim-driver.ts";
 import { imageMount } from "../volumes/image-volume.ts";
 import { prepareVolume, type VolumeContext } from "../volumes/prepare-volume.ts";
-import { clearContainerPlaces, containerPlaces, mountSubPath } from "../volumes/sub-path.ts";
+import { clearSubPathMounts, containerSubPathDirectory, mountSubPath } from "../volumes/sub-path.ts";
 import type { PodPlace } from "./downward-api.ts";
-import { expand, missingVariable } from "./expand.ts";
+import { expandVariables, missingVariable } from "./expand.ts";
 import { hasOwnHostname, hasOwnHosts } from "./pod-files.ts";
 import { podImages } from "./pod-image.ts";
 import { configError } from "./step-error.ts";
@@ -26,7 +26,7 @@ export interface ContainerAttempt {
  * The mounts of a container: its files in /etc, and its volumes, which are created or updated first. Throws `StepError`
  * that names a missing object.
  */
-export async function mountsOf(
+export async function prepareMounts(
   pod: Pod,
   { container, attempt }: ContainerAttempt,
   variables: ReadonlyMap<string, string>,
@@ -42,14 +42,14 @@ export async function mountsOf(
     const readOnly = container.securityContext?.readOnlyRootFilesystem === true;
     mounts.push({ source: join(directory, "hostname"), target: "/etc/hostname", readOnly });
   }
-  const places = containerPlaces(directory, container.name);
-  await clearContainerPlaces(places, context.mounts);
+  const places = containerSubPathDirectory(directory, container.name);
+  await clearSubPathMounts(places, context.mounts);
   for (const [index, mount] of (container.volumeMounts ?? []).entries()) {
     const { name, mountPath, readOnly, subPath, subPathExpr } = mount;
     const volume = pod.spec.volumes?.find((one) => one.name === name);
     if (volume === undefined) throw configError(`the pod has no volume ${name}`);
     const claimed = claimVolumeOf(pod, volume, context.slice(), context.claims);
-    if (claimed?.isDevice) throw wrongMode(name, claimed, "volumeMounts");
+    if (claimed?.isDevice) throw wrongVolumeModeError(name, claimed, "volumeMounts");
     const source = await prepareVolume(
       pod,
       volume,
@@ -59,7 +59,7 @@ export async function mountsOf(
     );
     const missing = missingVariable(subPathExpr ?? "", variables);
     if (missing !== undefined) throw configError(`missing value for "${missing}" in subPathExpr of ${mountPath}`);
-    const below = subPathExpr === undefined ? subPath : expand(subPathExpr, variables);
+    const below = subPathExpr === undefined ? subPath : expandVariables(subPathExpr, variables);
     const isFixed = volume.image ?? volume.configMap ?? volume.secret ?? volume.projected ?? volume.downwardAPI;
     const mounted = volume.image && (await imageMount(source, below));
     mounts.push({
@@ -71,7 +71,7 @@ export async function mountsOf(
       readOnly: readOnly === true || isFixed !== undefined || volume.persistentVolumeClaim?.readOnly === true,
       // A `subPath` is mounted separately from its volume. Mounts below that path in the volume do not appear in the
       // container.
-      ...(below === undefined && mountsBelow(mount)),
+      ...(below === undefined && submountOptions(mount)),
       ...mounted,
     });
   }
@@ -79,7 +79,7 @@ export async function mountsOf(
   return [...new Map(mounts.map((mount) => [mount.target, mount])).values()];
 }
 
-/** The block volumes of a container. */
+/** Returns the devices for a container's block volumes. */
 export async function devicesOf(pod: Pod, container: Container, context: AgentContext): Promise<RuntimeDevice[]> {
   const devices: RuntimeDevice[] = [];
   for (const { name, devicePath } of container.volumeDevices ?? []) {
@@ -87,18 +87,18 @@ export async function devicesOf(pod: Pod, container: Container, context: AgentCo
     const claim = volume && claimOfVolume(pod, volume);
     const claimed = claim && context.claims?.volumeOf(pod, claim, context.slice());
     if (claim === undefined || claimed === undefined) throw configError(`the pod has no claim in a volume ${name}`);
-    if (claimed.spec.volumeMode !== "Block") throw wrongMode(name, claimed, "volumeDevices");
+    if (claimed.spec.volumeMode !== "Block") throw wrongVolumeModeError(name, claimed, "volumeDevices");
     devices.push({ source: await claimed.findDevice(), target: devicePath, readOnly: claim.readOnly });
   }
   return devices;
 }
 
-function wrongMode(volume: string, { spec }: ClaimVolume, field: string) {
+function wrongVolumeModeError(volume: string, { spec }: ClaimVolume, field: string) {
   return configError(`volume ${volume} has volumeMode ${spec.volumeMode}, but is specified in ${field}`);
 }
 
-/** How mounts below a volume appear in the container. */
-function mountsBelow({ mountPropagation, recursiveReadOnly }: VolumeMount): Partial<RuntimeMount> {
+/** Returns the propagation and read-only options for mounts below a volume. */
+function submountOptions({ mountPropagation, recursiveReadOnly }: VolumeMount): Partial<RuntimeMount> {
   return {
     ...(mountPropagation === "HostToContainer" && { propagation: "toContainer" }),
     ...(mountPropagation === "Bidirectional" && { propagation: "both" }),

@@ -28,7 +28,7 @@ export class PodReporter {
     this.#firstSeenMs = context.clock.nowMs();
   }
 
-  /** What was reported of the pod no longer holds. */
+  /** Discards the last reported status, because it is no longer valid. */
   forget(): void {
     this.#last = undefined;
   }
@@ -44,10 +44,10 @@ export class PodReporter {
     return Date.parse(this.#last?.startTime ?? pod.status.startTime ?? "") || this.#firstSeenMs;
   }
 
-  /** Returns the status; the same object while it does not change. */
+  /** Computes the status, and reports it if it changed. Returns the same object while the status is unchanged. */
   report(pod: Pod, { isStopping, ...found }: Found): PodStatus {
     const before = this.#last ?? pod.status;
-    if (isSettled(before, found.observed)) return before;
+    if (isFinishedWithoutContainers(before, found.observed)) return before;
     const { board, clock, report, hooks } = this.#context;
     const added = hooks.flatMap(({ condition }) => condition ?? []);
     const { hostAddress, bootId } = board();
@@ -82,24 +82,21 @@ export class PodReporter {
 
   /** Records one event each time that a container starts to wait. */
   #recordBackOffs(pod: Pod, status: PodStatus, before: PodStatus): void {
-    for (const { name, state, restartCount } of all(status)) {
+    for (const { name, state, restartCount } of allContainerStatuses(status)) {
       if (state.waiting?.reason !== "CrashLoopBackOff") continue;
-      const earlier = all(before).find((one) => one.name === name);
+      const earlier = allContainerStatuses(before).find((one) => one.name === name);
       if (earlier?.state.waiting?.reason === "CrashLoopBackOff" && earlier.restartCount === restartCount) continue;
       this.#context.events.record(pod, "Warning", "BackOff", "Back-off restarting failed container", name);
     }
   }
 }
 
-/**
- * The board has never taken the pod, or has removed the containers of one that had ended: there is nothing new to say
- * about them.
- */
-function isSettled(status: PodStatus, { containers }: ObservedPod): boolean {
+/** Whether the pod is finished and has no containers on the board, so that there is nothing new to report. */
+function isFinishedWithoutContainers(status: PodStatus, { containers }: ObservedPod): boolean {
   return isPodFinished({ status }) && containers.length === 0;
 }
 
-function all({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
+function allContainerStatuses({ initContainerStatuses = [], containerStatuses = [] }: PodStatus) {
   return [...initContainerStatuses, ...containerStatuses];
 }
 

@@ -17,18 +17,25 @@ import {
 } from "../ports/runtime.ts";
 import { makeDirectories } from "../volumes/make-path.ts";
 import { prepareVolume } from "../volumes/prepare-volume.ts";
-import { removePlaces } from "../volumes/sub-path.ts";
-import { giveVolumesToGroup } from "../volumes/volume-group.ts";
+import { removeSubPathMountPoints } from "../volumes/sub-path.ts";
+import { applyFsGroup } from "../volumes/volume-group.ts";
 import { containerLimits, podLimits } from "./container-limits.ts";
 import { localSeccompProfile } from "./container-security.ts";
 import { type ContainerAdditions, type ContainerContext, containerSpec, sandboxSpec } from "./container-spec.ts";
-import { environment } from "./environment.ts";
+import { buildEnvironment } from "./environment.ts";
 import { label, type PodContainer } from "./observed-pod.ts";
 import type { PodStep } from "./plan.ts";
-import { hasOwnHostname, hasOwnHosts, hostsFile, leftOutEntries, podHostname, resolvConf } from "./pod-files.ts";
+import {
+  describeOmittedEntries,
+  hasOwnHostname,
+  hasOwnHosts,
+  hostsFile,
+  podHostname,
+  resolvConf,
+} from "./pod-files.ts";
 import type { StartingContainer } from "./pod-hooks.ts";
 import { ensurePodImage } from "./pod-image.ts";
-import { devicesOf, mountsOf, podDirectory, podPlace, volumeContext } from "./pod-mounts.ts";
+import { devicesOf, podDirectory, podPlace, prepareMounts, volumeContext } from "./pod-mounts.ts";
 import { runHook } from "./run-hook.ts";
 import { configError, StepError } from "./step-error.ts";
 
@@ -51,7 +58,7 @@ export async function prepareFiles(pod: Pod, context: AgentContext, signal?: Abo
     ).catch((thrown: unknown) => {
       const isOther = thrown instanceof StepError && thrown.reason !== "FailedMount";
       if (isOther || thrown instanceof RuntimeUnavailableError || signal?.aborted === true) throw thrown;
-      // A kubelet's words.
+      // The same message as a kubelet's.
       const message = `MountVolume.SetUp failed for volume "${volume.name}" : ${messageOf(thrown)}`;
       const isPassing = thrown instanceof StepError && thrown.isPassing;
       throw new StepError("FailedMount", message, { cause: thrown, isPassing });
@@ -63,12 +70,12 @@ export async function createSandbox(pod: Pod, attempt: number, context: AgentCon
   const uid = pod.metadata.uid ?? "";
   const address = pod.spec.hostNetwork === true ? undefined : assignAddress(uid, context);
   const directory = podDirectory(uid, context);
-  for (const message of leftOutEntries(pod)) context.events.record(pod, "Warning", "DNSConfigForming", message);
+  for (const message of describeOmittedEntries(pod)) context.events.record(pod, "Warning", "DNSConfigForming", message);
   if (hasOwnHosts(pod)) {
     const boardHosts = pod.spec.hostNetwork === true ? await readFile("/etc/hosts", "utf8").catch(() => "") : "";
     await writeIfChanged(join(directory, "hosts"), hostsFile(pod, address, boardHosts));
   }
-  await giveVolumesToGroup(pod, context.slice(), volumeContext(pod, context), (volume, reason) =>
+  await applyFsGroup(pod, context.slice(), volumeContext(pod, context), (volume, reason) =>
     context.log.warn("cannot set the pod's fsGroup on a volume", { pod: uid, volume, reason }),
   );
   const { runtime, arch, starts } = context;
@@ -115,7 +122,7 @@ export async function startContainer(
   const { container } = step;
   const image = await ensurePodImage(pod, container, { isRestart: step.attempt > 0, onBytes }, context, signal);
   events.record(pod, "Normal", "Pulled", image.message, container.name);
-  const variables = environment(pod, container, context.slice(), podPlace(pod, context), context.services());
+  const variables = buildEnvironment(pod, container, context.slice(), podPlace(pod, context), context.services());
   // Written here, not with the sandbox, because an earlier release may have started the sandbox without this file.
   if (hasOwnHostname(pod))
     await writeIfChanged(join(podDirectory(pod.metadata.uid ?? "", context), "hostname"), `${podHostname(pod)}\n`);
@@ -129,15 +136,15 @@ export async function startContainer(
     image,
     seccompProfile: await readSeccompProfile(localSeccompProfile(pod, container), context),
     boardMemoryBytes: context.board().memoryBytes,
-    group: await podGroup(pod, step.sandbox, context),
+    group: await ensurePodCgroup(pod, step.sandbox, context),
     bootId: context.board().bootId,
     logFileBytesMax: context.board().logFileBytesMax,
   });
   await reportIgnoredLimit(pod, container, context);
-  // Before other pods' sandboxes, so that the first pods are Ready long before the last ones.
+  // Containers start before other pods' sandboxes, so that the first pods are Ready long before the last ones.
   const id = await context.starts.run(() => createAndStart(spec, runtime), { isUrgent: true });
   events.record(pod, "Normal", "Created", `Created container ${container.name}`, container.name);
-  await afterStart(pod, container, id, context, signal);
+  await runPostStartHook(pod, container, id, context, signal);
   events.record(pod, "Normal", "Started", `Started container ${container.name}`, container.name);
   return id;
 }
@@ -156,7 +163,7 @@ async function prepareContainer(
     container = changed?.container ?? container;
     addedMounts.push(...(changed?.mounts ?? []));
   }
-  const mounts = [...(await mountsOf(pod, { ...step, container }, variables, context)), ...addedMounts];
+  const mounts = [...(await prepareMounts(pod, { ...step, container }, variables, context)), ...addedMounts];
   const additions: ContainerAdditions[] = [];
   for (const hooks of context.hooks) additions.push((await hooks.prepareContainer?.({ ...start, container })) ?? {});
   return { mounts, additions };
@@ -172,13 +179,11 @@ export async function reportIgnoredLimit(pod: Pod, container: Container, context
   context.events.record(pod, "Warning", "MemoryLimitNotEnforced", message, container.name);
 }
 
-/**
- * The group that limits the pod as a whole, made or brought up to date; undefined for a pod without resources of its own.
- */
-async function podGroup(pod: Pod, sandbox: PodContainer, context: AgentContext): Promise<string | undefined> {
+/** Creates or updates the cgroup that limits the whole pod. Returns undefined if the pod has no pod-level resources. */
+async function ensurePodCgroup(pod: Pod, sandbox: PodContainer, context: AgentContext): Promise<string | undefined> {
   const limits = podLimits(pod);
   if (limits === undefined) return undefined;
-  return reasoned("CreateContainerError", () =>
+  return withFailureReason("CreateContainerError", () =>
     context.runtime.limitTogether(pod.metadata.uid ?? "", sandbox.pid, limits),
   );
 }
@@ -197,12 +202,12 @@ async function readSeccompProfile(name: string | undefined, context: AgentContex
 }
 
 async function createAndStart(spec: RuntimeContainerSpec, runtime: Runtime): Promise<string> {
-  const id = await reasoned("CreateContainerError", () => runtime.create(spec));
+  const id = await withFailureReason("CreateContainerError", () => runtime.create(spec));
   try {
-    await reasoned("RunContainerError", () => runtime.start(id));
+    await withFailureReason("RunContainerError", () => runtime.start(id));
     return id;
   } catch (thrown) {
-    // One whose program cannot be started has ended, and the restart policy decides what follows.
+    // An exited container is kept: its program could not be started, and the restart policy now applies.
     const left = await runtime.inspect(id).catch(() => undefined);
     if (left?.state !== "exited") await runtime.remove(id).catch(() => {});
     throw thrown;
@@ -210,10 +215,10 @@ async function createAndStart(spec: RuntimeContainerSpec, runtime: Runtime): Pro
 }
 
 /**
- * If the hook fails, the container is stopped, as in Kubernetes; the restart policy decides what follows. The hook has
- * no time limit, but ends when the pod is deleted.
+ * Runs the `postStart` hook, with no time limit unless the pod is deleted. If the hook fails, the container is stopped,
+ * as in Kubernetes, and the restart policy applies.
  */
-async function afterStart(
+async function runPostStartHook(
   pod: Pod,
   container: Container,
   containerId: string,
@@ -249,11 +254,11 @@ export async function removeSandboxes(
 export async function removeFiles(uid: string, context: AgentContext): Promise<void> {
   const directory = podDirectory(uid, context);
   await context.mounts.unmountBelow(directory);
-  await removePlaces(directory);
+  await removeSubPathMountPoints(directory);
   await rm(directory, { recursive: true, force: true });
 }
 
-async function reasoned<T>(reason: string, action: () => Promise<T>): Promise<T> {
+async function withFailureReason<T>(reason: string, action: () => Promise<T>): Promise<T> {
   try {
     return await action();
   } catch (thrown) {

@@ -28,7 +28,7 @@ import { TerminationMessages } from "./termination-messages.ts";
 const stepsPerWakeMax = 200;
 const retryMs = 1_000;
 
-/** A pod that exceeds its own limits would otherwise fill its part of the card again and again while the board is offline. */
+/** The minimum time before an evicted pod restarts offline. Otherwise it could fill its disk quota again and again. */
 const evictionMsMin = 300_000;
 
 type PodName = Pick<ObservedPod, "namespace" | "name" | "workload">;
@@ -82,7 +82,7 @@ export class PodWorker {
       },
       onChange: () => this.wake(),
       onFailure: (container, kind, message) =>
-        this.#event("Warning", "Unhealthy", `${kind} probe failed: ${message}`, container),
+        this.#recordEvent("Warning", "Unhealthy", `${kind} probe failed: ${message}`, container),
     });
   }
 
@@ -124,12 +124,12 @@ export class PodWorker {
     return this.#isWaitingForName;
   }
 
-  /** The pod was not started because another board may run one of its name. */
+  /** Whether the pod was not started because another board may run a pod with the same name. */
   get isWaitingForFleet(): boolean {
     return this.#isWaitingForFleet;
   }
 
-  /** Other pods must leave room before this one can get more CPU or memory. */
+  /** Whether the pod's resize waits until other pods free CPU or memory. */
   get isWaitingForResources(): boolean {
     return this.#resizeRefusal !== undefined;
   }
@@ -171,17 +171,17 @@ export class PodWorker {
     this.wake();
   }
 
-  /** Ends the pod for good: it becomes `Failed` with the reason `Evicted`, and its controller replaces it. */
+  /** Evicts the pod permanently: it becomes `Failed` with the reason `Evicted`, and its controller replaces it. */
   evict(eviction: Eviction): void {
     if (this.#eviction !== undefined || this.isEnding) return;
     this.#eviction = eviction;
     this.#evictedMs = this.#context.clock.monotonicMs();
     this.#pull.abort(new Error("the pod is being evicted"));
-    this.#event("Warning", "Evicted", eviction.message);
+    this.#recordEvent("Warning", "Evicted", eviction.message);
     this.wake();
   }
 
-  /** Starts an evicted pod again, unless a voter has heard of the eviction: then the pod has ended. */
+  /** Restarts an evicted pod, unless a voter has already recorded the eviction. */
   undoEviction(): void {
     const { pod } = this;
     if (this.#eviction === undefined || pod === undefined || isPodFinished(pod)) return;
@@ -232,10 +232,7 @@ export class PodWorker {
     await this.#interruptions.stopForBoard(this.knownPod);
   }
 
-  /**
-   * Stops the pod's containers in their order, because the engine is about to stop. Meanwhile the worker only reports;
-   * `isEngineStopping` holds it back.
-   */
+  /** Stops the pod's containers in order before the engine stops. While `isEngineStopping`, the worker only reports. */
   async endBeforeEngine(): Promise<void> {
     this.#pull.abort(new Error("the container engine is about to stop"));
     await this.#running;
@@ -249,7 +246,7 @@ export class PodWorker {
     try {
       for (let steps = 0; steps < stepsPerWakeMax && !this.#isEnded && !this.#isGone; steps += 1) {
         this.#isDirty = false;
-        if (!(await this.#advance())) return;
+        if (!(await this.#runNextStep())) return;
       }
       this.#wakeAfter(retryMs);
     } catch (thrown) {
@@ -261,34 +258,34 @@ export class PodWorker {
   }
 
   /** Compares once and takes one step. Returns false if nothing more can be done for now. */
-  async #advance(): Promise<boolean> {
+  async #runNextStep(): Promise<boolean> {
     const { clock, addresses, hooks } = this.#context;
     const observed = this.#interruptions.mark(observePod(this.uid, await this.#containers.read()));
     addresses.note(observed);
-    this.#verdicts = await this.#judge(observed);
+    this.#verdicts = await this.#collectVerdicts(observed);
     const { pod } = this;
     if (pod !== undefined) this.#lastPod = pod;
     this.#probes.update(pod, observed);
     const resizes = pod === undefined || isTerminating(pod) ? [] : this.#steps.resizes.pending(pod, observed);
     this.#resizeRefusal = pod === undefined || resizes.length === 0 ? undefined : this.#context.resizeRefusal(pod);
-    const plan = planPod(this.#view(pod, observed, resizes));
+    const plan = planPod(this.#buildPodView(pod, observed, resizes));
     if (pod !== undefined) {
       await this.#terminationMessages.update(pod, observed);
       for (const each of hooks) await each.podObserved?.(pod, observed);
       this.#reportStatus(pod, plan, observed, resizes);
     }
     if (plan.type === "gone") {
-      this.#finish(pod);
+      this.#finishRemoval(pod);
       return false;
     }
     if (plan.type !== "wait") return !this.#context.isEngineStopping() && this.#tryStep(plan, pod, observed);
     await this.#refreshFiles(pod);
-    this.#renewLater();
+    this.#scheduleTokenRenewal();
     if (plan.untilMs !== undefined) this.#wakeAfter(plan.untilMs - clock.nowMs());
     return this.#isDirty;
   }
 
-  async #judge(observed: ObservedPod): Promise<ContainerVerdicts> {
+  async #collectVerdicts(observed: ObservedPod): Promise<ContainerVerdicts> {
     const { pod } = this;
     if (pod === undefined || isTerminating(pod)) return new Map();
     const verdicts = await Promise.all(this.#context.hooks.map((hooks) => hooks.judge?.(pod, observed)));
@@ -296,7 +293,7 @@ export class PodWorker {
   }
 
   /** The reason why each container waits, by container name. */
-  #problems(pod: Pod): ReadonlyMap<string, Problem> {
+  #containerProblems(pod: Pod): ReadonlyMap<string, Problem> {
     const ofAll = firstAnswer(this.#context.hooks, (hooks) => hooks.waitReason?.(this.uid));
     if (ofAll !== undefined) return new Map(containersOf(pod).map(({ name }) => [name, ofAll]));
     const problems = new Map(this.#steps.retries.problems);
@@ -304,13 +301,13 @@ export class PodWorker {
     return problems;
   }
 
-  /** `plan` is undefined in the middle of a step. */
+  /** Reports the pod's status if it may have changed. `plan` is undefined during a step. */
   #reportStatus(pod: Pod, plan: PodPlan | undefined, observed: ObservedPod, resizes: readonly Resize[]): void {
     const { starting, unready, undecided } = this.#probes;
     if (undecided.size > 0) return;
     if (plan === undefined || isWorthReporting(plan, observed)) {
       const { byContainer: terminationMessages } = this.#terminationMessages;
-      const problems = this.#problems(pod);
+      const problems = this.#containerProblems(pod);
       const resize = {
         waiting: new Set(resizes.map(({ container }) => container.name)),
         refusal: this.#resizeRefusal,
@@ -323,7 +320,7 @@ export class PodWorker {
     }
   }
 
-  #view(pod: Pod | undefined, observed: ObservedPod, resizes: readonly Resize[]): PodView {
+  #buildPodView(pod: Pod | undefined, observed: ObservedPod, resizes: readonly Resize[]): PodView {
     const { clock, waitsForOther, mayBeReplaced } = this.#context;
     this.#isWaitingForName = pod !== undefined && waitsForOther(this.uid);
     this.#isWaitingForFleet = pod !== undefined && mayBeReplaced(pod);
@@ -382,11 +379,11 @@ export class PodWorker {
     try {
       await prepareFiles(pod, this.#context);
     } catch (thrown) {
-      this.#event("Warning", "FailedMount", messageOf(thrown));
+      this.#recordEvent("Warning", "FailedMount", messageOf(thrown));
     }
   }
 
-  #finish(pod: Pod | undefined): void {
+  #finishRemoval(pod: Pod | undefined): void {
     const { addresses, tokens, events, report, onPodGone } = this.#context;
     this.#isGone = true;
     this.#probes.stop();
@@ -401,11 +398,11 @@ export class PodWorker {
     onPodGone(this.uid);
   }
 
-  #event(type: "Normal" | "Warning", reason: string, message: string, container = ""): void {
+  #recordEvent(type: "Normal" | "Warning", reason: string, message: string, container = ""): void {
     if (this.#lastPod !== undefined) this.#context.events.record(this.#lastPod, type, reason, message, container);
   }
 
-  #renewLater(): void {
+  #scheduleTokenRenewal(): void {
     const { tokens, clock } = this.#context;
     this.#cancelRenewal();
     const delayMs = tokens.renewalDelayMs(this.uid);
@@ -422,7 +419,7 @@ function isEnding(pod: Pod | undefined): boolean {
   return pod === undefined || isTerminating(pod);
 }
 
-/** Between the first plan of a pod and its first container, its status has nothing new. */
+/** False for the steps before a pod's first container, because they do not change its status. */
 function isWorthReporting(plan: PodPlan, observed: ObservedPod): boolean {
   if (plan.type === "createSandbox" || plan.type === "attachNetwork") return false;
   return plan.type !== "startContainer" || observed.containers.length > 0;

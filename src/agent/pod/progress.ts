@@ -1,14 +1,14 @@
-/** How far a pod has come: which init container is next, and whether all containers have ended. */
+/** Computes a pod's progress: which init container is next, and whether all containers have ended. */
 import type { Container } from "../../api/kinds/container.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isSidecar } from "../../api/kinds/pod-state.ts";
-import { latest, type ObservedPod, type PodContainer } from "./observed-pod.ts";
-import { restarts } from "./restart.ts";
+import { findLatestContainer, type ObservedPod, type PodContainer } from "./observed-pod.ts";
+import { shouldRestart } from "./restart.ts";
 
 export interface InitProgress {
   /** The init container that runs or starts next; undefined if all are done. */
   readonly next: Container | undefined;
-  /** Names of the init containers before it. */
+  /** The names of the init containers before `next`. */
   readonly begun: ReadonlySet<string>;
   readonly done: boolean;
 }
@@ -24,7 +24,10 @@ export function initProgress(
   // Once an app container exists, all init containers are done, even if the engine no longer has them.
   const appBegun = observed.containers.some(({ role, sandboxId }) => role === "app" && sandboxId === sandbox.id);
   for (const container of pod.spec.initContainers ?? []) {
-    if (!appBegun && !hasHadItsTurn(container, latest(observed, "init", container.name), sandbox, starting)) {
+    if (
+      !appBegun &&
+      !isInitContainerDone(container, findLatestContainer(observed, "init", container.name), sandbox, starting)
+    ) {
       return { next: container, begun, done: false };
     }
     begun.add(container.name);
@@ -32,7 +35,7 @@ export function initProgress(
   return { next: undefined, begun, done: true };
 }
 
-function hasHadItsTurn(
+function isInitContainerDone(
   container: Container,
   newest: PodContainer | undefined,
   sandbox: PodContainer,
@@ -48,9 +51,9 @@ export function isOver(pod: Pod, observed: ObservedPod): boolean {
   if (pod.status.phase === "Succeeded" || pod.status.phase === "Failed") return true;
   if (initFailed(pod, observed)) return true;
   return pod.spec.containers.every(({ name, image }) => {
-    const newest = latest(observed, "app", name);
+    const newest = findLatestContainer(observed, "app", name);
     if (newest?.state !== "exited" || newest.image !== (image ?? "")) return false;
-    return !restarts(pod.spec.restartPolicy, newest);
+    return !shouldRestart(pod.spec.restartPolicy, newest);
   });
 }
 
@@ -67,14 +70,16 @@ export function hasFailed(pod: Pod, observed: ObservedPod): boolean {
   if (initFailed(pod, observed)) return true;
   return observed.containers.some(
     (container) =>
-      container.role === "app" && container.exitCode !== 0 && container === latest(observed, "app", container.name),
+      container.role === "app" &&
+      container.exitCode !== 0 &&
+      container === findLatestContainer(observed, "app", container.name),
   );
 }
 
 export function initFailed(pod: Pod, observed: ObservedPod): boolean {
   if (pod.spec.restartPolicy !== "Never") return false;
   return (pod.spec.initContainers ?? []).some((container) => {
-    const newest = latest(observed, "init", container.name);
+    const newest = findLatestContainer(observed, "init", container.name);
     return !isSidecar(container) && newest?.state === "exited" && newest.exitCode !== 0;
   });
 }

@@ -23,15 +23,17 @@ interface Entry {
  * not in the format of `docker login`.
  */
 export function pullCredentials(reference: string, secrets: readonly Secret[]): readonly RegistryCredential[] {
-  const repository = fullRepository(reference);
-  const places = secrets.flatMap(entriesOf).map(({ server, credential }) => ({ place: placeOf(server), credential }));
+  const repository = parseRepository(reference);
+  const places = secrets
+    .flatMap(readLoginEntries)
+    .map(({ server, credential }) => ({ place: parseServerKey(server), credential }));
   return places
-    .filter(({ place }) => matches(place, repository))
+    .filter(({ place }) => matchesRepository(place, repository))
     .sort((a, b) => b.place.path.length - a.place.path.length)
     .map(({ credential }) => credential);
 }
 
-function entriesOf({ metadata: { name }, data = {} }: Secret): readonly Entry[] {
+function readLoginEntries({ metadata: { name }, data = {} }: Secret): readonly Entry[] {
   const config = data[".dockerconfigjson"];
   const olderConfig = data[".dockercfg"];
   if (config === undefined && olderConfig === undefined) return [];
@@ -61,47 +63,49 @@ function readAuth(auth: string): RegistryCredential {
 
 interface Place {
   readonly host: string;
-  /** `/farm/tool`, or empty. */
+  /** The repository path, such as `/farm/tool`; may be empty. */
   readonly path: string;
 }
 
 const dockerHub = "docker.io";
 
-/** `busybox:1` → `docker.io/library/busybox`, `127.0.0.1:5000/farm/tool@sha256:…` → `127.0.0.1:5000/farm/tool` */
-function fullRepository(reference: string): Place {
+/** Splits an image name into registry and path, with defaults: `busybox:1` gives `docker.io` and `/library/busybox`. */
+function parseRepository(reference: string): Place {
   const [name = ""] = reference.split("@");
   const tag = name.indexOf(":", name.lastIndexOf("/") + 1);
   const repository = tag < 0 ? name : name.slice(0, tag);
   const [first = "", ...rest] = repository.split("/");
   const isHost = rest.length > 0 && (/[.:]/.test(first) || first === "localhost");
-  if (isHost) return { host: oneHub(first), path: `/${rest.join("/")}` };
+  if (isHost) return { host: normalizeDockerHubHost(first), path: `/${rest.join("/")}` };
   return { host: dockerHub, path: rest.length === 0 ? `/library/${first}` : `/${repository}` };
 }
 
-/** Some clients add the version of the API to the host: `https://index.docker.io/v1/`. */
-function placeOf(server: string): Place {
+/** Splits a server key into host and path. Drops an API version, as in `https://index.docker.io/v1/`. */
+function parseServerKey(server: string): Place {
   const [host = "", ...rest] = server.replace(/^https?:\/\//, "").split("/");
   const path = `/${rest.join("/")}`.replace(/^\/v[12]\//, "/").replace(/\/+$/, "");
-  return { host: oneHub(host), path };
+  return { host: normalizeDockerHubHost(host), path };
 }
 
-function oneHub(host: string): string {
+function normalizeDockerHubHost(host: string): string {
   return ["index.docker.io", "registry-1.docker.io"].includes(host) ? dockerHub : host;
 }
 
-function matches(place: Place, { host, path }: Place): boolean {
+function matchesRepository(place: Place, { host, path }: Place): boolean {
   const [names = "", port] = host.split(":");
   const [patterns = "", wantedPort] = place.host.split(":");
   const labels = names.split(".");
   const wanted = patterns.split(".");
   const isHost = port === wantedPort && labels.length === wanted.length;
   return (
-    isHost && path.startsWith(place.path) && wanted.every((pattern, index) => isLike(pattern, labels[index] ?? ""))
+    isHost &&
+    path.startsWith(place.path) &&
+    wanted.every((pattern, index) => matchesWildcard(pattern, labels[index] ?? ""))
   );
 }
 
-/** `*` matches any text. Each part is searched after the previous one, so that no pattern takes long. */
-function isLike(pattern: string, label: string): boolean {
+/** Matches a host label against a pattern with `*` wildcards. It never backtracks, so no pattern is slow. */
+function matchesWildcard(pattern: string, label: string): boolean {
   const [first = "", ...middle] = pattern.split("*");
   const last = middle.pop();
   if (last === undefined) return pattern === label;

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { pullFailure } from "./pull-failure.ts";
+import { describePullFailure } from "./pull-failure.ts";
 
 it.each([
   [
@@ -30,9 +30,11 @@ it.each([
   ["dial tcp: lookup registry.home: no such host", "registry.home:5000 cannot be reached from this board"],
 ])("%s: %s", (answer, explanation) => {
   const image = "registry.home:5000/shop:9";
-  expect(pullFailure(image, answer, "arm64")).toBe(`Failed to pull image "${image}": ${answer} (${explanation})`);
+  expect(describePullFailure(image, answer, "arm64")).toBe(
+    `Failed to pull image "${image}": ${answer} (${explanation})`,
+  );
 });
 
 it("an answer that nobody knows is passed on as it is", () => {
-  expect(pullFailure("shop", "toomanyrequests", "arm64")).toBe('Failed to pull image "shop": toomanyrequests');
+  expect(describePullFailure("shop", "toomanyrequests", "arm64")).toBe('Failed to pull image "shop": toomanyrequests');
 });

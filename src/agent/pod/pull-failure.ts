@@ -34,8 +34,8 @@ const explanations: readonly (readonly [answer: RegExp, explain: (host: string, 
   ],
 ];
 
-/** `answer` is the error from the engine or from the agent's own pull; `arch` is the board's architecture. */
-export function pullFailure(image: string, answer: unknown, arch: string, isLoaded = false): string {
+/** Describes a failed pull, with advice. `answer` is the error; `arch` is the board's architecture. */
+export function describePullFailure(image: string, answer: unknown, arch: string, isLoaded = false): string {
   const text = messageOf(answer);
   const { registry } = splitImageName(image);
   const isExplained = answer instanceof FetchError && (answer.failure === "final" || isLoaded);

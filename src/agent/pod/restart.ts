@@ -12,15 +12,15 @@ const wellAfterMs = 600_000;
 
 export type RestartPolicy = Pod["spec"]["restartPolicy"];
 
-/** Init containers are restarted until they succeed, unless the pod's policy is `Never`. */
-export function policyOf(pod: Pod, container: Container, role: ContainerRole): RestartPolicy {
+/** Returns a container's restart policy. Init containers retry until they succeed, unless the pod's policy is `Never`. */
+export function restartPolicyOf(pod: Pod, container: Container, role: ContainerRole): RestartPolicy {
   if (role === "app") return pod.spec.restartPolicy;
   if (role === "ephemeral") return "Never";
   if (isSidecar(container)) return "Always";
   return pod.spec.restartPolicy === "Never" ? "Never" : "OnFailure";
 }
 
-export function restarts(policy: RestartPolicy, ended: PodContainer): boolean {
+export function shouldRestart(policy: RestartPolicy, ended: PodContainer): boolean {
   return policy === "Always" || (policy === "OnFailure" && ended.exitCode !== 0);
 }
 

@@ -18,7 +18,7 @@ export interface HookLimits {
 
 const well: ProbeOutcome = { ok: true, message: "" };
 
-/** Rejects only with the reason of `signal`. */
+/** Runs a hook and returns its outcome. Rejects only if `signal` aborts. */
 export async function runHook(
   hook: LifecycleHandler,
   pod: Pod,
@@ -39,7 +39,7 @@ export async function runHook(
     }
     if (hook.httpGet !== undefined) {
       // Any answer counts as success, because the container has received the request.
-      await httpStatus(hook.httpGet, target, endOf(timeoutMs, signal));
+      await httpStatus(hook.httpGet, target, signalWithTimeout(timeoutMs, signal));
       return well;
     }
   } catch (thrown) {
@@ -51,7 +51,7 @@ export async function runHook(
 
 const connectMsMax = 10_000;
 
-function endOf(timeoutMs: number, signal: AbortSignal | undefined): AbortSignal {
+function signalWithTimeout(timeoutMs: number, signal: AbortSignal | undefined): AbortSignal {
   const signals = signal === undefined ? [] : [signal];
   return AbortSignal.any(Number.isFinite(timeoutMs) ? [...signals, AbortSignal.timeout(timeoutMs)] : signals);
 }

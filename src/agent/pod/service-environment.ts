@@ -32,14 +32,14 @@ function variablesOf(
 ): readonly Variable[] {
   const [first] = ports;
   if (first === undefined) return [];
-  const prefix = inCapitals(service);
+  const prefix = toVariableName(service);
   const url = ({ protocol, port }: typeof first) => `${protocol.toLowerCase()}://${address}:${port}`;
   return [
     [`${prefix}_SERVICE_HOST`, address],
     [`${prefix}_SERVICE_PORT`, `${first.port}`],
     ...ports
       .filter(({ name }) => name !== "")
-      .map(({ name, port }): Variable => [`${prefix}_SERVICE_PORT_${inCapitals(name)}`, `${port}`]),
+      .map(({ name, port }): Variable => [`${prefix}_SERVICE_PORT_${toVariableName(name)}`, `${port}`]),
     [`${prefix}_PORT`, url(first)],
     ...ports.flatMap((port): readonly Variable[] => {
       const link = `${prefix}_PORT_${port.port}_${port.protocol}`;
@@ -53,6 +53,6 @@ function variablesOf(
   ];
 }
 
-function inCapitals(name: string): string {
+function toVariableName(name: string): string {
   return name.toUpperCase().replaceAll("-", "_");
 }

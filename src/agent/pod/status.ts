@@ -15,7 +15,7 @@ import { boardRestartConditions } from "./board-restart.ts";
 import { withResizeConditions, withResources } from "./container-resizes.ts";
 import { type ContainerFacts, containerStatus } from "./container-status.ts";
 import type { Eviction } from "./eviction.ts";
-import { latest, type ObservedPod } from "./observed-pod.ts";
+import { findLatestContainer, type ObservedPod } from "./observed-pod.ts";
 import { deadlineMs, hasFailed, initFailed, initProgress, isOver } from "./progress.ts";
 
 export interface PodFacts extends ContainerFacts {
@@ -32,7 +32,7 @@ export interface PodFacts extends ContainerFacts {
   readonly eviction?: Eviction | undefined;
   /** The conditions that extensions add. */
   readonly addedConditions: readonly PodCondition[];
-  /** Conditions of these types leave the status unless they are among `addedConditions`. */
+  /** Conditions of these types are removed from the status unless they are in `addedConditions`. */
   readonly passingTypes: readonly string[];
 }
 
@@ -41,7 +41,8 @@ export function podStatus(pod: Pod, facts: PodFacts, previous: PodStatus): PodSt
   const { observed, hostAddress, podAddress } = facts;
   const startTime = previous.startTime ?? formatTime(facts.firstSeenMs);
   const over = isOver(pod, observed);
-  const cut = evicted(pod, facts) ?? (hasBeenEnded(pod, facts, startTime, over) ? deadlineExceeded : undefined);
+  const cut =
+    evictedStatus(pod, facts) ?? (wasEndedByDeadline(pod, facts, startTime, over) ? deadlineExceeded : undefined);
   const sandbox = observed.sandboxes.find(({ state }) => state === "running");
   const initDone =
     (over && !initFailed(pod, observed)) ||
@@ -79,15 +80,15 @@ const deadlineExceeded = {
   message: "Pod was active on the node longer than the specified deadline",
 };
 
-/** Undefined while a container of the evicted pod still runs. */
-function evicted(pod: Pod, { eviction, observed }: PodFacts): Pick<PodStatus, "reason" | "message"> | undefined {
+/** Returns the reason and message of an evicted pod; undefined while one of its containers still runs. */
+function evictedStatus(pod: Pod, { eviction, observed }: PodFacts): Pick<PodStatus, "reason" | "message"> | undefined {
   if (eviction === undefined || isFinished(pod.status.phase)) return undefined;
   if (observed.containers.some(({ state }) => state === "running")) return undefined;
   return { reason: "Evicted", message: eviction.message };
 }
 
 /** Whether the pod's deadline has passed and all its containers have ended because of that, with any exit code. */
-function hasBeenEnded(pod: Pod, { observed, nowMs }: PodFacts, startTime: string, over: boolean): boolean {
+function wasEndedByDeadline(pod: Pod, { observed, nowMs }: PodFacts, startTime: string, over: boolean): boolean {
   const untilMs = deadlineMs(pod, Date.parse(startTime));
   if (untilMs === undefined || nowMs < untilMs || isFinished(pod.status.phase)) return false;
   const { containers } = observed;
@@ -110,7 +111,7 @@ function phaseOf(pod: Pod, observed: ObservedPod, over: boolean, initDone: boole
   const recorded = pod.status.phase;
   if (isFinished(recorded)) return recorded;
   if (over) return hasFailed(pod, observed) ? "Failed" : "Succeeded";
-  const allBegun = pod.spec.containers.every(({ name }) => latest(observed, "app", name) !== undefined);
+  const allBegun = pod.spec.containers.every(({ name }) => findLatestContainer(observed, "app", name) !== undefined);
   return initDone && allBegun ? "Running" : "Pending";
 }
 
@@ -133,8 +134,8 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
     sidecars.includes(name) ? started !== true : !ready,
   );
   const isInitialized = findings.initDone || incomplete.length === 0;
-  const initialized = condition("Initialized", isInitialized, "ContainersNotInitialized", () =>
-    unready("incomplete", incomplete),
+  const initialized = buildCondition("Initialized", isInitialized, "ContainersNotInitialized", () =>
+    describeContainersWithStatus("incomplete", incomplete),
   );
   const waitedFor = [
     ...(findings.initContainerStatuses ?? []).filter(({ name }) => sidecars.includes(name)),
@@ -144,7 +145,7 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
   const why =
     findings.phase === "Succeeded" ? "PodCompleted" : findings.phase === "Failed" ? "PodFailed" : "ContainersNotReady";
   const message = () =>
-    unready(
+    describeContainersWithStatus(
       "unready",
       waitedFor.filter(({ ready }) => !ready),
     );
@@ -161,18 +162,18 @@ function conditionsOf(pod: Pod, facts: PodFacts, findings: Findings, previous: P
     ...boardRestartConditions(pod, facts.observed, findings.phase, facts.bootId),
     { type: "PodReadyToStartContainers", status: hasSandbox ? "True" : "False" } as const,
     initialized,
-    condition("ContainersReady", allReady, why, message),
-    condition("Ready", allReady && gatesOpen, allReady ? "ReadinessGatesNotReady" : why, message),
+    buildCondition("ContainersReady", allReady, why, message),
+    buildCondition("Ready", allReady && gatesOpen, allReady ? "ReadinessGatesNotReady" : why, message),
   ]) {
     conditions = withCondition(conditions, withObservedGeneration(generation, next), now);
   }
   return withResizeConditions(conditions, facts, now);
 }
 
-function condition(type: string, holds: boolean, reason: string, message: () => string): PodCondition {
+function buildCondition(type: string, holds: boolean, reason: string, message: () => string): PodCondition {
   return holds ? { type, status: "True" } : { type, status: "False", reason, message: message() };
 }
 
-function unready(word: string, statuses: Statuses): string {
+function describeContainersWithStatus(word: string, statuses: Statuses): string {
   return `containers with ${word} status: [${statuses.map(({ name }) => name).join(" ")}]`;
 }

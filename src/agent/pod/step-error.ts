@@ -4,7 +4,7 @@ import type { Problem } from "./container-status.ts";
 export class StepError extends Error {
   override readonly name = "StepError";
   readonly reason: string;
-  /** The fleet is about to bring what is missing. Only a repetition is worth an event. */
+  /** Whether the fleet will soon deliver the missing object. If so, only a repeated failure causes an event. */
   readonly isPassing: boolean;
 
   /** `reason` is one of Kubernetes' reasons: `CreateContainerConfigError`, `ErrImageNeverPull`, `FailedMount`. */
@@ -19,7 +19,7 @@ export class StepError extends Error {
   }
 }
 
-/** The container refers to a ConfigMap, Secret, key or field that does not exist. */
+/** Creates the error for a container that refers to a missing ConfigMap, Secret, key or field. */
 export function configError(message: string, cause?: unknown): StepError {
   return new StepError("CreateContainerConfigError", message, { cause });
 }

@@ -4,7 +4,7 @@ import type { Problem } from "./container-status.ts";
 import type { PodStep } from "./plan.ts";
 import { StepError } from "./step-error.ts";
 
-/** The reason in the status; `eventReason` gives that of the event. */
+/** Converts a step's error to a problem for the pod's status. For events, see `eventReason`. */
 export function stepProblem(step: PodStep, thrown: unknown): Problem {
   return {
     reason: thrown instanceof StepError ? thrown.reason : failureReasons[step.type],

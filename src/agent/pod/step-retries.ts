@@ -5,7 +5,7 @@ import type { Problem } from "./container-status.ts";
 
 const image: BackoffLimits = { delayMsMin: 10_000, delayMsMax: 300_000 };
 const other: BackoffLimits = { delayMsMin: 1_000, delayMsMax: 60_000 };
-/** Whether a change of the slice can correct the failure. Then the step is repeated at once after a change. */
+/** Failure reasons that a change of the slice can fix. Such steps are retried at once after a change. */
 const slicesFault = new Set([
   "CreateContainerConfigError",
   "FailedMount",
@@ -16,7 +16,7 @@ const slicesFault = new Set([
   "ImagePullBackOff",
 ]);
 
-function backOff({ message }: Problem, withinSeconds: number): Problem {
+function pullBackOffProblem({ message }: Problem, withinSeconds: number): Problem {
   return { reason: "ImagePullBackOff", message: `${message}; next attempt within ${withinSeconds}s` };
 }
 
@@ -39,15 +39,15 @@ export class StepRetries {
     return this.#retryAtMs;
   }
 
-  /** Returns within which time the step is repeated, in seconds. */
+  /** Records a failure and schedules the retry. Returns the maximum delay, in seconds. */
   failed(name: string, problem: Problem, nowMs: number): number {
     const attempt = this.#attempts.get(name) ?? 0;
     this.#attempts.set(name, attempt + 1);
     const isPull = problem.reason === "ErrImagePull";
     const limits = isPull ? image : other;
-    // Not the exact time, which would change the status with each attempt.
+    // Shows an upper bound, because the exact delay would change the status with each attempt.
     const withinSeconds = doublingMs(limits, attempt) / 1_000;
-    this.#problems.set(name, isPull && attempt > 0 ? backOff(problem, withinSeconds) : problem);
+    this.#problems.set(name, isPull && attempt > 0 ? pullBackOffProblem(problem, withinSeconds) : problem);
     this.#retryAtMs.set(name, nowMs + backoffMs(limits, attempt, this.#random));
     return withinSeconds;
   }

@@ -66,9 +66,9 @@ export class StepRunner {
     this.#attachedSandbox = undefined;
   }
 
-  /** Rejects if the step fails or is interrupted. For a failure, call `failed`. */
+  /** Runs one step. Rejects if it fails or is interrupted; after a failure, call `failed`. */
   async take(step: PodStep, occasion: StepContext): Promise<void> {
-    await this.#carryOut(step, occasion);
+    await this.#executeStep(step, occasion);
     this.retries.succeeded(containerNameOf(step));
   }
 
@@ -92,7 +92,7 @@ export class StepRunner {
     );
   }
 
-  async #carryOut(step: PodStep, { pod, lastPod, observed, signal, onResumed }: StepContext): Promise<void> {
+  async #executeStep(step: PodStep, { pod, lastPod, observed, signal, onResumed }: StepContext): Promise<void> {
     const context = this.#context;
     switch (step.type) {
       case "stop":
@@ -100,16 +100,19 @@ export class StepRunner {
         return this.#containers.changed(...step.containers.map(({ id }) => id));
       case "resize": {
         const { target, container } = step;
-        await context.runtime.resize(target.id, containerLimits(inSlice(pod), container, context.board().memoryBytes));
-        this.resizes.resized(inSlice(pod), target, container);
+        await context.runtime.resize(
+          target.id,
+          containerLimits(requirePodInSlice(pod), container, context.board().memoryBytes),
+        );
+        this.resizes.resized(requirePodInSlice(pod), target, container);
         context.events.record(
-          inSlice(pod),
+          requirePodInSlice(pod),
           "Normal",
           "ResizeCompleted",
           `Container ${container.name} has its new resources`,
           container.name,
         );
-        return reportIgnoredLimit(inSlice(pod), container, context);
+        return reportIgnoredLimit(requirePodInSlice(pod), container, context);
       }
       case "remove":
         await removeContainers(step.containers, context);
@@ -126,15 +129,15 @@ export class StepRunner {
         // The engine reports no container that was created but never started, as by an agent that was killed meanwhile.
         return this.#containers.forget();
       case "prepareFiles":
-        await prepareFiles(inSlice(pod), context, signal);
+        await prepareFiles(requirePodInSlice(pod), context, signal);
         this.#filesReady = true;
         return;
       case "createSandbox":
-        this.#containers.changed(await createSandbox(inSlice(pod), this.#sandboxes, context));
+        this.#containers.changed(await createSandbox(requirePodInSlice(pod), this.#sandboxes, context));
         this.#sandboxes += 1;
         return;
       case "attachNetwork":
-        await attachNetwork(inSlice(pod), step.sandbox, context);
+        await attachNetwork(requirePodInSlice(pod), step.sandbox, context);
         this.#attachedSandbox = step.sandbox.id;
         return;
       case "startContainer": {
@@ -142,19 +145,19 @@ export class StepRunner {
         const onBytes = () => {
           if (this.retries.resumed(step.container.name)) onResumed();
         };
-        return this.#containers.changed(await startContainer(inSlice(pod), step, context, signal, onBytes));
+        return this.#containers.changed(await startContainer(requirePodInSlice(pod), step, context, signal, onBytes));
       }
     }
   }
 }
 
-/** Empty for a step of the whole pod. */
+/** Returns the name of the step's container, or an empty string if the step concerns the whole pod. */
 function containerNameOf(step: PodStep): string {
   return step.type === "startContainer" || step.type === "resize" ? step.container.name : "";
 }
 
-/** Only pods that the slice names are built; `planPod` takes all others down. */
-function inSlice(pod: Pod | undefined): Pod {
+/** Asserts that the pod is in the slice. For other pods, `planPod` only plans removal steps. */
+function requirePodInSlice(pod: Pod | undefined): Pod {
   assert(pod !== undefined, "a pod is built only while the slice names it");
   return pod;
 }

@@ -59,7 +59,7 @@ async function stopContainer(
   }
   await settledWithin(deadlineMs - clock.monotonicMs(), turn, clock);
   const leftSeconds = (deadlineMs - clock.monotonicMs()) / 1000;
-  // A grace period of 0 asks for SIGKILL at once.
+  // A grace period of 0 means an immediate SIGKILL.
   await runtime.stop(container.id, step.graceSeconds === 0 ? 0 : Math.max(secondsMin, leftSeconds));
 }
 

@@ -61,14 +61,19 @@ export class TerminationMessages {
     for (const container of observed.containers.filter(({ state }) => state === "exited")) {
       const spec = specs.find(({ name }) => name === container.name);
       const known = this.#byContainer.get(container.id);
-      next.set(container.id, known ?? (await this.#read(pod, spec, container, bytesMax)));
+      next.set(container.id, known ?? (await this.#readMessage(pod, spec, container, bytesMax)));
     }
     this.#byContainer = next;
   }
 
-  async #read(pod: Pod, spec: Container | undefined, container: PodContainer, bytesMax: number): Promise<string> {
+  async #readMessage(
+    pod: Pod,
+    spec: Container | undefined,
+    container: PodContainer,
+    bytesMax: number,
+  ): Promise<string> {
     const directory = directoryOf(join(this.#context.podsDirectory, pod.metadata.uid ?? ""), container.name);
-    const written = await readEnd(join(directory, `${container.attempt}`), bytesMax);
+    const written = await readFileEnd(join(directory, `${container.attempt}`), bytesMax);
     if (written !== "" || container.exitCode === 0) return written;
     return spec?.terminationMessagePolicy === "FallbackToLogsOnError"
       ? readLogEnd(this.#context.runtime, container.id, logLinesMax, Math.min(bytesMax, logBytesMax))
@@ -84,8 +89,8 @@ export async function readLogEnd(runtime: Runtime, id: string, tailLines: number
   return end.toString("utf8");
 }
 
-/** Empty if there is no such file. */
-async function readEnd(path: string, bytesMax: number): Promise<string> {
+/** Reads the last `bytesMax` bytes of a file. Returns an empty string if the file does not exist. */
+async function readFileEnd(path: string, bytesMax: number): Promise<string> {
   const file = await open(path, "r").catch(ignoreMissing);
   if (file === undefined) return "";
   try {

@@ -27,7 +27,7 @@ interface OwnPod {
 
 export class PolicyPublisher {
   readonly #options: PolicyPublisherOptions;
-  /** On other boards, by the keys of the fleet part. Empty once they are reported. */
+  /** Peers on other boards that are not published yet, by their keys in the fleet part. */
   readonly #unreported = new Map<string, PolicyPeer>();
   /** By uid. A pod that has left the slice keeps its policies until nothing of it runs. */
   readonly #ownPods = new Map<string, OwnPod>();
@@ -63,7 +63,7 @@ export class PolicyPublisher {
     for (const [key, peer] of peers) this.#unreported.set(key, peer);
   }
 
-  /** A voter has sent all current peers. */
+  /** Called when a voter has sent all current peers. */
   fleetIsCurrent(): void {
     if (this.#isCurrent) return;
     this.#isCurrent = true;
@@ -77,7 +77,7 @@ export class PolicyPublisher {
     this.podsChanged();
   }
 
-  /** The addresses of all running pods are known. */
+  /** Called once the addresses of all running pods are known. Publishes the first complete state. */
   engineWasRead(): void {
     if (this.#hasBegun) return;
     this.#updateOwnPods();
@@ -89,18 +89,18 @@ export class PolicyPublisher {
     this.#unreported.clear();
   }
 
-  /** A pod has got its address. */
+  /** Publishes the policy changes of this board's pods, for example after a pod got its address. */
   podsChanged(): void {
     if (!this.#hasBegun) return;
     const before = new Map(this.#ownPods);
     this.#updateOwnPods();
-    this.#publishFrom(before);
+    this.#publishChangesSince(before);
   }
 
   podGone(uid: string): void {
     this.#compared.delete(uid);
     const before = new Map(this.#ownPods);
-    if (this.#ownPods.delete(uid) && this.#hasBegun) this.#publishFrom(before);
+    if (this.#ownPods.delete(uid) && this.#hasBegun) this.#publishChangesSince(before);
   }
 
   get #isolatedPods(): readonly IsolatedPod[] {
@@ -124,7 +124,7 @@ export class PolicyPublisher {
     }
   }
 
-  #publishFrom(before: ReadonlyMap<string, OwnPod>): void {
+  #publishChangesSince(before: ReadonlyMap<string, OwnPod>): void {
     const uids = new Set([...before.keys(), ...this.#ownPods.keys()]);
     const changed = Array.from(uids).filter((uid) => before.get(uid) !== this.#ownPods.get(uid));
     if (changed.length === 0) return;

@@ -5,7 +5,7 @@ export interface NfsShare {
   /** A host name or an address. */
   readonly server: string;
   readonly path: string;
-  /** As for mount(8): `ro`, `nfsvers=4.1`. */
+  /** Options for mount(8), such as `ro` or `nfsvers=4.1`. */
   readonly options: readonly string[];
 }
 

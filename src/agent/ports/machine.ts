@@ -3,7 +3,7 @@
 /** Hardware and operating system of the board, for its Node object. */
 export interface BoardFacts {
   readonly hostname: string;
-  /** In Go's names, as in Kubernetes' labels: `amd64`, `arm64`, `arm`. */
+  /** The architecture as Go and Kubernetes name it: `amd64`, `arm64`, `arm`. */
   readonly arch: string;
   /** `Raspberry Pi 4 Model B Rev 1.4`; undefined if the board does not report it. */
   readonly model: string | undefined;
@@ -27,17 +27,17 @@ export interface DiskSpace {
   readonly device?: number;
   readonly sizeBytes: number;
   readonly freeBytes: number;
-  /** Absent on file systems without a fixed number of them. */
+  /** The inode counts; absent on file systems without a fixed number of inodes. */
   readonly inodes?: { readonly total: number; readonly free: number };
 }
 
-/** What files take of a disk. */
+/** The disk usage of a set of files. */
 export interface DiskUse {
   readonly bytes: number;
   readonly inodes: number;
 }
 
-/** What the whole board has left for further programs. */
+/** The total and free memory and process ids of the whole board. */
 export interface BoardCapacity {
   readonly memory: { readonly total: number; readonly free: number };
   readonly processes: { readonly total: number; readonly free: number };

@@ -1,6 +1,6 @@
 /** One manifest: its documents, or the reason why they cannot be read. */
 export interface Manifest {
-  /** `web.yaml`; empty if the source has only one. */
+  /** The file name, such as `web.yaml`; empty if the source has only one manifest. */
   readonly name: string;
   readonly documents?: readonly unknown[];
   readonly problem?: string;
@@ -9,9 +9,9 @@ export interface Manifest {
 /** Manifests of static pods: a folder on the board, or a URL. */
 export interface ManifestSource {
   readonly type: "file" | "http";
-  /** `/etc/bramble/pods`, `https://example.com/pods.yaml` */
+  /** The folder or URL, such as `/etc/bramble/pods` or `https://example.com/pods.yaml`. */
   readonly place: string;
   readonly intervalMs: number;
-  /** Rejects, with a reason for people, if the source does not answer. Its last manifests then stay in force. */
+  /** Reads all manifests. Rejects with a readable reason if the source is down; its last manifests then stay valid. */
   read(signal: AbortSignal): Promise<readonly Manifest[]>;
 }

@@ -4,8 +4,8 @@ import type { HostPort } from "../../api/kinds/host-ports.ts";
 /** Connects pods to the network; implemented with the board's bridge and WireGuard mesh. */
 export interface PodNetwork {
   /**
-   * Gives the sandbox whose first process is `sandboxPid` an `eth0` with `address` (`10.42.1.7`), and leads host ports
-   * to it, once its NetworkPolicies apply. Idempotent. Resolves with the ports that the board keeps for itself.
+   * Gives a sandbox an `eth0` with `address`, and forwards the host ports to it, once its NetworkPolicies apply.
+   * Idempotent. Resolves with the host ports that are reserved for the board and were not forwarded.
    */
   attach(pod: {
     readonly uid: string;

@@ -73,10 +73,10 @@ export interface RuntimeContainerSpec {
   /** Replaces the image's entrypoint, and also its arguments unless `args` is given. */
   readonly command: readonly string[] | undefined;
   readonly args: readonly string[] | undefined;
-  /** `NAME=value` */
+  /** Environment variables in the form `NAME=value`. */
   readonly env: readonly string[];
   readonly workingDir: string | undefined;
-  /** `1000`, `1000:1000` */
+  /** The user id with an optional group id: `1000` or `1000:1000`. */
   readonly user: string | undefined;
   readonly hostname: string | undefined;
   readonly stdin: boolean;
@@ -105,7 +105,7 @@ export interface RuntimeContainerSpec {
     /** -1000 to 1000. When memory runs out, the kernel first ends the process with the highest value. */
     readonly oomScoreAdjust?: number;
   };
-  /** From `limitTogether`. */
+  /** The pod's cgroup, from `limitTogether`. */
   readonly group?: string;
   /** Containers with the same value share one shim process, if the engine supports that. */
   readonly shim?: string;
@@ -196,7 +196,7 @@ export interface Runtime {
   stop(id: string, graceSeconds: number): Promise<void>;
   /** Freezes all processes of the container. Does nothing if it is paused already, or does not run. */
   pause(id: string): Promise<void>;
-  /** Does nothing unless the container is paused. */
+  /** Resumes a paused container. Does nothing if it is not paused. */
   resume(id: string): Promise<void>;
   /** Kills and removes the container. Does nothing if it is gone. */
   remove(id: string): Promise<void>;
@@ -236,7 +236,7 @@ export interface Runtime {
   removeImage(image: StoredImage): Promise<void>;
   /** Free space of the file system with the images. */
   imageSpace(): Promise<DiskSpace>;
-  /** What containers have written to their own layers and their logs, by id: all of them, unless `ids` names some. Slow. */
+  /** Measures the writable layer and log of each container in `ids` (default: all), by id. Slow. */
   diskUse(ids?: readonly string[]): Promise<ReadonlyMap<string, DiskUse>>;
   /** Loads an image archive in the format of `docker save`. */
   load(archive: Uint8Array): Promise<void>;
@@ -254,7 +254,7 @@ export interface Runtime {
 
 export interface EngineImage {
   readonly id: string;
-  /** Empty for root. */
+  /** The image's `USER`; empty for root. */
   readonly user: string;
   /** The image's `VOLUME` paths, if any. */
   readonly volumes?: readonly string[];

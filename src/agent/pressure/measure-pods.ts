@@ -4,11 +4,11 @@ import type { ObservedPod } from "../pod/observed-pod.ts";
 import type { DiskUse } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import type { PodUse } from "./rank-pods.ts";
-import { isOfDisk, type Shortage } from "./shortages.ts";
+import { isDiskResource, type Shortage } from "./shortages.ts";
 
 export interface PodMeter {
   readonly runtime: Pick<Runtime, "usage" | "diskUse">;
-  /** What the pod's files and empty directories take. */
+  /** Measures the disk usage of a pod's files and emptyDir volumes. */
   readonly volumesOf: (uid: string) => Promise<DiskUse>;
 }
 
@@ -17,7 +17,7 @@ export async function measurePods(
   { resource, files }: Pick<Shortage, "resource" | "files">,
   { runtime, volumesOf }: PodMeter,
 ): Promise<readonly PodUse[]> {
-  const isDisk = isOfDisk(resource);
+  const isDisk = isDiskResource(resource);
   const noFiles: ReadonlyMap<string, DiskUse> = new Map();
   const written = !isDisk ? undefined : files === "ofVolumes" ? noFiles : await runtime.diskUse();
   const ofDisk = ({ bytes, inodes }: DiskUse) => (resource === "inodes" ? inodes : bytes);

@@ -1,15 +1,15 @@
-/** Decides which pod a board evicts first when it is short of something, as a kubelet does, and says why. Pure. */
+/** Ranks pods for eviction under resource pressure, like a kubelet, and writes the eviction message. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
 import { ownValue } from "../../lib/own-value.ts";
-import { amountText, isOfDisk, type PressureResource, type Shortage } from "./shortages.ts";
+import { formatAmount, isDiskResource, type PressureResource, type Shortage } from "./shortages.ts";
 
-/** What a pod uses of the resource that is short. */
+/** A pod's usage of the resource that the board is short of. */
 export interface PodUse {
   readonly pod: Pod;
   readonly containers: readonly { readonly name: string; readonly amount: number }[];
-  /** What its volumes use besides. */
+  /** The additional usage of the pod's volumes. */
   readonly volumes: number;
 }
 
@@ -18,19 +18,16 @@ const criticalPriority = 2_000_000_000;
 const staticPodAnnotation = "kubernetes.io/config.source";
 
 /**
- * A pod is left alone that uses less than this share of what must be free. Its end would not help, and a disk that
- * something else has filled would cost the board all its pods.
+ * Pods that use less than this share of the threshold are not evicted. Evicting them would not help, and a disk filled
+ * by something else would make the board lose all its pods.
  */
 export const worthShareMin = 0.1;
-/**
- * For the same reason, no pod is evicted for a disk if all of them together would not give back this share of what is
- * missing.
- */
+/** No pod is evicted for disk space if all candidates together would free less than this share of the missing amount. */
 const reliefShareMin = 0.5;
 
 /**
- * The first to go first: pods that use more than they have requested, then those of lower priority, then those that are
- * furthest above their requests. BestEffort pods request nothing, so they are above from the beginning.
+ * Sorts pods for eviction: first those above their requests, then by lowest priority, then by largest excess over their
+ * requests. BestEffort pods request nothing, so they are always above.
  */
 export function evictionOrder(
   uses: readonly PodUse[],
@@ -38,10 +35,10 @@ export function evictionOrder(
 ): readonly PodUse[] {
   const ranked = uses
     .filter(({ pod }) => !isCritical(pod) && !isPodFinished(pod) && !isTerminating(pod))
-    .map((use) => ({ use, total: totalOf(use), excess: totalOf(use) - requested(use.pod, resource) }))
+    .map((use) => ({ use, total: totalUsage(use), excess: totalUsage(use) - totalRequest(use.pod, resource) }))
     .filter(({ total }) => total > 0 && total >= worthShareMin * threshold);
   const relief = ranked.reduce((sum, { total }) => sum + total, 0);
-  if (isOfDisk(resource) && relief < reliefShareMin * (threshold - available)) return [];
+  if (isDiskResource(resource) && relief < reliefShareMin * (threshold - available)) return [];
   return ranked
     .toSorted(
       (a, b) =>
@@ -57,12 +54,12 @@ function isCritical({ metadata, spec }: Pod): boolean {
   return (spec.priority ?? 0) >= criticalPriority || (source !== undefined && source !== "api");
 }
 
-function totalOf({ containers, volumes }: PodUse): number {
+function totalUsage({ containers, volumes }: PodUse): number {
   return containers.reduce((sum, { amount }) => sum + amount, volumes);
 }
 
-/** Pods request neither processes nor inodes. */
-function requested(pod: Pod, resource: PressureResource): number {
+/** Sums the requests of the pod's containers. Always 0 for processes and inodes, which cannot be requested. */
+function totalRequest(pod: Pod, resource: PressureResource): number {
   return pod.spec.containers.reduce((sum, { name }) => sum + requestOf(pod, name, resource), 0);
 }
 
@@ -71,9 +68,9 @@ function requestOf({ spec }: Pod, container: string, resource: PressureResource)
   return quantityValue(ownValue(requests, resource) ?? "0");
 }
 
-/** In a kubelet's words, for the pod's status and its event. */
+/** Returns a kubelet's eviction message, for the pod's status and its event. */
 export function evictionMessage({ pod, containers }: PodUse, { resource, available, threshold }: Shortage): string {
-  const text = (amount: number) => amountText(resource, amount);
+  const text = (amount: number) => formatAmount(resource, amount);
   const above = containers
     .map(({ name, amount }) => ({ name, amount, request: requestOf(pod, name, resource) }))
     .filter(({ amount, request }) => amount > request)

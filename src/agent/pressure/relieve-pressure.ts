@@ -15,7 +15,7 @@ import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 import type { Runtime } from "../ports/runtime.ts";
 import { measurePods, type PodMeter } from "./measure-pods.ts";
 import { evictionMessage, evictionOrder, worthShareMin } from "./rank-pods.ts";
-import { type Capacities, isOfDisk, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
+import { type Capacities, isDiskResource, type PressureResource, type Shortage, shortagesOf } from "./shortages.ts";
 
 const checkMs = 10_000;
 /** As in Kubernetes: pressure is over only after this time without any, so that pods do not come and go. */
@@ -38,7 +38,7 @@ export interface PressureOptions extends PartContext {
   readonly boardCapacity: (() => Promise<BoardCapacity>) | undefined;
   readonly dataSpace: (() => Promise<DiskSpace>) | undefined;
   readonly volumesOf: PodMeter["volumesOf"];
-  /** Removes what nobody needs from the disk with the images. */
+  /** Removes unneeded data from the disk that holds the images. */
   readonly freeDisk: () => Promise<void>;
   readonly spareSpace?: SpareSpace | undefined;
   /** The pods that the board is to run, by uid. */
@@ -75,7 +75,7 @@ export function pressurePart(options: PressureOptions): Part {
       if (faults.length === 0) onCalm();
       // Set before the eviction, which may be slow because it counts all pods' files, so that no new pods arrive.
       health.set(name, faults);
-      await evictFor(short, options, vain);
+      await evictOnePod(short, options, vain);
       return { faults, againMs: untilNext(clock, checkMs) };
     },
   };
@@ -100,13 +100,13 @@ function pressureFault(condition: Pressure): Fault {
 
 async function findShortages(options: PressureOptions): Promise<readonly Shortage[]> {
   const short = shortagesOf(await readCapacities(options), options.thresholds);
-  if (!short.some(({ resource }) => isOfDisk(resource))) return short;
+  if (!short.some(({ resource }) => isDiskResource(resource))) return short;
   await options.freeDisk();
   await freeSpareSpace(options);
   return shortagesOf(await readCapacities(options), options.thresholds);
 }
 
-/** No pod is evicted for a disk that has spare data, whatever the thresholds are. */
+/** Removes spare data from disks that are below a threshold, so that no pod is evicted while such data exists. */
 async function freeSpareSpace(options: PressureOptions): Promise<void> {
   const { spareSpace, thresholds } = options;
   const { data, images } = await readCapacities(options);
@@ -121,16 +121,16 @@ async function readCapacities({ runtime, boardCapacity, dataSpace }: PressureOpt
   return { ...(await boardCapacity?.()), data: await dataSpace?.(), images: await runtime.imageSpace() };
 }
 
-/** When no pod was worth evicting for a disk, and how much the disk had left then. */
+/** Records disk checks that found no pod worth evicting, with their time and the space that was available. */
 type VainChecks = Map<Shortage["signal"], { readonly atMs: number; readonly available: number }>;
 
-/** Evicts one pod: the next look shows whether that was enough. */
-async function evictFor(short: readonly Shortage[], options: PressureOptions, vain: VainChecks): Promise<void> {
+/** Evicts at most one pod. The next check shows whether that was enough. */
+async function evictOnePod(short: readonly Shortage[], options: PressureOptions, vain: VainChecks): Promise<void> {
   if (short.length === 0) return;
   const { runtime, clock, log, pods, evict, volumesOf } = options;
   const observed = observePods(await runtime.list(label.uid));
   const wanted = pods();
-  // What a pod uses that is ending will be free in a moment.
+  // Evicts nothing while a pod is terminating, because its resources will soon be free.
   const isEnding = (uid: string) => wanted.get(uid)?.metadata.deletionTimestamp !== undefined || !wanted.has(uid);
   for (const { uid, containers } of observed.values())
     if (isEnding(uid) && containers.some(({ state }) => state === "running")) return;
@@ -141,23 +141,23 @@ async function evictFor(short: readonly Shortage[], options: PressureOptions, va
   if (known.length === 0) return;
   for (const shortage of short) {
     const { signal, resource, available } = shortage;
-    if (isStillVain(shortage, vain, clock.monotonicMs())) continue;
+    if (canSkipMeasuring(shortage, vain, clock.monotonicMs())) continue;
     const [first] = evictionOrder(await measurePods(known, shortage, { runtime, volumesOf }), shortage);
     if (first === undefined) {
-      if (isOfDisk(resource)) vain.set(signal, { atMs: clock.monotonicMs(), available });
+      if (isDiskResource(resource)) vain.set(signal, { atMs: clock.monotonicMs(), available });
       continue;
     }
     vain.delete(signal);
     const { uid = "", namespace, name } = first.pod.metadata;
     const message = evictionMessage(first, shortage);
     log.warn("evicting a pod", { pod: `${namespace}/${name}`, reason: message });
-    evict(uid, { message, freesDisk: isOfDisk(resource) });
+    evict(uid, { message, freesDisk: isDiskResource(resource) });
     return;
   }
 }
 
-/** Counting files reads much of a card. It is of no use again until a pod can have written enough to be worth it. */
-function isStillVain({ signal, available, threshold }: Shortage, vain: VainChecks, nowMs: number): boolean {
+/** Whether to skip the slow disk measurement, because no pod can have written enough since the last one. */
+function canSkipMeasuring({ signal, available, threshold }: Shortage, vain: VainChecks, nowMs: number): boolean {
   const last = vain.get(signal);
   return last !== undefined && nowMs - last.atMs < calmMs && last.available - available < worthShareMin * threshold;
 }

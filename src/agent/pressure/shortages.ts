@@ -1,4 +1,4 @@
-/** Compares what a board has left with its eviction thresholds. Pure. */
+/** Compares a board's free resources with its eviction thresholds. Pure. */
 import { formatQuantity } from "../../api/meta/quantity.ts";
 import {
   type EvictionSignal,
@@ -8,7 +8,7 @@ import {
 } from "../../api/rules/node-pressure/upkeep-settings.ts";
 import type { BoardCapacity, DiskSpace } from "../ports/machine.ts";
 
-/** What the board has left; parts that it does not report are undefined. */
+/** The board's total and free resources. Those that it does not report are undefined. */
 export interface Capacities extends Partial<BoardCapacity> {
   /** The file system with the data directory and the pods' volumes. */
   readonly data: DiskSpace | undefined;
@@ -18,13 +18,13 @@ export interface Capacities extends Partial<BoardCapacity> {
 
 export type PressureResource = "memory" | "ephemeral-storage" | "inodes" | "pids";
 
-export function isOfDisk(resource: PressureResource): boolean {
+export function isDiskResource(resource: PressureResource): boolean {
   return resource === "ephemeral-storage" || resource === "inodes";
 }
 
 export interface Shortage {
   readonly signal: EvictionSignal;
-  /** A kubelet's word for it. */
+  /** The resource's name in a kubelet's messages. */
   readonly resource: PressureResource;
   readonly available: number;
   readonly threshold: number;
@@ -32,10 +32,10 @@ export interface Shortage {
   readonly files: PodFiles;
 }
 
-/** What containers write may be on another disk than the pods' empty directories. */
+/** A group of a pod's files. Container layers and emptyDir volumes may be on different disks. */
 type PodFiles = "all" | "ofContainers" | "ofVolumes";
 
-/** The most urgent first. */
+/** Returns the resources that are below their eviction thresholds, the most urgent first. */
 export function shortagesOf(rooms: Capacities, thresholds: EvictionThresholds): readonly Shortage[] {
   return evictionSignals.flatMap((signal) => {
     const room = capacityOf(signal, rooms);
@@ -49,14 +49,14 @@ export function shortagesOf(rooms: Capacities, thresholds: EvictionThresholds): 
             resource: resources[signal],
             available: room.free,
             threshold: Math.ceil(threshold),
-            files: filesOn(signal, rooms),
+            files: podFilesOnDisk(signal, rooms),
           },
         ]
       : [];
   });
 }
 
-function filesOn(signal: EvictionSignal, { data, images }: Capacities): PodFiles {
+function podFilesOnDisk(signal: EvictionSignal, { data, images }: Capacities): PodFiles {
   if (data?.device === images?.device) return "all";
   return signal.startsWith("imagefs") ? "ofContainers" : "ofVolumes";
 }
@@ -92,8 +92,8 @@ function capacityOf(signal: EvictionSignal, { memory, processes, data, images }:
   }
 }
 
-/** `43Mi`, `1200`: rounded down to whole mebibytes, so that people can read it. */
-export function amountText(resource: PressureResource, amount: number): string {
+/** Formats an amount for messages, such as `43Mi` or `1200`. Bytes are rounded down to whole Mi or Ki. */
+export function formatAmount(resource: PressureResource, amount: number): string {
   const isBytes = resource === "memory" || resource === "ephemeral-storage";
   if (!isBytes) return `${Math.floor(amount)}`;
   const unit = amount < mebibyte ? 1024 : mebibyte;

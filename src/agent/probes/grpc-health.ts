@@ -38,19 +38,19 @@ export function askGrpcHealth(host: string, port: number, service: string, timeo
     stream.once("trailers", noteStatus);
     stream.on("data", (chunk: Buffer) => chunks.push(chunk));
     stream.once("error", fail);
-    stream.once("end", () => resolve(outcomeOf(status, Buffer.concat(chunks))));
-    stream.end(framed(question));
+    stream.once("end", () => resolve(parseHealthResponse(status, Buffer.concat(chunks))));
+    stream.end(frameMessage(question));
   }).finally(() => session.destroy());
 }
 
 /** The uncompressed message with its length in front. */
-function framed(message: Buffer): Buffer {
+function frameMessage(message: Buffer): Buffer {
   const head = Buffer.alloc(5);
   head.writeUInt32BE(message.length, 1);
   return Buffer.concat([head, message]);
 }
 
-function outcomeOf(status: unknown, answer: Buffer): ProbeOutcome {
+function parseHealthResponse(status: unknown, answer: Buffer): ProbeOutcome {
   if (`${status}` !== "0") return { ok: false, message: `the gRPC health service answers with status ${status}` };
   const [field, value = 0] = answer.subarray(5);
   const health = field === statusField ? value : 0;

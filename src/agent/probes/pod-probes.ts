@@ -49,18 +49,18 @@ export class PodProbes {
       const spec = wanted?.find(({ name }) => name === container.name);
       if (container.state === "running" && spec !== undefined) running.set(container.id, [container, spec]);
     }
-    for (const id of [...this.#ends.keys()]) if (!running.has(id)) this.#forget(id);
+    for (const id of [...this.#ends.keys()]) if (!running.has(id)) this.#stopProbes(id);
     for (const [id, [container, spec]] of running) {
-      if (!this.#ends.has(id)) this.#watch(container, spec, reportedReady(pod, id));
+      if (!this.#ends.has(id)) this.#startProbes(container, spec, wasReportedReady(pod, id));
     }
     this.#hasChecked ||= pod !== undefined;
   }
 
   stop(): void {
-    for (const id of [...this.#ends.keys()]) this.#forget(id);
+    for (const id of [...this.#ends.keys()]) this.#stopProbes(id);
   }
 
-  #watch(container: PodContainer, spec: Container, wasReady: boolean): void {
+  #startProbes(container: PodContainer, spec: Container, wasReady: boolean): void {
     const { id } = container;
     this.#ends.set(id, []);
     // After a restart of the agent, a ready container stays ready until a probe fails.
@@ -69,31 +69,31 @@ export class PodProbes {
     const isAsked = first !== undefined && this.#ranMs(container) >= (first.initialDelaySeconds ?? 0) * 1000;
     if (!this.#hasChecked && !wasReady && isAsked) this.undecided.add(id);
     if (spec.startupProbe === undefined || wasReady) {
-      this.#watchStarted(container, spec);
+      this.#startLivenessAndReadiness(container, spec);
       return;
     }
     this.starting.add(id);
-    this.#loop(container, spec, "Startup", (ok, end) => {
+    this.#startProbeLoop(container, spec, "Startup", (ok, end) => {
       end();
       if (ok) {
         this.starting.delete(id);
-        this.#watchStarted(container, spec);
+        this.#startLivenessAndReadiness(container, spec);
       } else this.unhealthy.add(id);
     });
   }
 
-  #watchStarted(container: PodContainer, spec: Container): void {
+  #startLivenessAndReadiness(container: PodContainer, spec: Container): void {
     const { id } = container;
-    this.#loop(container, spec, "Liveness", (ok) => {
+    this.#startProbeLoop(container, spec, "Liveness", (ok) => {
       if (!ok) this.unhealthy.add(id);
     });
-    this.#loop(container, spec, "Readiness", (ok) => {
+    this.#startProbeLoop(container, spec, "Readiness", (ok) => {
       if (ok) this.unready.delete(id);
       else this.unready.add(id);
     });
   }
 
-  #loop(
+  #startProbeLoop(
     container: PodContainer,
     spec: Container,
     kind: ProbeKind,
@@ -125,14 +125,14 @@ export class PodProbes {
     return Math.max(0, nowMs - (startedAtMs ?? nowMs));
   }
 
-  #forget(id: string): void {
+  #stopProbes(id: string): void {
     for (const end of this.#ends.get(id) ?? []) end();
     this.#ends.delete(id);
     for (const set of [this.starting, this.unready, this.unhealthy, this.undecided]) set.delete(id);
   }
 }
 
-function reportedReady(pod: Pod | undefined, id: string): boolean {
+function wasReportedReady(pod: Pod | undefined, id: string): boolean {
   const { initContainerStatuses = [], containerStatuses = [] } = pod?.status ?? {};
   return [...initContainerStatuses, ...containerStatuses].some(
     ({ containerID, ready }) => ready && containerID === `docker://${id}`,

@@ -34,10 +34,10 @@ export async function runProbeAction(
       const status = await httpStatus(httpGet, target, AbortSignal.timeout(timeoutMs));
       return { ok: status >= 200 && status < 400, message: `HTTP status ${status}` };
     }
-    const { host, port } = placeOf({ host: tcpSocket?.host, port: tcpSocket?.port ?? grpc?.port }, target);
-    if (tcpSocket !== undefined) return await askTcp(host, port, timeoutMs);
+    const { host, port } = resolveHostAndPort({ host: tcpSocket?.host, port: tcpSocket?.port ?? grpc?.port }, target);
+    if (tcpSocket !== undefined) return await probeTcp(host, port, timeoutMs);
     if (grpc !== undefined) {
-      // Late: it loads HTTP/2, which nothing else needs.
+      // Imported lazily, because it loads HTTP/2, which nothing else needs.
       const { askGrpcHealth } = await import("./grpc-health.ts");
       return await askGrpcHealth(host, port, grpc.service, timeoutMs);
     }
@@ -47,8 +47,8 @@ export async function runProbeAction(
   }
 }
 
-/** Throws if the pod has no address or no such port. */
-function placeOf(
+/** Returns the host and port to probe. Throws if the pod has no address or no such port. */
+function resolveHostAndPort(
   asked: { readonly host: string | undefined; readonly port: number | string | undefined },
   { address, container }: ProbeTarget,
 ): { readonly host: string; readonly port: number } {
@@ -73,7 +73,7 @@ export function httpStatus(
 ): Promise<number> {
   const headers = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   const options = {
-    ...placeOf({ host: asked.host, port: asked.port }, target),
+    ...resolveHostAndPort({ host: asked.host, port: asked.port }, target),
     path: requestPath(path),
     agent: false,
     headers: { "User-Agent": "kube-probe/bramble", ...headers },
@@ -100,7 +100,7 @@ export function requestPath(path: string): string {
   return pathname + search;
 }
 
-function askTcp(host: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
+function probeTcp(host: string, port: number, timeoutMs: number): Promise<ProbeOutcome> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, signal: AbortSignal.timeout(timeoutMs) }, () => {
       socket.destroy();

@@ -6,7 +6,7 @@ export interface ProbeOutcome {
   readonly ok: boolean;
   /** An explanation of a failure. */
   readonly message: string;
-  /** The engine did not answer, so the container was not asked. */
+  /** True if the probe could not run because the engine did not answer. */
   readonly isUnasked?: boolean;
 }
 
@@ -37,15 +37,15 @@ export function startProbeLoop(options: ProbeLoopOptions): () => void {
   let isSpared = sparesStart && ranMs < delayMs + periodMs;
   let streak = 0;
   let last: boolean | undefined;
-  let cancel = clock.after(Math.max(0, delayMs - ranMs), () => void turn());
+  let cancel = clock.after(Math.max(0, delayMs - ranMs), () => void probeOnce());
 
-  async function turn(): Promise<void> {
+  async function probeOnce(): Promise<void> {
     const outcome = await ask(timeoutMs).catch(
       (thrown: unknown): ProbeOutcome => ({ ok: false, message: String(thrown) }),
     );
     if (ended) return;
-    cancel = clock.after(periodMs, () => void turn());
-    // A container that runs on without its engine must neither leave its Services nor be restarted for that.
+    cancel = clock.after(periodMs, () => void probeOnce());
+    // An engine outage must not remove a running container from its Services, or restart it.
     if (outcome.isUnasked === true) return;
     const isIgnored = isSpared && !outcome.ok;
     isSpared = false;

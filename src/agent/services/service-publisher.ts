@@ -16,11 +16,11 @@ export class ServicePublisher {
   readonly #book: ServiceView;
   readonly #publish: (change: BoardServiceChange) => void;
   readonly #ownPods = new OwnPods();
-  /** By pod: callbacks that wait until other boards send it no new connections. */
+  /** Callbacks by pod uid, called once other boards send no new connections to the pod. */
   readonly #leaving = new Map<string, () => void>();
   #wanted: ReadonlyMap<string, Pod> = new Map();
   #engineWasRead = false;
-  /** The endpoints on disk may be older than those that an earlier process has reported. */
+  /** Whether publishing waits for a voter, since the endpoints on disk may be older than an earlier process's rules. */
   #isFleetDue = false;
   #isFleetCurrent = false;
   #hasBegun = false;
@@ -35,13 +35,13 @@ export class ServicePublisher {
     return this.#book.services;
   }
 
-  /** The fleet part has changed. Invalid objects and kinds of newer voters are ignored. */
+  /** Applies a change of the fleet part. Ignores invalid objects and unknown kinds from newer voters. */
   fleetChanged({ upserts, removes }: FleetChange): void {
     const parsed = <T extends ApiObject>({ kind, schema }: Resource<T>) =>
       upserts.flatMap((object) => (object.kind === kind ? (schema.safeParse(object).data ?? []) : []));
     const services = parsed(serviceResource);
     const slices = parsed(endpointSliceResource);
-    this.#pass(this.#book.setFleet({ services, slices, removes }));
+    this.#publishWhenReady(this.#book.setFleet({ services, slices, removes }));
     for (const [uid, left] of this.#leaving) if (this.#book.standingOf(uid) !== "offered") left();
   }
 
@@ -61,7 +61,7 @@ export class ServicePublisher {
     this.#podsChanged();
   }
 
-  /** A worker has compared its pod. The status is undefined if nothing of the pod runs. */
+  /** Records a pod's status from its worker. The status is undefined if no container of the pod runs. */
   podSeen(uid: string, status: PodStatus | undefined): void {
     if (this.#ownPods.seen(uid, status)) this.#podsChanged();
   }
@@ -71,14 +71,14 @@ export class ServicePublisher {
     this.#leaving.delete(uid);
   }
 
-  /** From now on, workers compare their pods. `isFleetDue`: nothing is reported before `fleetIsCurrent`. */
+  /** Called once the engine has listed the pods. With `isFleetDue`, nothing is published before `fleetIsCurrent`. */
   engineWasRead({ isFleetDue = false } = {}): void {
     this.#engineWasRead = true;
     this.#isFleetDue = isFleetDue && !this.#isFleetCurrent;
     this.#podsChanged();
   }
 
-  /** A voter has sent the current Services, or none will for a long time. */
+  /** Called when a voter has sent the current Services, or the wait for them has timed out. */
   fleetIsCurrent(): void {
     if (this.#isFleetCurrent) return;
     this.#isFleetCurrent = true;
@@ -87,18 +87,18 @@ export class ServicePublisher {
   }
 
   setUnreachable(nodes: ReadonlySet<string>): void {
-    this.#pass(this.#book.setUnreachable(nodes));
+    this.#publishWhenReady(this.#book.setUnreachable(nodes));
   }
 
   #podsChanged(): void {
-    this.#pass(this.#book.setOwnPods(this.#ownPods.of(this.#wanted)));
+    this.#publishWhenReady(this.#book.setOwnPods(this.#ownPods.of(this.#wanted)));
   }
 
   /**
    * Until every pod of the board has been compared and the fleet's Services have arrived, the rules of an earlier
    * process stay. So a restart of the agent neither removes endpoints nor brings back old ones.
    */
-  #pass(change: BoardServiceChange): void {
+  #publishWhenReady(change: BoardServiceChange): void {
     if (this.#hasBegun) {
       if (change.upserts.length + change.removes.length > 0) this.#publish(change);
     } else if (this.#engineWasRead && !this.#isFleetDue && this.#ownPods.knowsAll(this.#wanted.keys())) {
@@ -114,7 +114,7 @@ class OwnPods {
   readonly #statuses = new Map<string, PodStatus | undefined>();
   #joined = new Map<string, Pod>();
 
-  /** Returns false if nothing has changed. */
+  /** Stores a pod's status. Returns false if it has not changed. */
   seen(uid: string, status: PodStatus | undefined): boolean {
     if (this.#statuses.has(uid) && this.#statuses.get(uid) === status) return false;
     this.#statuses.set(uid, status);

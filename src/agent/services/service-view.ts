@@ -40,7 +40,7 @@ export class ServiceView {
   #unreachable: ReadonlySet<string> = new Set();
   #shown = new Map<string, BoardService>();
 
-  /** `node` is the board's own. */
+  /** `node` is the name of this board's Node. */
   constructor(node: string) {
     this.#node = node;
   }
@@ -68,14 +68,14 @@ export class ServiceView {
       const key = keyOf(slice);
       // The slice's label may name another Service now.
       this.#forgetSlice(key, touched);
-      const service = serviceOf(slice);
+      const service = serviceKeyOf(slice);
       if (service === undefined) continue;
       this.#slices.set(key, slice);
       const keys = this.#slicesOf.get(service) ?? new Set();
       this.#slicesOf.set(service, keys.add(key));
       touched.add(service);
     }
-    return this.#show(touched);
+    return this.#recomputeServices(touched);
   }
 
   /** The board's own pods with their current status. An unchanged pod is the same object as before. */
@@ -88,7 +88,7 @@ export class ServiceView {
       if (changed.some((pod) => pod.metadata.namespace === metadata.namespace && selectsPod(spec, pod)))
         touched.add(key);
     }
-    return this.#show(touched);
+    return this.#recomputeServices(touched);
   }
 
   /** Nodes that this board cannot reach, whatever their state in the API. */
@@ -100,11 +100,11 @@ export class ServiceView {
     if (changed.size === 0) return { upserts: [], removes: [] };
     const touched = new Set<string>();
     for (const slice of this.#slices.values()) {
-      const service = serviceOf(slice);
+      const service = serviceKeyOf(slice);
       if (service !== undefined && slice.endpoints.some(({ nodeName }) => changed.has(nodeName ?? "")))
         touched.add(service);
     }
-    return this.#show(touched);
+    return this.#recomputeServices(touched);
   }
 
   /**
@@ -129,7 +129,7 @@ export class ServiceView {
 
   #forgetSlice(key: string, touched: Set<string>): void {
     const known = this.#slices.get(key);
-    const service = known === undefined ? undefined : serviceOf(known);
+    const service = known === undefined ? undefined : serviceKeyOf(known);
     if (service === undefined) return;
     this.#slices.delete(key);
     const keys = this.#slicesOf.get(service);
@@ -138,7 +138,7 @@ export class ServiceView {
     touched.add(service);
   }
 
-  #show(keys: ReadonlySet<string>): BoardServiceChange {
+  #recomputeServices(keys: ReadonlySet<string>): BoardServiceChange {
     const upserts: BoardService[] = [];
     const removes: string[] = [];
     for (const key of keys) {
@@ -240,7 +240,7 @@ function keyOf({ metadata }: Service | EndpointSlice): string {
   return `${metadata.namespace ?? ""}/${metadata.name}`;
 }
 
-function serviceOf({ metadata }: EndpointSlice): string | undefined {
+function serviceKeyOf({ metadata }: EndpointSlice): string | undefined {
   const name = metadata.labels?.[serviceNameLabel];
   return name === undefined ? undefined : `${metadata.namespace ?? ""}/${name}`;
 }

@@ -17,9 +17,9 @@ export interface SliceView {
   /** The API's copies of the board's static pods, which the board does not run. */
   readonly mirrorPods: readonly Pod[];
   readonly persistentVolumes: readonly PersistentVolume[];
-  /** Those that select pods of this board. */
+  /** The NetworkPolicies that select pods of this board. */
   readonly networkPolicies: readonly NetworkPolicy[];
-  /** Only with its labels, and only while the board has NetworkPolicies. */
+  /** Finds a Namespace. It has only its labels, and is present only while the board has NetworkPolicies. */
   namespace(name: string): Namespace | undefined;
   node(name: string): Node | undefined;
   configMap(namespace: string, name: string): ConfigMap | undefined;
@@ -36,10 +36,7 @@ export interface SliceView {
 
 export type SliceObjects = ReadonlyMap<string, SliceObject>;
 
-/**
- * Unchanged objects are not parsed again. They also stay the same, so that what follows from a policy is not computed
- * again.
- */
+/** Caches parsed objects. An unchanged object keeps its identity, so results derived from a policy stay cached too. */
 const known = new WeakMap<SliceObject, unknown>();
 
 /**

@@ -1,8 +1,8 @@
-/** Joins the pods of all manifests. Two pods cannot have the same name: the one that runs already stays. Pure. */
+/** Merges the pods of all manifests. If two pods have the same name, the one that already runs wins. Pure. */
 import type { Pod } from "../../api/kinds/pod.ts";
 
 export interface ManifestWithPods {
-  /** `/etc/bramble/pods/web.yaml` */
+  /** The manifest's path, such as `/etc/bramble/pods/web.yaml`. */
   readonly path: string;
   readonly pods: readonly Pod[];
 }
@@ -12,7 +12,7 @@ export interface ChosenPods {
   readonly pods: ReadonlyMap<string, Pod>;
   /** The path of the manifest by `<namespace>/<name>` of the pod. */
   readonly owners: ReadonlyMap<string, string>;
-  /** By the path of the manifest. */
+  /** Name conflicts, by the path of the manifest. */
   readonly problems: ReadonlyMap<string, string>;
 }
 

@@ -18,7 +18,7 @@ function keptManifestsPath(dataDir: string): string {
   return join(dataDir, "static-pods.json");
 }
 
-/** Empty if there is no such file. Throws if it cannot be read. */
+/** Reads the saved manifests. Returns empty lists if the file is missing, and throws if it is unreadable. */
 export async function readKeptManifests(dataDir: string): Promise<KeptManifests> {
   const path = keptManifestsPath(dataDir);
   try {

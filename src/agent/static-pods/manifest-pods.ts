@@ -51,11 +51,11 @@ function staticPod(document: unknown, { node, type }: ManifestPlace): Pod {
         : "its kind is missing: begin with `apiVersion: v1` and `kind: Pod`",
     );
   const parsed = parseObject(podResource, document);
-  if (!parsed.ok) throw refusal(parsed.causes);
-  const pod = placed(parsed.value, node);
-  const uid = uidOf([node, document]);
+  if (!parsed.ok) throw invalidManifestError(parsed.causes);
+  const pod = bindToBoard(parsed.value, node);
+  const uid = hashToUid([node, document]);
   const causes = podResource.validate(pod);
-  if (causes.length > 0) throw refusal(causes);
+  if (causes.length > 0) throw invalidManifestError(causes);
   refuseReferences(pod);
   const annotations = {
     ...pod.metadata.annotations,
@@ -65,12 +65,12 @@ function staticPod(document: unknown, { node, type }: ManifestPlace): Pod {
   return { ...pod, metadata: { ...pod.metadata, uid, annotations } };
 }
 
-function refusal(causes: readonly Cause[]): ManifestError {
+function invalidManifestError(causes: readonly Cause[]): ManifestError {
   return new ManifestError(causesText(causes));
 }
 
-/** The pod bound to this board. Its name ends with the board's, so that several boards can have the same manifest. */
-function placed({ apiVersion, kind, metadata, spec }: Pod, node: string): Pod {
+/** Binds the pod to this board. Appends the board's name to the pod's, so that boards can share a manifest. */
+function bindToBoard({ apiVersion, kind, metadata, spec }: Pod, node: string): Pod {
   const { name, namespace = "default", labels, annotations } = metadata;
   if (name === "") throw new ManifestError("metadata.name is missing");
   const fullName = `${name}-${node}`;
@@ -94,7 +94,7 @@ function placed({ apiVersion, kind, metadata, spec }: Pod, node: string): Pod {
   };
 }
 
-/** Without the API there is nobody to ask for these objects. */
+/** Throws if the pod refers to API objects, because static pods must run without the API. */
 function refuseReferences(pod: Pod): void {
   const [reference] = referencesOf(pod);
   if (reference === undefined) return;
@@ -104,8 +104,8 @@ function refuseReferences(pod: Pod): void {
   );
 }
 
-/** In the form of a UUID, because tools expect one. */
-function uidOf(content: unknown): string {
+/** Hashes the content into a uid. It has the form of a UUID, because tools expect one. */
+function hashToUid(content: unknown): string {
   const hex = createHash("sha256").update(canonicalJson(content)).digest("hex");
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join("-");
 }

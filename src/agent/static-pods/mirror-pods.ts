@@ -11,7 +11,7 @@ import type { SliceView } from "../slice/slice-view.ts";
 
 type StatusItem = Extract<ReportItem, { readonly type: "podStatus" }>;
 
-/** The API may refuse a mirror, for example because another pod has its name. */
+/** The retry interval for a mirror pod that the API refuses, for example because its name is taken. */
 const againMs = 60_000;
 
 export interface MirrorPodsOptions {
@@ -30,7 +30,7 @@ export class MirrorPods {
     this.#options = options;
   }
 
-  /** Reports `item`. All items of the board pass here. */
+  /** Reports `item`, and adds the mirror pod to a static pod's status. All of the board's reports go through here. */
   report(item: ReportItem): void {
     const { clock, report, staticPods } = this.#options;
     const pod = item.type === "podStatus" ? staticPods().get(item.uid) : undefined;

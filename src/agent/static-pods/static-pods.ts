@@ -31,9 +31,9 @@ interface Accepted extends ManifestWithPods {
 
 export class StaticPods {
   readonly #options: StaticPodsOptions;
-  /** By the place of their source. */
+  /** The valid manifests, by the folder or URL of their source. */
   readonly #accepted = new Map<string, readonly Accepted[]>();
-  /** Of the last reading of each source, by path. */
+  /** The problems found in the last read of each source, by manifest path. */
   readonly #refused = new Map<string, ReadonlyMap<string, string>>();
   /** Why sources cannot be read, by place. */
   readonly #unreadable = new Map<string, string>();
@@ -50,7 +50,7 @@ export class StaticPods {
     return this.#chosen.pods;
   }
 
-  /** Resolves once the board's own folders are read: a pod that is missing afterwards may be ended. */
+  /** Loads the saved manifests and reads the local folders. Only after that may a missing static pod be terminated. */
   async load(signal: AbortSignal): Promise<void> {
     const { dataDir, sources, log } = this.#options;
     try {
@@ -60,11 +60,11 @@ export class StaticPods {
     }
     for (const source of sources) {
       const own = this.#kept.manifests.filter(({ place }) => place === source.place);
-      this.#accept(source, own);
+      this.#parseManifests(source, own);
     }
-    this.#choose();
-    for (const source of sources) if (source.type === "file") await this.#read(source, signal);
-    if (sources.length === 0 && this.#kept.manifests.length > 0) await this.#keep();
+    this.#updateChosenPods();
+    for (const source of sources) if (source.type === "file") await this.#readSource(source, signal);
+    if (sources.length === 0 && this.#kept.manifests.length > 0) await this.#saveManifests();
   }
 
   /** One part for each source, which polls that source. Run them after `load`. */
@@ -82,7 +82,7 @@ export class StaticPods {
           condition: "Degraded",
         },
         reconcile: async (_, signal) => {
-          if (isDue && (await this.#read(source, signal))) onChange();
+          if (isDue && (await this.#readSource(source, signal))) onChange();
           isDue = true;
           return { againMs: untilNext(clock, source.intervalMs) };
         },
@@ -90,10 +90,10 @@ export class StaticPods {
     });
   }
 
-  /** Returns whether other pods are wanted now. Never throws. */
-  async #read(source: ManifestSource, signal: AbortSignal): Promise<boolean> {
+  /** Reads one source, and returns whether the set of pods has changed. Never throws. */
+  async #readSource(source: ManifestSource, signal: AbortSignal): Promise<boolean> {
     try {
-      this.#accept(source, await source.read(signal));
+      this.#parseManifests(source, await source.read(signal));
       this.#unreadable.delete(source.place);
     } catch (thrown) {
       // The first reason stays. A lost network gives several in turn, and each new one is written to the disk.
@@ -103,12 +103,12 @@ export class StaticPods {
     }
     if (signal.aborted) return false;
     const before = this.#chosen.pods;
-    this.#choose();
-    await this.#keep();
+    this.#updateChosenPods();
+    await this.#saveManifests();
     return before.size !== this.pods.size || [...before.keys()].some((uid) => !this.pods.has(uid));
   }
 
-  #accept({ place, type }: ManifestSource, manifests: readonly Manifest[]): void {
+  #parseManifests({ place, type }: ManifestSource, manifests: readonly Manifest[]): void {
     const before = this.#accepted.get(place) ?? [];
     const refused = new Map<string, string>();
     const accepted = manifests.flatMap(({ name, documents, problem }): readonly Accepted[] => {
@@ -128,7 +128,7 @@ export class StaticPods {
     this.#refused.set(place, refused);
   }
 
-  #choose(): void {
+  #updateChosenPods(): void {
     const { log, onProblem } = this.#options;
     this.#chosen = choosePods([...this.#accepted.values()].flat(), this.#chosen.owners);
     const refused = [...this.#refused.values()].flatMap((problems) => [...problems]);
@@ -143,8 +143,8 @@ export class StaticPods {
     this.#problems = problems;
   }
 
-  /** Writes only changes. */
-  async #keep(): Promise<void> {
+  /** Saves the manifests and their problems to disk, if they have changed. */
+  async #saveManifests(): Promise<void> {
     const manifests = [...this.#accepted].flatMap(([place, accepted]) =>
       accepted.map(({ name, documents }) => ({ place, name, documents: [...documents] })),
     );

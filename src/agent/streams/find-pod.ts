@@ -3,7 +3,7 @@ import { boardUidOf } from "../../api/kinds/mirror-pod.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { containersOf } from "../../api/kinds/pod-state.ts";
 import { label, type ObservedPod, observePod, type PodContainer } from "../pod/observed-pod.ts";
-import { policyOf, restarts } from "../pod/restart.ts";
+import { restartPolicyOf, shouldRestart } from "../pod/restart.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
 
@@ -13,7 +13,7 @@ export interface PodName {
   readonly uid: string;
 }
 
-/** Throws `StreamRefusal` if the pod is on another board, or if another pod has its name now. */
+/** Finds a pod in the slice. Throws `StreamRefusal` if it is on another board, or another pod now has its name. */
 export function findPod({ slice, node }: StreamContext, { namespace, pod: name, uid }: PodName): Pod {
   const { pods, mirrorPods } = slice();
   const mirror = mirrorPods.find(({ metadata }) => metadata.uid === uid);
@@ -24,21 +24,24 @@ export function findPod({ slice, node }: StreamContext, { namespace, pod: name, 
   return pod;
 }
 
-export async function observe({ runtime }: StreamContext, { metadata: { uid = "" } }: Pod): Promise<ObservedPod> {
+export async function observePodInEngine(
+  { runtime }: StreamContext,
+  { metadata: { uid = "" } }: Pod,
+): Promise<ObservedPod> {
   return observePod(uid, await runtime.list(`${label.uid}=${uid}`));
 }
 
 /** The container for `exec` or `attach`. Throws `StreamRefusal` with a kubelet's message. */
-export function findRunning(pod: Pod, observed: ObservedPod, name: string): PodContainer {
-  requireNamed(pod, name);
+export function findRunningContainer(pod: Pod, observed: ObservedPod, name: string): PodContainer {
+  requireContainerName(pod, name);
   const found = observed.containers.find((container) => container.name === name);
   if (found?.state !== "running") throw new StreamRefusal("NotFound", `container not found ("${name}")`);
   return found;
 }
 
 /** The container whose log is requested. Throws `StreamRefusal` with a kubelet's message. */
-export function findLogged(pod: Pod, observed: ObservedPod, name: string, previous: boolean): PodContainer {
-  requireNamed(pod, name);
+export function findContainerForLog(pod: Pod, observed: ObservedPod, name: string, previous: boolean): PodContainer {
+  requireContainerName(pod, name);
   const begun = observed.containers.filter(({ name: its, state }) => its === name && state !== "created");
   const [newest, before] = begun;
   const found = previous && !(newest !== undefined && isBetweenRuns(pod, newest)) ? before : newest;
@@ -51,16 +54,16 @@ export function findLogged(pod: Pod, observed: ObservedPod, name: string, previo
   );
 }
 
-/** The container has ended and will be restarted. Kubernetes already calls it the previous one. */
+/** Whether the container has ended and will be restarted. Kubernetes then treats it as the previous container. */
 function isBetweenRuns(pod: Pod, container: PodContainer): boolean {
   const { role, name, state } = container;
   const specs = role === "init" ? (pod.spec.initContainers ?? []) : pod.spec.containers;
   const spec = specs.find((each) => each.name === name);
   if (state !== "exited" || spec === undefined || role === "sandbox") return false;
-  return restarts(policyOf(pod, spec, role), container);
+  return shouldRestart(restartPolicyOf(pod, spec, role), container);
 }
 
-function requireNamed(pod: Pod, name: string): void {
+function requireContainerName(pod: Pod, name: string): void {
   if (containersOf(pod).some((container) => container.name === name)) return;
   throw new StreamRefusal("BadRequest", `container ${name} is not valid for pod ${pod.metadata.name}`);
 }

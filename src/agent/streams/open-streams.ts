@@ -18,7 +18,7 @@ interface StreamOptions extends StreamPorts, Pick<StreamContext, "node" | "runti
   readonly clock: Clock;
 }
 
-/** Returns a function that ends all streams. */
+/** Starts accepting streams from voters. Returns a function that ends all streams. */
 export function openStreams(options: StreamOptions, pods: { readonly slice: SliceView }): () => void {
   const handle = serveStreams({
     ...options,

@@ -4,7 +4,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 import type { PodConnection } from "../ports/network.ts";
-import { findPod, observe } from "./find-pod.ts";
+import { findPod, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
 
@@ -15,16 +15,16 @@ export async function serveConnect(
   signal: AbortSignal,
 ): Promise<void> {
   const pod = findPod(context, request);
-  const connection = await dial(context, pod, request, signal);
+  const connection = await connectToPod(context, pod, request, signal);
   signal.addEventListener("abort", () => connection.close(), { once: true });
   if (signal.aborted) return connection.close();
   stream.accept();
-  await Promise.all([send(stream, connection), receive(stream, connection)]);
+  await Promise.all([copyToPod(stream, connection), copyFromPod(stream, connection)]);
   connection.close();
   stream.end({ type: "closed" });
 }
 
-async function dial(
+async function connectToPod(
   context: StreamContext,
   pod: Pod,
   request: { readonly namespace: string; readonly pod: string; readonly uid: string; readonly port: number },
@@ -33,7 +33,7 @@ async function dial(
   const { dialler, hostAddress } = context;
   const { port } = request;
   const isOnHost = pod.spec.hostNetwork === true;
-  const sandbox = (await observe(context, pod)).sandboxes.find(({ state }) => state === "running");
+  const sandbox = (await observePodInEngine(context, pod)).sandboxes.find(({ state }) => state === "running");
   if (sandbox === undefined) throw new StreamRefusal("Unavailable", `pod ${request.pod} is not running`);
   const address = isOnHost ? hostAddress : sandbox.address;
   try {
@@ -44,8 +44,8 @@ async function dial(
   }
 }
 
-/** A server may stop reading and still send data. */
-async function send(stream: StreamEndpoint, connection: PodConnection): Promise<void> {
+/** Copies the client's data to the pod. Discards it if the server stops reading, since the server may still send. */
+async function copyToPod(stream: StreamEndpoint, connection: PodConnection): Promise<void> {
   let isReading = true;
   for await (const bytes of stream.read(0)) {
     if (isReading)
@@ -57,7 +57,7 @@ async function send(stream: StreamEndpoint, connection: PodConnection): Promise<
   connection.endOutput();
 }
 
-async function receive(stream: StreamEndpoint, connection: PodConnection): Promise<void> {
+async function copyFromPod(stream: StreamEndpoint, connection: PodConnection): Promise<void> {
   for await (const bytes of connection.input) await stream.write(0, bytes);
   stream.finish(0);
 }

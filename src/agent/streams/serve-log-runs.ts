@@ -4,7 +4,7 @@ import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 import { type BoardRun, isOfWorkload, runsMax } from "../../protocol/log-runs.ts";
 import { isEngineAway } from "../engine/engine-away.ts";
-import { keptFiles } from "../logs/kept-files.ts";
+import { listKeptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";
 import { loggedContainer } from "../logs/logged-container.ts";
 import { label } from "../pod/observed-pod.ts";
@@ -15,8 +15,8 @@ type Request<Type> = Extract<StreamRequest, { readonly type: Type }>;
 
 export async function listRuns(context: StreamContext, { namespace, filter }: Request<"logRuns">): Promise<BoardRun[]> {
   const { pod, sinceMs = Number.NEGATIVE_INFINITY, untilMs = Number.POSITIVE_INFINITY } = filter;
-  const present = await presentRuns(context, `${label.namespace}=${namespace}`, namespace);
-  const kept = await keptRuns(context, namespace);
+  const present = await listRunsInEngine(context, `${label.namespace}=${namespace}`, namespace);
+  const kept = await listKeptRuns(context, namespace);
   const wanted = [...kept, ...present].filter(
     (run) =>
       (pod === undefined || run.pod === pod) &&
@@ -47,7 +47,7 @@ export async function serveRun(
   stream.end({ type: "closed" });
 }
 
-/** The engine still lists a container during its removal, but no longer serves its log. */
+/** Reads a run's log from the engine, or else from the kept files: a container being removed has no log in the engine. */
 async function* readRun(
   context: StreamContext,
   { namespace, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
@@ -55,7 +55,7 @@ async function* readRun(
 ): AsyncGenerator<Uint8Array> {
   const isMeant = (each: BoardRun) => each.run === run && each.pod === pod;
   const options = { follow: false, timestamps, tailLines, sinceMs };
-  const container = (await presentRuns(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
+  const container = (await listRunsInEngine(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
   let hasLines = false;
   let refusal = "";
   try {
@@ -68,7 +68,7 @@ async function* readRun(
     refusal = `: ${messageOf(thrown)}`;
   }
   if (hasLines) return;
-  const paths = (await keptRuns(context, namespace)).filter(isMeant).map(({ path }) => path);
+  const paths = (await listKeptRuns(context, namespace)).filter(isMeant).map(({ path }) => path);
   if (paths.length === 0 && (container === undefined || refusal !== "")) {
     const lack = container === undefined ? "no longer has" : "cannot read";
     const message = `board ${context.node} ${lack} this log of pod ${namespace}/${pod}${refusal}`;
@@ -77,13 +77,13 @@ async function* readRun(
   yield* readLogFiles(paths, options);
 }
 
-async function presentRuns({ runtime }: StreamContext, selector: string, namespace: string) {
+async function listRunsInEngine({ runtime }: StreamContext, selector: string, namespace: string) {
   const runs = (await runtime.list(selector)).flatMap((container) => loggedContainer(container) ?? []);
   return runs.filter((run) => run.namespace === namespace);
 }
 
 /** Call it after listing the engine: a log is kept before its container is removed, so no run is missed. */
-async function keptRuns({ keptLogs }: StreamContext, namespace: string) {
-  const runs = keptLogs === undefined ? [] : await keptFiles(await keptLogs(), namespace);
+async function listKeptRuns({ keptLogs }: StreamContext, namespace: string) {
+  const runs = keptLogs === undefined ? [] : await listKeptFiles(await keptLogs(), namespace);
   return runs.filter((run) => run.namespace === namespace);
 }

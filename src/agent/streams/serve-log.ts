@@ -1,7 +1,7 @@
 /** Serves a container's log: the existing lines and, with `follow`, new ones until the container ends. */
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { findLogged, findPod, observe } from "./find-pod.ts";
+import { findContainerForLog, findPod, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
 
@@ -12,7 +12,12 @@ export async function serveLog(
   signal: AbortSignal,
 ): Promise<void> {
   const pod = findPod(context, request);
-  const container = findLogged(pod, await observe(context, pod), request.container, request.previous);
+  const container = findContainerForLog(
+    pod,
+    await observePodInEngine(context, pod),
+    request.container,
+    request.previous,
+  );
   const { follow, timestamps, tailLines, sinceMs, limitBytes = Number.POSITIVE_INFINITY } = request;
   // Stops reading at the limit, and not only when the client disconnects.
   const enough = new AbortController();

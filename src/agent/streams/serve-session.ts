@@ -6,7 +6,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
 import type { RuntimeSession } from "../ports/runtime.ts";
-import { findPod, findRunning, observe } from "./find-pod.ts";
+import { findPod, findRunningContainer, observePodInEngine } from "./find-pod.ts";
 import type { StreamContext } from "./stream-context.ts";
 
 type SessionRequest = Extract<StreamRequest, { readonly type: "exec" | "attach" }>;
@@ -19,7 +19,7 @@ export async function serveSession(
 ): Promise<void> {
   const { runtime, log } = context;
   const pod = findPod(context, request);
-  const container = findRunning(pod, await observe(context, pod), request.container);
+  const container = findRunningContainer(pod, await observePodInEngine(context, pod), request.container);
   await context.paused?.resumption(container.id);
   const session = await (request.type === "exec"
     ? runtime.openExec(container.id, request.command, request)
@@ -35,14 +35,14 @@ export async function serveSession(
       .catch((thrown: unknown) => log.debug("cannot resize the terminal", { reason: messageOf(thrown) }));
   });
   stream.accept();
-  if (request.stdin) void feed(stream, session);
+  if (request.stdin) void copyInputToProcess(stream, session);
   for await (const { channel, bytes } of session.output) await stream.write(channel, bytes);
   if (signal.aborted) return;
   stream.end(request.type === "exec" ? { type: "exited", code: await session.exitCode() } : { type: "closed" });
 }
 
-/** A process that has stopped reading its input is no error. */
-async function feed(stream: StreamEndpoint, session: RuntimeSession): Promise<void> {
+/** Copies the client's input to the process. It is not an error if the process stops reading. */
+async function copyInputToProcess(stream: StreamEndpoint, session: RuntimeSession): Promise<void> {
   let isRead = true;
   for await (const bytes of stream.read(0)) {
     if (isRead)

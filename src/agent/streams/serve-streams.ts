@@ -11,21 +11,21 @@ import { serveSession } from "./serve-session.ts";
 import type { StreamHandler } from "./stream-acceptor.ts";
 import type { StreamContext } from "./stream-context.ts";
 import { StreamRefusal } from "./stream-refusal.ts";
-import { answer, type StreamServer } from "./stream-servers.ts";
+import { replyWithText, type StreamServer } from "./stream-servers.ts";
 
 export function serveStreams(context: StreamContext): StreamHandler {
   return async (stream, request, signal) => {
     try {
-      await serve(context, stream, request, signal);
+      await dispatchRequest(context, stream, request, signal);
     } catch (thrown) {
       if (signal.aborted) return;
       context.log.debug("stream failed", { type: request.type, pod: podOf(request), reason: messageOf(thrown) });
-      stream.end(failureOf(thrown));
+      stream.end(toStreamFailure(thrown));
     }
   };
 }
 
-async function serve(
+async function dispatchRequest(
   context: StreamContext,
   stream: StreamEndpoint,
   request: StreamRequest,
@@ -42,10 +42,13 @@ async function serve(
     case "attach":
       return serveSession(context, stream, request, signal);
     case "logRuns":
-      await answer(stream, JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)));
+      await replyWithText(
+        stream,
+        JSON.stringify(await (await import("./serve-log-runs.ts")).listRuns(context, request)),
+      );
       break;
     case "usage":
-      await answer(stream, JSON.stringify(await context.usage.measure()));
+      await replyWithText(stream, JSON.stringify(await context.usage.measure()));
       break;
     default: {
       // The compiler does not see that the key and the request have the same type.
@@ -61,7 +64,7 @@ function podOf(request: StreamRequest): string | undefined {
   return "pod" in request ? `${request.namespace}/${request.pod}` : undefined;
 }
 
-function failureOf(thrown: unknown): StreamFailure {
+function toStreamFailure(thrown: unknown): StreamFailure {
   const message = withDiskRemedy(thrown).slice(0, 4_096);
   if (thrown instanceof StreamRefusal) return { type: "failed", reason: thrown.reason, message };
   if (thrown instanceof RuntimeUnavailableError) return { type: "failed", reason: "Unavailable", message };

@@ -12,7 +12,7 @@ import { unavailable } from "../../protocol/board-streams/stream-failures.ts";
 import { decodeFrame, encodeFrame, readHeader, type StreamFrame } from "../../protocol/board-streams/stream-frame.ts";
 import { StreamLink } from "../../protocol/board-streams/stream-link.ts";
 
-/** Each stream may hold 256 KiB of incoming data, and as much outgoing data. */
+/** The maximum number of open streams. Each may buffer 256 KiB in each direction. */
 const streamsMax = 128;
 const tickMs = 1_000;
 
@@ -75,22 +75,23 @@ export class StreamAcceptor {
     const frame = this.#link.receive(message);
     const header = frame === undefined ? undefined : readHeader(frame);
     if (frame === undefined || header === undefined || header.isFromBoard) return;
-    if (header.type === "open") this.#open(header.id, frame);
+    if (header.type === "open") this.#openStream(header.id, frame);
     else if (this.#streams.has(header.id)) this.#streams.get(header.id)?.receive(frame);
-    else if (header.type !== "close") this.#answer(header.id, { type: "end", end: unavailable("the stream is over") });
+    else if (header.type !== "close")
+      this.#replyWithoutStream(header.id, { type: "end", end: unavailable("the stream is over") });
   }
 
-  #open(id: number, message: Uint8Array): void {
+  #openStream(id: number, message: Uint8Array): void {
     const { node, clock, log, handle } = this.#options;
     const open = decodeFrame(message);
     if (open?.type !== "open" || open.node !== node) {
       const text = `board ${node} does not support this type of stream: install the same version on all boards`;
-      this.#answer(id, { type: "end", end: { type: "failed", reason: "BadRequest", message: text } });
+      this.#replyWithoutStream(id, { type: "end", end: { type: "failed", reason: "BadRequest", message: text } });
       return;
     }
     if (this.#streams.size >= streamsMax) {
       const text = `${streamsMax} streams of board ${node} are open already: end some of them first`;
-      this.#answer(id, { type: "end", end: { type: "failed", reason: "Unavailable", message: text } });
+      this.#replyWithoutStream(id, { type: "end", end: { type: "failed", reason: "Unavailable", message: text } });
       return;
     }
     this.#streams.get(id)?.drop(unavailable("the stream was opened again"));
@@ -107,24 +108,24 @@ export class StreamAcceptor {
       },
     });
     this.#streams.set(id, stream);
-    this.#tickLater();
+    this.#scheduleTick();
     log.debug("stream opened", { type: open.request.type, session: id });
     handle(stream, open.request, ended.signal).catch((thrown: unknown) => {
       if (!ended.signal.aborted) stream.end({ type: "failed", reason: "Internal", message: messageOf(thrown) });
     });
   }
 
-  /** Answers for a stream that does not exist. */
-  #answer(id: number, frame: StreamFrame): void {
+  /** Sends a reply frame for a stream that does not exist. */
+  #replyWithoutStream(id: number, frame: StreamFrame): void {
     this.#link.send(encodeFrame({ id, isFromBoard: true, sequence: 0 }, frame));
   }
 
-  #tickLater(): void {
+  #scheduleTick(): void {
     this.#cancelTick ??= this.#options.clock.after(tickMs, () => {
       this.#cancelTick = undefined;
       this.#link.tick();
       for (const stream of this.#streams.values()) stream.tick();
-      if (this.#streams.size > 0) this.#tickLater();
+      if (this.#streams.size > 0) this.#scheduleTick();
     });
   }
 }

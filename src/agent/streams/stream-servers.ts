@@ -18,11 +18,11 @@ export type StreamServer<Request = StreamRequest> = (
 export type StreamServers = { readonly [Type in StreamRequest["type"]]?: StreamServer<RequestOf<Type>> };
 
 /** Accepts the stream, and sends one text on channel 1. */
-export async function answer(stream: StreamEndpoint, text: string): Promise<void> {
+export async function replyWithText(stream: StreamEndpoint, text: string): Promise<void> {
   stream.accept();
   await stream.write(1, new TextEncoder().encode(text));
 }
 
 export function textServer(read: () => Promise<string>): StreamServer {
-  return async (stream) => answer(stream, await read());
+  return async (stream) => replyWithText(stream, await read());
 }

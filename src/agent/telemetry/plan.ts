@@ -5,14 +5,14 @@ import type { BoardReading, PeerTraffic } from "./ports.ts";
 /** In a fleet of hundreds, a board only lists the peers that it heard last. */
 const peersMax = 32;
 
-/** `before` is the previous reading, for the CPU usage in between. */
+/** Computes the Node's metrics. `before` is the previous reading, needed for the CPU usage. */
 export function nodeMetrics(
   reading: BoardReading,
   before: BoardReading | undefined,
   { pods, nowMs }: { readonly pods: number; readonly nowMs: number },
 ): NodeMetrics {
   const { cpu, memory, disk, diskLifeUsedPercent, link, temperatureCelsius, underVoltage, throttled, load1 } = reading;
-  const cpuShare = before === undefined ? undefined : shareOf(before.cpu, cpu);
+  const cpuShare = before === undefined ? undefined : cpuBusyShare(before.cpu, cpu);
   return {
     measured: new Date(nowMs).toISOString(),
     uptimeSeconds: Math.floor(reading.uptimeSeconds),
@@ -21,7 +21,7 @@ export function nodeMetrics(
     memory,
     disk,
     ...(diskLifeUsedPercent !== undefined && { diskLifeUsedPercent }),
-    ...(temperatureCelsius !== undefined && { temperatureCelsius: rounded(temperatureCelsius, 1) }),
+    ...(temperatureCelsius !== undefined && { temperatureCelsius: roundToDigits(temperatureCelsius, 1) }),
     ...(underVoltage !== undefined && { underVoltage }),
     ...(throttled !== undefined && { throttled }),
     link,
@@ -47,14 +47,14 @@ export function nodeMesh(peers: readonly PeerTraffic[], nowMs: number): NodeMesh
   };
 }
 
-/** Undefined if no time has passed, or if the counters were reset. */
-function shareOf(before: BoardReading["cpu"], after: BoardReading["cpu"]): number | undefined {
+/** Returns the CPU's busy share between two readings; undefined if no time has passed or the counters were reset. */
+function cpuBusyShare(before: BoardReading["cpu"], after: BoardReading["cpu"]): number | undefined {
   const totalMs = after.totalMs - before.totalMs;
   const busyMs = after.busyMs - before.busyMs;
   if (totalMs <= 0 || busyMs < 0) return undefined;
-  return rounded(Math.min(1, busyMs / totalMs), 3);
+  return roundToDigits(Math.min(1, busyMs / totalMs), 3);
 }
 
-function rounded(value: number, digits: number): number {
+function roundToDigits(value: number, digits: number): number {
   return Number(value.toFixed(digits));
 }

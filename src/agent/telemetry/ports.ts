@@ -9,13 +9,13 @@ export interface BoardReading {
   readonly memory: Amount;
   /** The file system with Bramble's data. */
   readonly disk: Amount;
-  /** How much of its expected life that disk has used; may exceed 100. Absent if it does not tell. */
+  /** The used percentage of the disk's rated lifetime; may exceed 100. Absent if the disk does not report it. */
   readonly diskLifeUsedPercent?: number;
   readonly temperatureCelsius?: number;
-  /** Absent if the board has no sensor. */
+  /** Whether the supply voltage is too low. Absent if the board has no sensor. */
   readonly underVoltage?: boolean;
   readonly throttled?: boolean;
-  /** The network interface with the default route, or else that of the LAN. */
+  /** The traffic of the interface with the default route, or else of the LAN interface. */
   readonly link: { readonly receivedBytes: number; readonly sentBytes: number };
 }
 
@@ -33,7 +33,7 @@ export interface PeerTraffic {
   readonly node: string;
   /** The address of the peer's last packet: 10.0.0.7:51820. */
   readonly endpoint?: string;
-  /** Milliseconds since 1970; absent before the first handshake. */
+  /** The time of the last handshake, in milliseconds since 1970; absent before the first one. */
   readonly handshakeMs?: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;

@@ -20,9 +20,9 @@ export interface MeasurementSenderOptions extends Environment {
   readonly intervalMs: number;
 }
 
-/** The mesh is measured the first time and then once in this many times: it needs a command, and changes slowly. */
+/** The mesh is measured at the start and then every 4th round, because that runs a command and it changes slowly. */
 const meshEvery = 4;
-/** The same interval for the uplink's counters: sending them also costs metered bytes. */
+/** The uplink's counters are sent every 20th round, because sending them also costs metered bytes. */
 const uplinkEvery = 20;
 
 export class MeasurementSender {
@@ -41,35 +41,35 @@ export class MeasurementSender {
     this.#options = options;
     this.#signal = signal;
     signal.addEventListener("abort", () => this.#cancel(), { once: true });
-    if (!signal.aborted) this.#later(options.random.next() * Math.min(options.intervalMs, firstMsMax));
+    if (!signal.aborted) this.#scheduleMeasurement(options.random.next() * Math.min(options.intervalMs, firstMsMax));
   }
 
-  /** A new voter gets measurements soon, including the mesh. The short delay lets the mesh find its peers. */
+  /** Schedules a measurement for a new home voter. The short delay lets the mesh find its peers. */
   homeFound(): void {
     this.#round = 0;
-    if (!this.#signal.aborted) this.#later(homeMsMin + this.#options.random.next() * homeMsSpread);
+    if (!this.#signal.aborted) this.#scheduleMeasurement(homeMsMin + this.#options.random.next() * homeMsSpread);
   }
 
-  #later(delayMs: number): void {
+  #scheduleMeasurement(delayMs: number): void {
     this.#cancel();
-    this.#cancel = this.#options.clock.after(delayMs, () => void this.#measure());
+    this.#cancel = this.#options.clock.after(delayMs, () => void this.#measureAndSend());
   }
 
-  async #measure(): Promise<void> {
+  async #measureAndSend(): Promise<void> {
     if (this.#signal.aborted || this.#isUnderWay) return;
     this.#isUnderWay = true;
     const { carrier, intervalMs, log } = this.#options;
     try {
-      carrier.sendTelemetry(new TextEncoder().encode(JSON.stringify(await this.#read())));
+      carrier.sendTelemetry(new TextEncoder().encode(JSON.stringify(await this.#readTelemetry())));
     } catch (error) {
       log.debug("cannot measure the board", { reason: messageOf(error) });
     } finally {
       this.#isUnderWay = false;
     }
-    if (!this.#signal.aborted) this.#later(intervalMs);
+    if (!this.#signal.aborted) this.#scheduleMeasurement(intervalMs);
   }
 
-  async #read(): Promise<BoardTelemetry> {
+  async #readTelemetry(): Promise<BoardTelemetry> {
     const { gauge, mesh, podCount, clock } = this.#options;
     const withMesh = this.#round < meshEvery || this.#round % meshEvery === 0;
     const uplink = this.#round % uplinkEvery === 0 ? this.#options.uplink?.() : undefined;
@@ -88,6 +88,6 @@ export class MeasurementSender {
 }
 
 const firstMsMax = 10_000;
-/** When a voter dies, a hundred boards connect to another one at once. */
+/** The delay after connecting to a new voter. It is spread, because a hundred boards may reconnect at once. */
 const homeMsMin = 2_000;
 const homeMsSpread = 2_000;

@@ -6,10 +6,10 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { freshAtFirstForMs, freshForMs } from "./token-life.ts";
+import { freshForMs, newTokenFreshMs } from "./token-life.ts";
 import type { TokenRequester } from "./token-requester.ts";
 
-/** Delay after a request without a token. */
+/** The delay before a failed token request is retried. */
 const retryMs = 10_000;
 
 /** A `serviceAccountToken` source of a projected volume. */
@@ -21,7 +21,7 @@ export interface TokenSource {
 
 interface Held {
   readonly token: string | undefined;
-  /** Monotonic, so that changes of the wall clock do not matter. */
+  /** When to renew the token. Monotonic time, so that changes of the wall clock do not matter. */
   readonly renewAtMs: number;
   /** Whether the last request failed. */
   readonly hasFailed?: boolean;
@@ -55,26 +55,26 @@ export class PodTokens {
     const { clock, questions, log } = this.#options;
     const { uid = "", name, namespace = "" } = pod.metadata;
     const key = `${volume} ${source.path}`;
-    const held = this.#held.get(uid)?.get(key) ?? this.#adopt(published);
+    const held = this.#held.get(uid)?.get(key) ?? this.#adoptPublishedToken(published);
     if (clock.monotonicMs() < held.renewAtMs) {
-      this.#hold(uid, key, held);
+      this.#storeToken(uid, key, held);
       return held.token;
     }
     const serviceAccount = pod.spec.serviceAccountName ?? "default";
     const { audience = "", expirationSeconds } = source;
     try {
       const token = await questions.ask({ namespace, name, uid, serviceAccount, audience, expirationSeconds });
-      const renewAtMs = clock.monotonicMs() + Math.max(retryMs, freshAtFirstForMs(token));
-      this.#hold(uid, key, { token, renewAtMs });
+      const renewAtMs = clock.monotonicMs() + Math.max(retryMs, newTokenFreshMs(token));
+      this.#storeToken(uid, key, { token, renewAtMs });
       return token;
     } catch (error) {
       log.debug("cannot renew a pod's token, will retry", { pod: `${namespace}/${name}`, reason: messageOf(error) });
-      this.#hold(uid, key, { token: held.token, renewAtMs: clock.monotonicMs() + retryMs, hasFailed: true });
+      this.#storeToken(uid, key, { token: held.token, renewAtMs: clock.monotonicMs() + retryMs, hasFailed: true });
       return held.token;
     }
   }
 
-  /** A voter is connected again: failed requests are repeated now. */
+  /** Makes failed requests due at once. Call it when a voter is connected again. */
   voterIsBack(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const ofPod of this.#held.values()) {
@@ -98,13 +98,13 @@ export class PodTokens {
     this.#held.delete(uid);
   }
 
-  #adopt(published: string | undefined): Held {
+  #adoptPublishedToken(published: string | undefined): Held {
     const { clock } = this.#options;
     const freshMs = published === undefined ? 0 : freshForMs(published, clock.nowMs());
     return { token: published, renewAtMs: clock.monotonicMs() + freshMs };
   }
 
-  #hold(uid: string, key: string, held: Held): void {
+  #storeToken(uid: string, key: string, held: Held): void {
     const ofPod = this.#held.get(uid) ?? new Map<string, Held>();
     this.#held.set(uid, ofPod.set(key, held));
   }

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { freshAtFirstForMs, freshForMs } from "./token-life.ts";
+import { freshForMs, newTokenFreshMs } from "./token-life.ts";
 
 const issuedMs = 1_700_000_000_000;
 const token = (seconds: number) => {
@@ -18,10 +18,10 @@ it.each([
 });
 
 it("a token that was just issued is good by its own claims, whatever the board's clock says", () => {
-  expect(freshAtFirstForMs(token(1000))).toBe(800_000);
+  expect(newTokenFreshMs(token(1000))).toBe(800_000);
 });
 
 it.each(["", "a.b.c", "a", `h.${Buffer.from("{}").toString("base64url")}.s`])("%j is no token to keep", (text) => {
   expect(freshForMs(text, issuedMs)).toBe(0);
-  expect(freshAtFirstForMs(text)).toBe(0);
+  expect(newTokenFreshMs(text)).toBe(0);
 });

@@ -21,7 +21,7 @@ export function freshForMs(token: string, nowMs: number): number {
 }
 
 /** How long a new token can be used, independent of the board's clock. */
-export function freshAtFirstForMs(token: string): number {
+export function newTokenFreshMs(token: string): number {
   const claims = claimsOf(token);
   return claims === undefined ? 0 : renewAfterMs(claims);
 }

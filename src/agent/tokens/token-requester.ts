@@ -6,7 +6,7 @@ import { type AgentLink, type TokenAnswer, type TokenRequest, tokenAnswerSchema 
 import { VoterQuestions } from "../link/voter-questions.ts";
 
 const answerMsMax = 5_000;
-/** A board that has just started requests tokens for all its pods. */
+/** Limits parallel requests, because a board that has just started requests tokens for all its pods. */
 const questionsAtOnce = 8;
 
 export class TokenRequester {

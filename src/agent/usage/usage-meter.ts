@@ -10,7 +10,7 @@ import type { Runtime } from "../ports/runtime.ts";
 
 const windowMs = 1_000;
 const keptMs = 10_000;
-/** An autoscaler asks every 15 s: the average since it last did is steadier than that of a second, and takes no wait. */
+/** The maximum age of a reading used as the baseline. Autoscalers ask every 15 s, so they get a steady average at once. */
 const earlierMsMax = 30_000;
 
 export interface UsageMeterOptions {
@@ -34,7 +34,7 @@ export class UsageMeter {
     this.#options = options;
   }
 
-  /** Takes a second, unless there is a recent result. */
+  /** Measures the usage. This takes a second, unless there is a recent result. */
   measure(): Promise<BoardUsage> {
     const atMs = this.#options.clock.monotonicMs();
     if (this.#latest === undefined || atMs - this.#latest.atMs > keptMs) {
@@ -53,16 +53,16 @@ export class UsageMeter {
     const ids = pods.flatMap(({ containers }) =>
       containers.filter(({ state }) => state === "running").map(({ id }) => id),
     );
-    const before = this.#earlier(ids) ?? (await this.#read(ids));
+    const before = this.#findRecentReadings(ids) ?? (await this.#readCounters(ids));
     if (before !== this.#readings) await delay(clock, windowMs);
-    const after = await this.#read(ids);
+    const after = await this.#readCounters(ids);
     this.#readings = after;
     const elapsedMs = after.atMs - before.atMs;
-    const usageOf = (id: string) => between(before.containers.get(id), after.containers.get(id), elapsedMs);
+    const usageOf = (id: string) => usageBetween(before.containers.get(id), after.containers.get(id), elapsedMs);
     return {
       measuredMs: clock.nowMs(),
       windowMs: elapsedMs,
-      board: between(before.board, after.board, elapsedMs) ?? { cpuNanoCores: 0, memoryBytes: 0 },
+      board: usageBetween(before.board, after.board, elapsedMs) ?? { cpuNanoCores: 0, memoryBytes: 0 },
       pods: pods
         .map(({ namespace, name, uid, containers }) => ({
           namespace,
@@ -77,14 +77,14 @@ export class UsageMeter {
     };
   }
 
-  /** The last readings, where they are recent and miss none of the containers. */
-  #earlier(ids: readonly string[]): Readings | undefined {
+  /** Returns the last readings if they are recent and include all these containers. */
+  #findRecentReadings(ids: readonly string[]): Readings | undefined {
     const readings = this.#readings;
     if (readings === undefined || this.#options.clock.monotonicMs() - readings.atMs > earlierMsMax) return undefined;
     return ids.every((id) => readings.containers.has(id)) ? readings : undefined;
   }
 
-  async #read(ids: readonly string[]): Promise<Readings> {
+  async #readCounters(ids: readonly string[]): Promise<Readings> {
     const { runtime, meter, clock } = this.#options;
     const readings = await Promise.all(ids.map(async (id) => [id, await runtime.usage(id)] as const));
     const known = readings.flatMap(([id, reading]) => (reading === undefined ? [] : [[id, reading] as const]));
@@ -92,8 +92,8 @@ export class UsageMeter {
   }
 }
 
-/** Undefined without two readings, or if the counter was reset between them. */
-function between(
+/** Computes the usage between two readings. Undefined if one is missing, or the counter was reset. */
+function usageBetween(
   before: UsageReading | undefined,
   after: UsageReading | undefined,
   elapsedMs: number,

@@ -10,7 +10,7 @@ import type { SliceView } from "../slice/slice-view.ts";
 export interface ClaimDriver {
   /** Called once, before all other methods. */
   attach(pods: BoardPods): void;
-  /** Throws `StepError` (`FailedMount`) while the claim has no volume that the pod may use. */
+  /** Returns the claim's volume. Throws `StepError` (`FailedMount`) while there is none that the pod may use. */
   volumeOf(pod: Pod, claim: PodClaim, slice: SliceView): ClaimVolume;
   /** Whether a claim of the pod may have gone to another board while this one was off. The pod then waits for a voter. */
   mayHaveMoved(pod: Pod): boolean;
@@ -21,7 +21,7 @@ export interface ClaimDriver {
    * whose volumes are unknown. Also called when a voter confirms the slice, and every few minutes.
    */
   podsChanged(pods: readonly Pod[], areAllKnown: boolean): void;
-  /** Nothing of the pod is left on the board. */
+  /** Called when the pod has been completely removed from the board. */
   podGone(uid: string): void;
   /** The agent is stopping. Resolves when the driver has resumed the containers that it has paused. */
   releasePods(): Promise<void>;
@@ -52,7 +52,7 @@ export interface ClaimVolume {
   findDevice(): Promise<string>;
 }
 
-/** Undefined if the pod's volume is not a claim, or the board has no driver. Throws like `ClaimDriver.volumeOf`. */
+/** Returns the volume of a pod's claim; undefined if it is not a claim or there is no driver. Throws like `volumeOf`. */
 export function claimVolumeOf(
   pod: Pod,
   volume: Volume,

@@ -13,7 +13,7 @@ interface Cloning {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The volume gets its name when the copy is complete, so it is cloned once in the pod's life. */
+/** Clones the repository once in the pod's life. It clones into a temporary directory, and renames that when done. */
 export async function prepareGitVolume(
   directory: string,
   { repository, revision, directory: name = "" }: NonNullable<Volume["gitRepo"]>,
@@ -24,7 +24,7 @@ export async function prepareGitVolume(
   const aside = join(dirname(directory), `.cloning-${basename(directory)}`);
   await rm(aside, { recursive: true, force: true });
   await makeDirectory(aside, 0o755);
-  const place = join(aside, name === "" ? nameOf(repository) : name);
+  const place = join(aside, name === "" ? defaultCloneName(repository) : name);
   try {
     await makeDirectory(dirname(place), 0o755);
     await clone({ repository, revision }, place, signal);
@@ -36,8 +36,8 @@ export async function prepareGitVolume(
   return directory;
 }
 
-/** As git(1) names the directory of a clone. */
-function nameOf(repository: string): string {
+/** Returns the directory name that `git clone` would choose. */
+function defaultCloneName(repository: string): string {
   const [path = ""] = repository.replace(/\/+$/, "").split(/[?#]/);
   return basename(path.replace(/\/?\.git$/, "")).replace(/^.*:/, "") || "repository";
 }

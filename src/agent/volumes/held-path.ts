@@ -8,12 +8,12 @@ import { type FileHandle, open } from "node:fs/promises";
  */
 export const pathOnly = 0o10_000_000;
 
-/** For a symbolic link, the descriptor refers to the link itself. */
-export function openName(path: string): Promise<FileHandle> {
+/** Opens a path with `O_PATH`. For a symbolic link, the descriptor refers to the link itself. */
+export function openWithoutFollowing(path: string): Promise<FileHandle> {
   return open(path, pathOnly | constants.O_NOFOLLOW);
 }
 
 /** A path that the kernel resolves to the open file or directory, even after it was moved. */
-export function placeOf({ fd }: FileHandle): string {
+export function descriptorPath({ fd }: FileHandle): string {
   return `/proc/self/fd/${fd}`;
 }

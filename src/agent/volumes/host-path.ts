@@ -22,7 +22,7 @@ export async function prepareHostPath(
   }
   await requireAnswer(path, mounts);
   const found = await stat(path).catch(() => undefined);
-  if (found === undefined) return make(path, type, source);
+  if (found === undefined) return createHostPath(path, type, source);
   const isRight = checks[type];
   if (isRight === undefined) throw failedMount(`hostPath ${path}: there is no type ${type}`);
   if (!isRight(found)) throw failedMount(`${source} type check failed: ${path} is not a ${typeNames[type]}`);
@@ -46,7 +46,7 @@ const checks: Readonly<Record<string, (found: Stats) => boolean>> = {
   BlockDevice: (found) => found.isBlockDevice(),
 };
 
-/** In Kubernetes' words. */
+/** The names of the file types in Kubernetes' messages. */
 const typeNames: Readonly<Record<string, string>> = {
   Directory: "directory",
   DirectoryOrCreate: "directory",
@@ -57,16 +57,19 @@ const typeNames: Readonly<Record<string, string>> = {
   BlockDevice: "block device",
 };
 
-async function make(path: string, type: string, source: string): Promise<void> {
+async function createHostPath(path: string, type: string, source: string): Promise<void> {
   const failed = (thrown: unknown) => {
-    throw failedMount(`${source} ${path} cannot be created on this board: ${withoutCode(messageOf(thrown))}`, thrown);
+    throw failedMount(
+      `${source} ${path} cannot be created on this board: ${stripErrorCode(messageOf(thrown))}`,
+      thrown,
+    );
   };
   if (type === "" || type === "DirectoryOrCreate") await makeDirectory(path, 0o755).catch(failed);
   else if (type === "FileOrCreate") await makeFile(path, 0o644).catch(failed);
   else throw failedMount(`${source} ${path} does not exist on this board, and type ${type} does not create it`);
 }
 
-/** `not a directory` of `ENOTDIR: not a directory, mkdir '/etc/hostname/data'` */
-function withoutCode(message: string): string {
+/** Reduces `ENOTDIR: not a directory, mkdir '/etc/hostname/data'` to `not a directory`. */
+function stripErrorCode(message: string): string {
   return message.replace(/^E[A-Z]+: ([^,]+).*$/s, "$1");
 }

@@ -13,9 +13,9 @@ import { makeDirectory } from "./make-path.ts";
 import { subPathNames } from "./open-sub-path.ts";
 import { failedMount } from "./volume-files.ts";
 
-/** The board's images, as one pod gets them. */
+/** Gives one pod access to the board's images. */
 export interface ImageSource {
-  /** Pulls the image as its policy says, and returns its id. */
+  /** Pulls the image according to its pull policy, and returns its id. */
   ensure(image: NonNullable<Volume["image"]>): Promise<string>;
   canMount(): Promise<boolean>;
   /** Whether the image is still on the board. */
@@ -48,7 +48,7 @@ export async function prepareImageVolume(
     await makeDirectory(aside, 0o755);
     try {
       await images.archiver.unpack(images.files(imageId, basename(directory)), aside, signal);
-      await removeAdded(aside);
+      await removeEngineFiles(aside);
     } catch (thrown) {
       await rm(aside, { recursive: true, force: true });
       throw thrown;
@@ -87,16 +87,16 @@ export async function imageMount(
   throw configError(`the image of the volume has no ${subPath}`);
 }
 
-/** An engine adds these to each container, unless the image has them. */
+/** Files that an engine adds to each container, unless the image has them. */
 const addedFiles = [".dockerenv", "dev/console", "etc/hostname", "etc/hosts", "etc/mtab", "etc/resolv.conf"];
 const addedDirectories = ["dev/pts", "dev/shm", "dev", "etc", "proc", "sys"];
 
-async function removeAdded(directory: string): Promise<void> {
+async function removeEngineFiles(directory: string): Promise<void> {
   for (const name of addedFiles) {
     const path = join(directory, name);
     const found = await lstat(path).catch(() => undefined);
     if (found?.isSymbolicLink() || found?.size === 0) await rm(path, { force: true });
   }
-  // Those with files stay.
+  // `rmdir` fails for directories that contain files, so those are kept.
   for (const name of addedDirectories) await rmdir(join(directory, name)).catch(() => {});
 }

@@ -6,7 +6,7 @@ export async function isThere(path: string): Promise<boolean> {
   return (await stat(path).catch(ignoreMissingPath)) !== undefined;
 }
 
-/** Empty if the directory does not exist. Rejects if it cannot be read. */
+/** Lists a directory. Returns an empty list if it does not exist, and rejects if it cannot be read. */
 export async function namesIn(directory: string): Promise<string[]> {
   return (await readdir(directory).catch(ignoreMissingPath)) ?? [];
 }

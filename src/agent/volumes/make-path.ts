@@ -53,6 +53,6 @@ export async function makeFile(path: string, mode: number): Promise<void> {
 }
 
 /** The sibling path of `directory` whose name has `prefix` added. It is on the same file system. */
-export function besides(directory: string, prefix: string): string {
+export function siblingPath(directory: string, prefix: string): string {
   return join(dirname(directory), `${prefix}${basename(directory)}`);
 }

@@ -7,7 +7,7 @@ import { chmod, type FileHandle, mkdir, open, readdir, realpath } from "node:fs/
 import { join, relative } from "node:path";
 import { ignoreCodes, ignoreMissing, ignoreMissingPath } from "../../lib/errors.ts";
 import { configError } from "../pod/step-error.ts";
-import { openName, pathOnly, placeOf } from "./held-path.ts";
+import { descriptorPath, openWithoutFollowing, pathOnly } from "./held-path.ts";
 
 /** Mode bits that new directories take from their volume: the permissions and the setgid bit. */
 const inheritedMode = 0o2777;
@@ -19,12 +19,12 @@ const inheritedMode = 0o2777;
  */
 export async function openSubPath(volume: string, subPath: string): Promise<FileHandle> {
   const root = await realpath(volume);
-  const names = await namesWithin(root, subPath);
+  const names = await resolveSubPathNames(root, subPath);
   let held = await open(root, pathOnly | constants.O_NOFOLLOW | constants.O_DIRECTORY);
   try {
     const mode = (await held.stat()).mode & inheritedMode;
     for (const name of names) {
-      const next = await openOrMake(held, name, mode, subPath);
+      const next = await openOrCreateEntry(held, name, mode, subPath);
       await held.close();
       held = next;
     }
@@ -38,7 +38,7 @@ export async function openSubPath(volume: string, subPath: string): Promise<File
 /** The names in `subPath`; empty for the volume itself. Throws `StepError` if one of them is `..`. */
 export function subPathNames(subPath: string): readonly string[] {
   const names = subPath.split("/").filter((name) => name !== "" && name !== ".");
-  if (subPath.startsWith("/") || names.includes("..")) throw refusal(subPath);
+  if (subPath.startsWith("/") || names.includes("..")) throw outsideVolumeError(subPath);
   return names;
 }
 
@@ -46,29 +46,29 @@ export function subPathNames(subPath: string): readonly string[] {
  * The names from `root` to `subPath` after following links. Missing parts stay as written. The result may be outdated
  * when it is opened, so this function only finds the path and protects nothing.
  */
-async function namesWithin(root: string, subPath: string): Promise<readonly string[]> {
+async function resolveSubPathNames(root: string, subPath: string): Promise<readonly string[]> {
   const names = subPathNames(subPath);
   for (let found = names.length; found > 0; found -= 1) {
     const path = await realpath(join(root, ...names.slice(0, found))).catch(ignoreMissingPath);
     if (path === undefined) continue;
     const within = relative(root, path).split("/");
-    if (within[0] === "..") throw refusal(subPath);
+    if (within[0] === "..") throw outsideVolumeError(subPath);
     return [...within.filter((name) => name !== ""), ...names.slice(found)];
   }
   return names;
 }
 
-async function openOrMake(parent: FileHandle, name: string, mode: number, subPath: string): Promise<FileHandle> {
+async function openOrCreateEntry(parent: FileHandle, name: string, mode: number, subPath: string): Promise<FileHandle> {
   if (!(await parent.stat()).isDirectory()) {
     throw configError(`subPath ${JSON.stringify(subPath)}: the parent of ${JSON.stringify(name)} is not a directory`);
   }
-  const path = `${placeOf(parent)}/${name}`;
-  const found = await openName(path).catch(ignoreMissing);
+  const path = `${descriptorPath(parent)}/${name}`;
+  const found = await openWithoutFollowing(path).catch(ignoreMissing);
   const isMade = found === undefined && (await makeDirectory(path));
-  const handle = found ?? (await openName(path));
+  const handle = found ?? (await openWithoutFollowing(path));
   try {
-    if ((await handle.stat()).isSymbolicLink()) throw refusal(subPath);
-    if (isMade && (await isUntouched(handle))) await chmod(placeOf(handle), mode);
+    if ((await handle.stat()).isSymbolicLink()) throw outsideVolumeError(subPath);
+    if (isMade && (await isNewEmptyDirectory(handle))) await chmod(descriptorPath(handle), mode);
     return handle;
   } catch (thrown) {
     await handle.close();
@@ -76,22 +76,20 @@ async function openOrMake(parent: FileHandle, name: string, mode: number, subPat
   }
 }
 
-/** Returns false if the name exists by now. */
+/** Creates a directory. Returns false if the name already exists. */
 async function makeDirectory(path: string): Promise<boolean> {
-  // Closed until it gets the volume's mode, because the process's umask would change a mode given here.
+  // Only the owner has access at first. The volume's mode is set later, because the umask would change it here.
   const made = await mkdir(path, { mode: 0o700 }).then(() => true, ignoreCodes("EEXIST"));
   return made === true;
 }
 
-/**
- * Another directory may have been moved here since this one was created, and its content must not become accessible.
- */
-async function isUntouched(handle: FileHandle): Promise<boolean> {
+/** Whether this is still the new, empty directory. Another one may have been moved here, and must not be opened up. */
+async function isNewEmptyDirectory(handle: FileHandle): Promise<boolean> {
   const { uid, mode } = await handle.stat();
   if (uid !== process.geteuid?.() || (mode & 0o777) !== 0o700) return false;
-  return (await readdir(placeOf(handle)).catch(() => undefined))?.length === 0;
+  return (await readdir(descriptorPath(handle)).catch(() => undefined))?.length === 0;
 }
 
-function refusal(subPath: string) {
+function outsideVolumeError(subPath: string) {
   return configError(`subPath ${JSON.stringify(subPath)} must stay within its volume, including the targets of links`);
 }

@@ -23,9 +23,9 @@ export interface VolumeContext {
   /** Aborts a running file copy or download. */
   readonly signal?: AbortSignal | undefined;
   readonly tokens: Pick<PodTokens, "current">;
-  /** Without it, `gitRepo` volumes are refused. */
+  /** Clones Git repositories. If undefined, `gitRepo` volumes are refused. */
   readonly cloneRepository?: CloneRepository | undefined;
-  /** Without it, `image` volumes are refused. */
+  /** Provides images. If undefined, `image` volumes are refused. */
   readonly images?: ImageSource;
   /** `<data directory>/pods/<uid>/volumes`, which exists. */
   readonly podVolumes: string;
@@ -78,9 +78,7 @@ function holdsSecrets(volume: Volume): boolean {
   return secret !== undefined || (projected?.sources ?? []).some(isSecret);
 }
 
-/**
- * The tokens by their paths in the volume. If a new one is unavailable, the old one stays, or none until there is one.
- */
+/** Returns the volume's tokens by path. If no new token is available, returns the old one, if any. */
 async function currentTokens(
   pod: Pod,
   volume: Volume,

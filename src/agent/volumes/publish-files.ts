@@ -30,29 +30,29 @@ export async function publishFiles(directory: string, files: VolumeFiles, group:
   if (before !== undefined && (await holdsExactly(join(directory, before), files, group))) return;
   const next = await mkdtemp(join(directory, "..set-"));
   try {
-    await writeSet(next, files, group);
+    await writeFileSet(next, files, group);
   } catch (thrown) {
     await rm(next, { recursive: true, force: true });
-    // The pod's status has this text. With the random name, each attempt would change it, and voters would write it.
+    // Hides the random name, or each attempt would change the pod's status and cause a write on the voters.
     throw new Error(messageOf(thrown).replaceAll(next, directory), { cause: thrown });
   }
   const link = join(directory, "..data-next");
   await rm(link, { force: true });
   await symlink(next.slice(directory.length + 1), link);
   await rename(link, join(directory, current));
-  await linkNames(directory, files);
+  await updateTopLevelLinks(directory, files);
   if (before !== undefined) await rm(join(directory, before), { recursive: true, force: true });
 }
 
-async function writeSet(directory: string, files: VolumeFiles, group: number | undefined): Promise<void> {
+async function writeFileSet(directory: string, files: VolumeFiles, group: number | undefined): Promise<void> {
   await chmod(directory, directoryMode);
   for (const [path, { bytes, mode, user }] of files) {
     const file = join(directory, path);
     await makeDirectory(dirname(file), directoryMode);
     await writeFile(file, bytes);
     if ((user ?? group) !== undefined) await chown(file, user ?? 0, group ?? 0);
-    // After the content, because the mode may forbid writing. `writeFile` would apply the umask.
-    await chmod(file, withGroup(mode, group));
+    // Sets the mode last, because it may forbid writing, and `writeFile` would apply the umask.
+    await chmod(file, withGroupReadBits(mode, group));
   }
 }
 
@@ -62,8 +62,8 @@ export async function readPublished(directory: string, path: string): Promise<st
   return readFile(join(directory, current, path), "utf8").catch(() => undefined);
 }
 
-/** The names that a container sees are links through `..data`, so they stay when the content changes. */
-async function linkNames(directory: string, files: VolumeFiles): Promise<void> {
+/** Creates and removes the top-level links. They point through `..data`, so they stay valid when the content changes. */
+async function updateTopLevelLinks(directory: string, files: VolumeFiles): Promise<void> {
   const wanted = new Set(Array.from(files.keys(), (path) => path.split("/")[0] ?? path));
   const present = new Set((await readdir(directory)).filter((name) => !name.startsWith("..")));
   for (const name of wanted) if (!present.has(name)) await symlink(join(current, name), join(directory, name));
@@ -81,12 +81,12 @@ async function holdsExactly(directory: string, files: VolumeFiles, group: number
     const held = await readFile(file).catch(() => undefined);
     if (held === undefined || !held.equals(bytes)) return false;
     const { mode: heldMode, uid, gid } = await stat(file);
-    if ((heldMode & 0o7777) !== withGroup(mode, group)) return false;
+    if ((heldMode & 0o7777) !== withGroupReadBits(mode, group)) return false;
     if ((user !== undefined && uid !== user) || (group !== undefined && gid !== group)) return false;
   }
   return true;
 }
 
-function withGroup(mode: number, group: number | undefined): number {
+function withGroupReadBits(mode: number, group: number | undefined): number {
   return group === undefined ? mode : mode | 0o440;
 }

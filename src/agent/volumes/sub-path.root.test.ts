@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { StepError } from "../pod/step-error.ts";
-import { clearContainerPlaces, containerPlaces, mountSubPath, removePlaces } from "./sub-path.ts";
+import { clearSubPathMounts, containerSubPathDirectory, mountSubPath, removeSubPathMountPoints } from "./sub-path.ts";
 import { startSwapper } from "./testing/swapper.ts";
 
 const mountedMin = 100;
@@ -24,7 +24,7 @@ beforeEach(async () => {
   directory = await realpath(await mkdtemp(join(tmpdir(), "bramble-sub-path-")));
   volume = join(directory, "volume");
   podDirectory = join(directory, "pod");
-  places = containerPlaces(podDirectory, "main");
+  places = containerSubPathDirectory(podDirectory, "main");
   // `data` is the volume's; `link` leads to the board's own directory of the same form, whose files all say so.
   await mkdir(join(volume, "data/deep"), { recursive: true });
   await mkdir(join(directory, "board/deep"), { recursive: true });
@@ -41,7 +41,7 @@ afterEach(async () => {
 
 /** What a container would find; undefined where it would not start. */
 async function found(subPath: string, file: string): Promise<string | undefined> {
-  await clearContainerPlaces(places, boardMounts);
+  await clearSubPathMounts(places, boardMounts);
   try {
     const place = await mountSubPath(volume, subPath, join(places, "0"), boardMounts);
     return await readFile(join(place, file), "utf8");
@@ -102,7 +102,7 @@ describe("28: a subPath that is swapped for a symbolic link again and again", ()
     try {
       const endMs = performance.now() + deadlineMs;
       for (let attempt = 0; made < mountedMin && performance.now() < endMs; attempt += 1) {
-        await clearContainerPlaces(places, boardMounts);
+        await clearSubPathMounts(places, boardMounts);
         const place = join(places, "0");
         const source = await mountSubPath(volume, `data/new-${attempt}`, place, boardMounts).catch(() => undefined);
         if (source !== undefined) made += 1;
@@ -125,7 +125,7 @@ describe("a place where a subPath is mounted", () => {
       kinds.push(execFileSync("stat", ["--format=%F", place], { encoding: "utf8" }).trim());
     }
     expect(kinds).toEqual(["directory", "regular file", "fifo", "character special file"]);
-    await clearContainerPlaces(places, boardMounts);
+    await clearSubPathMounts(places, boardMounts);
     await expect(readdir(places)).rejects.toThrow("ENOENT");
     expect((await readdir(volume)).sort()).toEqual(["data", "fifo", "link", "null"]);
   });
@@ -141,10 +141,12 @@ describe("a place where a subPath is mounted", () => {
     await writeFile(join(volume, "data/empty"), "");
     for (const [index, subPath] of ["data", "data/file", "data/empty"].entries()) {
       const place = await mountSubPath(volume, subPath, join(places, `${index}`), boardMounts);
-      await expect(removePlaces(podDirectory)).rejects.toThrow(subPath === "data/file" ? "is mounted still" : "EBUSY");
+      await expect(removeSubPathMountPoints(podDirectory)).rejects.toThrow(
+        subPath === "data/file" ? "is mounted still" : "EBUSY",
+      );
       execFileSync("umount", [place]);
     }
-    await removePlaces(podDirectory);
+    await removeSubPathMountPoints(podDirectory);
     expect((await readdir(join(volume, "data"))).sort()).toEqual(["deep", "empty", "file"]);
     expect(await readFile(join(volume, "data/deep/file"), "utf8")).toBe("volume");
     expect(await readFile(join(volume, "data/file"), "utf8")).toBe("volume");
@@ -153,10 +155,10 @@ describe("a place where a subPath is mounted", () => {
   it("is not removed with what containers of an engine wrote there that does not see our mounts", async () => {
     await mkdir(join(places, "0"), { recursive: true });
     await writeFile(join(places, "0/kept"), "data");
-    await expect(removePlaces(podDirectory)).rejects.toThrow("ENOTEMPTY");
+    await expect(removeSubPathMountPoints(podDirectory)).rejects.toThrow("ENOTEMPTY");
     await rm(join(places, "0"), { recursive: true });
     await writeFile(join(places, "0"), "data");
-    await expect(removePlaces(podDirectory)).rejects.toThrow("or move the data elsewhere");
+    await expect(removeSubPathMountPoints(podDirectory)).rejects.toThrow("or move the data elsewhere");
     expect(await readFile(join(places, "0"), "utf8")).toBe("data");
   });
 });

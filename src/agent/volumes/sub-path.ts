@@ -12,12 +12,12 @@ import type { Mounts } from "../ports/files.ts";
 import { makeDirectories } from "./make-path.ts";
 import { openSubPath, subPathNames } from "./open-sub-path.ts";
 
-/** The directory of these paths in the pod's directory. */
-const placesOf = (podDirectory: string) => join(podDirectory, "volume-subpaths");
+/** Returns the directory that holds a pod's subPath mount points. */
+const subPathDirectory = (podDirectory: string) => join(podDirectory, "volume-subpaths");
 
-/** The directory of one container's paths. */
-export function containerPlaces(podDirectory: string, containerName: string): string {
-  return join(placesOf(podDirectory), containerName);
+/** Returns the directory that holds one container's subPath mount points. */
+export function containerSubPathDirectory(podDirectory: string, containerName: string): string {
+  return join(subPathDirectory(podDirectory), containerName);
 }
 
 /**
@@ -29,7 +29,7 @@ export async function mountSubPath(volume: string, subPath: string, place: strin
   try {
     const opened = await openSubPath(volume, subPath);
     try {
-      await makePlace(opened, place);
+      await createMountPoint(opened, place);
       await mounts.mountOpened(opened.fd, place);
     } finally {
       await opened.close();
@@ -41,25 +41,25 @@ export async function mountSubPath(volume: string, subPath: string, place: strin
   return place;
 }
 
-/** A file cannot be mounted on a directory, nor a directory on a file. */
-async function makePlace(opened: FileHandle, place: string): Promise<void> {
+/** Creates a mount point of the same type as `opened`: a file cannot be mounted on a directory, or the reverse. */
+async function createMountPoint(opened: FileHandle, place: string): Promise<void> {
   await makeDirectories(dirname(place), 0o700);
   if ((await opened.stat()).isDirectory()) await mkdir(place, { mode: 0o700 });
   else await (await open(place, "wx", 0o600)).close();
 }
 
-/** Unmounts and removes the paths of an earlier start of the container or the board. */
-export async function clearContainerPlaces(directory: string, mounts: Mounts): Promise<void> {
+/** Unmounts and removes the subPath mount points left by an earlier start of the container or the board. */
+export async function clearSubPathMounts(directory: string, mounts: Mounts): Promise<void> {
   await mounts.unmountBelow(directory);
-  await removeDirectory(directory, removePlace);
+  await removeDirectory(directory, removeMountPoint);
 }
 
 /**
- * Removes all paths of a pod after unmounting them. Rejects if one is still mounted or not empty: then it holds data of
- * a volume, which must not be deleted.
+ * Removes a pod's subPath mount points; unmount them first. Rejects if one is still mounted or not empty, because it
+ * then holds volume data that must not be deleted.
  */
-export async function removePlaces(podDirectory: string): Promise<void> {
-  await removeDirectory(placesOf(podDirectory), (container) => removeDirectory(container, removePlace));
+export async function removeSubPathMountPoints(podDirectory: string): Promise<void> {
+  await removeDirectory(subPathDirectory(podDirectory), (container) => removeDirectory(container, removeMountPoint));
 }
 
 async function removeDirectory(directory: string, removeEntry: (path: string) => Promise<void>): Promise<void> {
@@ -69,8 +69,8 @@ async function removeDirectory(directory: string, removeEntry: (path: string) =>
   await rmdir(directory);
 }
 
-/** The kernel refuses to remove a mount point. */
-async function removePlace(path: string): Promise<void> {
+/** Removes one mount point. The kernel refuses that while something is mounted there. */
+async function removeMountPoint(path: string): Promise<void> {
   const found = await lstat(path);
   if (found.isDirectory()) return rmdir(path);
   // If the engine does not see the agent's mounts, containers write to this directory.

@@ -10,7 +10,7 @@ export interface VolumeFile {
   readonly bytes: Uint8Array;
   /** Permission bits. */
   readonly mode: number;
-  /** Root by default. */
+  /** The file's owner; root by default. */
   readonly user?: number;
 }
 
@@ -88,13 +88,13 @@ function addToken(
 ): void {
   const token = tokens.get(path);
   if (token === undefined) return;
-  const user = userOfAll(pod);
+  const user = commonRunAsUser(pod);
   const isPrivate = (user ?? pod.spec.securityContext.fsGroup) !== undefined;
   addFile(files, path, new TextEncoder().encode(token), isPrivate ? 0o600 : defaultMode, user);
 }
 
-/** The user that the pod names for all of its containers; undefined if they differ, or if one has the image's. */
-function userOfAll({ spec }: Pod): number | undefined {
+/** Returns the `runAsUser` that all containers share; undefined if they differ, or if one uses its image's user. */
+function commonRunAsUser({ spec }: Pod): number | undefined {
   const containers = [...(spec.initContainers ?? []), ...spec.containers];
   const users = new Set(containers.map((one) => one.securityContext?.runAsUser ?? spec.securityContext.runAsUser));
   const [user] = users;

@@ -11,7 +11,7 @@ import { claimOfVolume } from "../../api/pod-claims.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { SliceView } from "../slice/slice-view.ts";
 import { claimVolumeOf } from "./claim-driver.ts";
-import { openName, pathOnly, placeOf } from "./held-path.ts";
+import { descriptorPath, openWithoutFollowing, pathOnly } from "./held-path.ts";
 import type { VolumeContext } from "./prepare-volume.ts";
 
 /** In a directory with the setgid bit, new files belong to the directory's group. */
@@ -21,11 +21,10 @@ const bitsToRead = { file: 0o440, directory: 0o2550 };
 const levelsMax = 256;
 
 /**
- * Leaves out ConfigMaps and Secrets, whose files already have the group, paths of the board itself, and NFS servers, as
- * Kubernetes does. Calls
- * `onFailure` for a volume on a file system without groups, such as a FAT stick; the pod starts anyway.
+ * Applies `fsGroup` to the pod's volumes. Like Kubernetes, skips host paths, NFS, and ConfigMaps and Secrets (which
+ * have it already). Calls `onFailure` for a file system without groups, such as FAT; the pod starts anyway.
  */
-export async function giveVolumesToGroup(
+export async function applyFsGroup(
   pod: Pod,
   slice: SliceView,
   context: VolumeContext,
@@ -71,43 +70,43 @@ class Giving {
     const root = await open(path, pathOnly | constants.O_DIRECTORY);
     try {
       if (skipIfRootDone && this.#hasGroup(await root.stat())) return;
-      await this.#giveBelow(root, 1);
+      await this.#setGroupRecursively(root, 1);
       // The root directory last, so that an interrupted run is repeated.
-      await this.#give(root);
+      await this.#setGroup(root);
     } finally {
       await root.close();
     }
   }
 
   /**
-   * Opens names relative to the open directory and follows no links, because containers may change them at the same
-   * time.
+   * Sets the group recursively. Opens entries relative to the open directory and follows no links, because containers
+   * may change them at the same time.
    */
-  async #giveBelow(directory: FileHandle, level: number): Promise<void> {
-    for (const name of await readdir(placeOf(directory))) {
-      const path = `${placeOf(directory)}/${name}`;
+  async #setGroupRecursively(directory: FileHandle, level: number): Promise<void> {
+    for (const name of await readdir(descriptorPath(directory))) {
+      const path = `${descriptorPath(directory)}/${name}`;
       const seen = await lstat(path).catch(() => undefined);
       if (seen === undefined || seen.isSymbolicLink() || (!seen.isDirectory() && this.#hasGroup(seen))) continue;
-      const held = await openName(path).catch(() => undefined);
+      const held = await openWithoutFollowing(path).catch(() => undefined);
       if (held === undefined) continue;
       try {
         const found = await held.stat();
         if (found.isSymbolicLink()) continue;
-        if (found.isDirectory() && level < levelsMax) await this.#giveBelow(held, level + 1);
-        await this.#give(held);
+        if (found.isDirectory() && level < levelsMax) await this.#setGroupRecursively(held, level + 1);
+        await this.#setGroup(held);
       } finally {
         await held.close();
       }
     }
   }
 
-  async #give(held: FileHandle): Promise<void> {
+  async #setGroup(held: FileHandle): Promise<void> {
     const found = await held.stat();
     if (this.#hasGroup(found)) return;
     try {
-      await chown(placeOf(held), -1, this.#group);
+      await chown(descriptorPath(held), -1, this.#group);
       // After the group, because changing the group clears the setuid and setgid bits.
-      await chmod(placeOf(held), (found.mode & 0o7777) | this.#bitsOf(found));
+      await chmod(descriptorPath(held), (found.mode & 0o7777) | this.#bitsOf(found));
     } catch (thrown) {
       this.failure ??= messageOf(thrown);
     }

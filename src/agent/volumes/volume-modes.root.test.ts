@@ -20,7 +20,7 @@ import { type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 import { viewSlice } from "../slice/slice-view.ts";
 import { podObject, TestMounts } from "../testing/test-board.ts";
 import { prepareVolume } from "./prepare-volume.ts";
-import { giveVolumesToGroup } from "./volume-group.ts";
+import { applyFsGroup } from "./volume-group.ts";
 
 const place = { hostAddress: undefined, podAddress: undefined, allocatable: {} };
 const metadata = { name: "v", namespace: "default", resourceVersion: "1" };
@@ -55,7 +55,7 @@ async function make(volume: object, objects: readonly SliceObject[] = [], securi
   if (parsed === undefined) throw new Error("the pod has no volume");
   const path = await prepareVolume(pod, parsed, slice, place, room);
   const failures: string[] = [];
-  await giveVolumesToGroup(pod, slice, room, (_, reason) => failures.push(reason));
+  await applyFsGroup(pod, slice, room, (_, reason) => failures.push(reason));
   expect(failures).toEqual([]);
   return path;
 }

@@ -2,7 +2,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { BoardLinks, FleetHeld } from "../../protocol/board-link.ts";
 import type { FleetMessage, FleetQuestion } from "../../protocol/fleet-part.ts";
-import { encode, type FleetStream } from "./fleet-stream.ts";
+import { encodeJson, type FleetStream } from "./fleet-stream.ts";
 
 /** Delay that collects changes before they are sent: a rollout often changes an EndpointSlice several times. */
 const gatherMs = 10;
@@ -37,7 +37,7 @@ export class FleetSender {
     this.#options = options;
   }
 
-  /** The board has sent `hello`, or has missed a message. */
+  /** Starts sending to a board that has sent `hello` or has missed a message. */
   begin(board: string, held: FleetHeld): void {
     this.end(board);
     const follower: Follower = {
@@ -56,7 +56,7 @@ export class FleetSender {
 
   answer(board: string, question: FleetQuestion): void {
     if (question.type === "compare") this.begin(board, question.held);
-    // The ranges belong to the epoch of another voter, which the board had before. It has sent `hello` since.
+    // Ignores a request from another voter's epoch: the board has sent a new `hello` since then.
     else if (this.#followers.get(board)?.sentSequence !== undefined && question.epoch === this.#options.stream.epoch)
       this.#send(board, [this.#options.stream.ranges(question.ranges)]);
   }
@@ -73,11 +73,11 @@ export class FleetSender {
     this.#cancelFlush = this.#cancelMeteredFlush = undefined;
   }
 
-  /** The stream has changed. */
+  /** Schedules sending the latest changes of the stream. */
   changed(): void {
     this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => {
       this.#cancelFlush = undefined;
-      this.#flush(({ isMetered }, board) => !isMetered || this.#concerns(board));
+      this.#flush(({ isMetered }, board) => !isMetered || this.#hasRelevantChanges(board));
     });
   }
 
@@ -111,14 +111,14 @@ export class FleetSender {
         });
         continue;
       }
-      const encoded = messages.get(sentSequence) ?? this.#since(sentSequence).map(encode);
+      const encoded = messages.get(sentSequence) ?? this.#messagesSince(sentSequence).map(encodeJson);
       messages.set(sentSequence, encoded);
       follower.sentSequence = stream.sequence;
       for (const payload of encoded) this.#options.links.send(board, "fleet", payload);
     }
   }
 
-  #since(sentSequence: number): readonly FleetMessage[] {
+  #messagesSince(sentSequence: number): readonly FleetMessage[] {
     const { stream } = this.#options;
     return stream.remembers({ epoch: stream.epoch, sequence: sentSequence })
       ? stream.changesAfter(sentSequence)
@@ -126,7 +126,7 @@ export class FleetSender {
   }
 
   /** Whether a change that the board does not have yet is in a namespace where it has pods. */
-  #concerns(board: string): boolean {
+  #hasRelevantChanges(board: string): boolean {
     const { stream, namespacesOn } = this.#options;
     const sentSequence = this.#followers.get(board)?.sentSequence;
     if (sentSequence === undefined || !stream.remembers({ epoch: stream.epoch, sequence: sentSequence })) return true;
@@ -135,7 +135,7 @@ export class FleetSender {
   }
 
   #send(board: string, messages: readonly FleetMessage[]): void {
-    for (const message of messages) this.#options.links.send(board, "fleet", encode(message));
+    for (const message of messages) this.#options.links.send(board, "fleet", encodeJson(message));
   }
 }
 

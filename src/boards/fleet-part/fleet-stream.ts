@@ -14,7 +14,7 @@ interface Entry {
 
 export class FleetStream {
   readonly epoch: string;
-  /** By arc and key. */
+  /** The entries: one map per arc of the hash ring, keyed by `sliceKey`. */
   readonly #arcs = Array.from({ length: arcCount }, () => new Map<string, Entry>());
   readonly #digest = new FleetDigest();
   readonly #revisions: Record<string, string> = {};
@@ -51,7 +51,7 @@ export class FleetStream {
     if (object === undefined) arc?.delete(key);
     else {
       this.#digest.toggle(key, object.metadata.resourceVersion);
-      arc?.set(key, { object, place, bytes: encode(object).length });
+      arc?.set(key, { object, place, bytes: encodeJson(object).length });
     }
     this.#sequence += 1;
     this.#changed.push(key);
@@ -90,7 +90,7 @@ export class FleetStream {
     let bytes = 0;
     let reached = sequence;
     const close = (rest: { readonly sequence: number; readonly digest?: string }) => {
-      messages.push({ type: "change", ...this.#common(), after, ...rest, upserts, removes });
+      messages.push({ type: "change", ...this.#commonFields(), after, ...rest, upserts, removes });
       [after, upserts, removes, bytes] = [rest.sequence, [], [], 0];
     };
     for (const [key, number] of this.keysAfter(sequence)) {
@@ -107,11 +107,11 @@ export class FleetStream {
   }
 
   current(): FleetMessage {
-    return { type: "current", ...this.#common(), digest: this.digest };
+    return { type: "current", ...this.#commonFields(), digest: this.digest };
   }
 
   arcs(): FleetMessage {
-    return { type: "arcs", ...this.#common(), arcs: [...this.#digest.arcs] };
+    return { type: "arcs", ...this.#commonFields(), arcs: [...this.#digest.arcs] };
   }
 
   /** The entries in `wanted`, or in as many of its first ranges as fit into one message. */
@@ -121,11 +121,11 @@ export class FleetStream {
     let bytes = 0;
     for (const { from, to } of wanted) {
       let last: number | undefined;
-      for (const { object, place, bytes: size } of this.#within(from, to)) {
+      for (const { object, place, bytes: size } of this.#entriesInRange(from, to)) {
         // Entries with the same position stay together, because a range cannot end between them.
         if (bytes > 0 && bytes + size > fleetMessageBytesMax && place !== last) {
           if (place > from) ranges.push({ from, to: place });
-          return { type: "ranges", ...this.#common(), ranges, objects };
+          return { type: "ranges", ...this.#commonFields(), ranges, objects };
         }
         objects.push(object);
         bytes += size;
@@ -133,11 +133,11 @@ export class FleetStream {
       }
       ranges.push({ from, to });
     }
-    return { type: "ranges", ...this.#common(), ranges, objects };
+    return { type: "ranges", ...this.#commonFields(), ranges, objects };
   }
 
-  /** In the order of their positions. */
-  *#within(from: number, to: number): Iterable<Entry> {
+  /** Yields the entries in a range of the ring, sorted by position. */
+  *#entriesInRange(from: number, to: number): Iterable<Entry> {
     for (let arc = arcOf(from); arc < arcCount && arcStart(arc) < to; arc += 1) {
       const entries = Array.from(this.#arcs[arc]?.values() ?? []);
       yield* entries.filter(({ place }) => place >= from && place < to).sort((a, b) => a.place - b.place);
@@ -148,11 +148,11 @@ export class FleetStream {
     return this.#arcs[arcOf(placeOf(key))]?.get(key);
   }
 
-  #common() {
+  #commonFields() {
     return { epoch: this.epoch, sequence: this.#sequence, revisions: { ...this.#revisions } };
   }
 }
 
-export function encode(value: object): Uint8Array {
+export function encodeJson(value: object): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(value));
 }

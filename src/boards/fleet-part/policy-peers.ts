@@ -19,9 +19,9 @@ import { policyPeerKind } from "../../protocol/policy-peer.ts";
 import type { FleetStream } from "./fleet-stream.ts";
 
 export interface InformedPeers {
-  /** The informers from which peers follow, by kind. */
+  /** The informers from which the peers are computed, by kind. */
   readonly followed: ReadonlyMap<string, Pick<Informer<ApiObject>, "caughtUp">>;
-  /** Makes `stream` show everything that the informers do. */
+  /** Brings `stream` up to date with the informers. */
   update(): void;
 }
 
@@ -40,22 +40,23 @@ export function informPolicyPeers(
   /** Whether all pods must be compared with the policies again. */
   let isStale = false;
 
-  const show = (place: Pick<ObjectMeta, "namespace" | "name">, peer: SliceObject | undefined) => {
+  const publishPeer = (place: Pick<ObjectMeta, "namespace" | "name">, peer: SliceObject | undefined) => {
     if (!stream.set(`${policyPeerKind} ${place.namespace}/${place.name}`, peer)) return;
     for (const [kind, version] of latest) stream.setRevision(kind, String(version));
     onChange();
   };
-  const compare = (pod: Pod) => {
+  const updatePodPeer = (pod: Pod) => {
     const labels = namespaces.cache.get(pod.metadata.namespace ?? "")?.metadata.labels;
-    show(pod.metadata, peerForBoards(pod, labels, named));
+    publishPeer(pod.metadata, peerForBoards(pod, labels, named));
   };
-  const compareProxy = (node: Node) => show(proxyPlace(node), hasProxy(node) ? proxyForBoards(node, named) : undefined);
+  const updateProxyPeer = (node: Node) =>
+    publishPeer(proxyPeerName(node), hasProxy(node) ? proxyForBoards(node, named) : undefined);
   const update = () => {
     if (!isStale) return;
     isStale = false;
     named = namedPeers(policies.cache.values());
-    for (const pod of pods.cache.values()) compare(pod);
-    for (const node of nodes.cache.values()) compareProxy(node);
+    for (const pod of pods.cache.values()) updatePodPeer(pod);
+    for (const node of nodes.cache.values()) updateProxyPeer(node);
   };
   const follow = <T extends ApiObject>(
     { kind }: Resource<T>,
@@ -67,24 +68,24 @@ export function informPolicyPeers(
       react(object, type === "deleted");
     });
   };
-  /** Often many policies or namespaces change at once, above all when they are listed. */
-  const areNamed = () => named.groups.size + named.ports.size > 0;
+  /** Whether any policy names peers. Updates are batched below, as many policies or namespaces may change at once. */
+  const hasNamedPeers = () => named.groups.size + named.ports.size > 0;
   const updateSoon = () => {
-    if (isStale || (policies.cache.size === 0 && !areNamed())) return;
+    if (isStale || (policies.cache.size === 0 && !hasNamedPeers())) return;
     isStale = true;
     queueMicrotask(update);
   };
   follow(networkPolicyResource, policies, updateSoon);
   follow(namespaceResource, namespaces, updateSoon);
   follow(podResource, pods, (pod, isGone) => {
-    if (!areNamed()) return;
-    if (isGone) show(pod.metadata, undefined);
-    else if (!isStale) compare(pod);
+    if (!hasNamedPeers()) return;
+    if (isGone) publishPeer(pod.metadata, undefined);
+    else if (!isStale) updatePodPeer(pod);
   });
   follow(nodeResource, nodes, (node, isGone) => {
-    if (!areNamed()) return;
-    if (isGone) show(proxyPlace(node), undefined);
-    else if (!isStale) compareProxy(node);
+    if (!hasNamedPeers()) return;
+    if (isGone) publishPeer(proxyPeerName(node), undefined);
+    else if (!isStale) updateProxyPeer(node);
   });
   return {
     followed: new Map<string, Pick<Informer<ApiObject>, "caughtUp">>([
@@ -97,7 +98,7 @@ export function informPolicyPeers(
   };
 }
 
-/** Undefined if no policy names the pod, or if it has no address of its own. */
+/** Returns the pod as a policy peer; undefined if no policy names it, or it has no address of its own. */
 function peerForBoards(
   pod: Pod,
   namespaceLabels: Labels | undefined,
@@ -109,18 +110,18 @@ function peerForBoards(
   return peerObject(pod.metadata, { node: pod.spec.nodeName ?? "", address, ...peer });
 }
 
-/** No pod has this name, because of its colon. */
-function proxyPlace({ metadata }: Node) {
+/** Returns the namespace and name of a board's proxy. The colon keeps it distinct from all pod names. */
+function proxyPeerName({ metadata }: Node) {
   return { namespace: proxyNamespaces[0], name: `proxy:${metadata.name}` };
 }
 
-/** Undefined if no policy names the proxies. */
+/** Returns the board's proxy as a policy peer; undefined if no policy names the proxies. */
 function proxyForBoards(node: Node, named: ReturnType<typeof namedPeers>): SliceObject | undefined {
   const range = parsePrefix(node.spec.podCIDR ?? "");
   const groups = groupsOfProxies(named);
   if (range === undefined || groups.length === 0) return undefined;
   // Other boards see the address of the board's bridge.
-  return peerObject(proxyPlace(node), { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} });
+  return peerObject(proxyPeerName(node), { node: node.metadata.name, address: addressAt(range, 1), groups, ports: {} });
 }
 
 function peerObject(

@@ -37,20 +37,20 @@ export function serviceForBoards(service: Service, hooks: readonly SliceHooks[])
     ...(mayGetEvents(service) && { uid: metadata.uid }),
     ...(Object.keys(annotations).length > 0 && { annotations }),
   };
-  return reduced("v1", "Service", metadata, kept, content);
+  return buildReducedObject("v1", "Service", metadata, kept, content);
 }
 
-/** Boards record events about a Service's address on the LAN, and about features that their kernel refuses. */
+/** Whether boards may record events on the Service: about its LAN address, or features that their kernel refuses. */
 function mayGetEvents({ spec: { type, sessionAffinity, externalIPs = [], ports = [] } }: Service): boolean {
   const isExposed = type === "NodePort" || type === "LoadBalancer" || externalIPs.length > 0;
   return isExposed || sessionAffinity === "ClientIP" || ports.some(({ protocol }) => protocol === "SCTP");
 }
 
-/** Undefined if the slice belongs to no Service. */
+/** Reduces an EndpointSlice to the fields that boards need. Undefined if it belongs to no Service. */
 export function endpointSliceForBoards(slice: EndpointSlice): SliceObject | undefined {
   const service = slice.metadata.labels?.[serviceNameLabel];
   if (service === undefined) return undefined;
-  return reduced(
+  return buildReducedObject(
     "discovery.k8s.io/v1",
     "EndpointSlice",
     slice.metadata,
@@ -72,7 +72,7 @@ export function annotationsOf({ annotations = {} }: ObjectMeta, isKept: IsKept):
   return Object.fromEntries(Object.entries(annotations).filter(([key, value]) => isKept(key, value)));
 }
 
-export function reduced(
+export function buildReducedObject(
   apiVersion: string,
   kind: string,
   { name, namespace }: ObjectMeta,

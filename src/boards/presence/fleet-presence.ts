@@ -10,7 +10,7 @@ import {
   type PresenceTiming,
   type PresenceView,
   withSilentVoters,
-  withVoter,
+  withVoterReport,
 } from "./plan.ts";
 import { decodePresence, type PresenceChannel } from "./presence-reporter.ts";
 
@@ -33,8 +33,8 @@ export class FleetPresence {
       const report = decodePresence(payload);
       if (this.#view === undefined || report === undefined) return;
       this.#silentVoters?.heard(from);
-      this.#view = withVoter(this.#view, from, report, clock.monotonicMs());
-      this.#refresh();
+      this.#view = withVoterReport(this.#view, from, report, clock.monotonicMs());
+      this.#updateBoardStates();
     });
   }
 
@@ -60,7 +60,7 @@ export class FleetPresence {
     );
   }
 
-  /** Voters report every `beatMs`, and receive consensus messages even more often. */
+  /** Detects voters whose machines are down. Voters report every `beatMs`, and get consensus messages even more often. */
   #watchVoters(signal: AbortSignal): void {
     const { others } = this.#channel;
     if (others === undefined) return;
@@ -70,7 +70,7 @@ export class FleetPresence {
       repeats: others.repeats,
       onSilent: (voters, sinceMs) => {
         if (this.#view !== undefined) this.#view = withSilentVoters(this.#view, voters, sinceMs);
-        this.#refresh();
+        this.#updateBoardStates();
       },
       clock: this.#clock,
     });
@@ -99,7 +99,7 @@ export class FleetPresence {
     return () => this.#handlers.delete(handler);
   }
 
-  #refresh(): void {
+  #updateBoardStates(): void {
     this.#cancelTimer();
     const view = this.#view;
     if (view === undefined) return;
@@ -113,7 +113,7 @@ export class FleetPresence {
       this.#notify(board);
     }
     if (nextMs < Number.POSITIVE_INFINITY) {
-      this.#cancelTimer = this.#clock.after(nextMs - nowMs, () => this.#refresh());
+      this.#cancelTimer = this.#clock.after(nextMs - nowMs, () => this.#updateBoardStates());
     }
   }
 

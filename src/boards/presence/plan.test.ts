@@ -6,14 +6,14 @@ import {
   newView,
   type PresenceView,
   withSilentVoters,
-  withVoter,
+  withVoterReport,
 } from "./plan.ts";
 
 type Step = readonly [atMs: number, voter: string, ...boards: string[]];
 
 function viewAfter(steps: readonly Step[]): PresenceView {
   return steps.reduce(
-    (view, [atMs, voter, ...boards]) => withVoter(view, voter, { boards: new Set(boards) }, atMs),
+    (view, [atMs, voter, ...boards]) => withVoterReport(view, voter, { boards: new Set(boards) }, atMs),
     newView(0),
   );
 }
@@ -86,17 +86,17 @@ describe("boardState", () => {
 
   it("counts the time of a board whose machine answers nothing from when it was asked", () => {
     const here = viewAfter(beats(v1, 0, 20_000, "x"));
-    const gone = withVoter(here, v1, { boards: new Set(), silentForMs: new Map([["x", 1_700]]) }, 21_000);
+    const gone = withVoterReport(here, v1, { boards: new Set(), silentForMs: new Map([["x", 1_700]]) }, 21_000);
     expect(boardState(gone, "x", 21_000)).toEqual({ state: "missing", untilMs: 21_300 });
     expect(boardState(gone, "x", 21_300).state).toBe("lost");
-    const moved = withVoter(gone, v2, { boards: new Set(["x"]) }, 21_200);
+    const moved = withVoterReport(gone, v2, { boards: new Set(["x"]) }, 21_200);
     expect(boardState(moved, "x", 21_300).state).toBe("present");
   });
 
   it("does without listening where a new leader's word to another voter's machine is not answered", () => {
     const alone = withSilentVoters(viewAfter(beats(v2, 0, 4_000, "b2")), [v1], 100);
     expect(["b1", "b3"].map((board) => boardState(alone, board, 2_100).state)).toEqual(["lost", "missing"]);
-    const back = withVoter(alone, v1, { boards: new Set(["b1"]) }, 5_000);
+    const back = withVoterReport(alone, v1, { boards: new Set(["b1"]) }, 5_000);
     expect(boardState(back, "b1", 5_000).state).toBe("present");
   });
 

@@ -13,12 +13,9 @@ export interface PresenceTiming {
   readonly beatMs: number;
   /** After this time without a report, a voter counts as dead. */
   readonly voterSilentMs: number;
-  /**
-   * How long a board may take to connect to another voter after it has left a living one, or has died together with its
-   * own.
-   */
+  /** How long a board may take to reconnect after it left a running voter, or after the voter on its own machine died. */
   readonly moveMs: number;
-  /** The same after the board's voter has died, because the board must first notice that. */
+  /** How long a board may take to reconnect after its voter died. This is longer, because it must first notice that. */
   readonly orphanMs: number;
   /** How long a new leader collects reports before it declares any board lost. */
   readonly listenMs: number;
@@ -41,7 +38,7 @@ interface LastReport {
   readonly heardMs: number;
 }
 
-/** Everything that the leader knows. A voter's new report replaces its previous one. */
+/** The leader's data on board connections. A voter's new report replaces its previous one. */
 export interface PresenceView {
   /** When this leader started to collect reports. */
   readonly startedMs: number;
@@ -56,7 +53,6 @@ export function newView(startedMs: number): PresenceView {
   return { startedMs, voters: new Map(), leftMs: new Map(), silentMs: new Map() };
 }
 
-/** A voter's report. */
 export interface VoterReport {
   readonly boards: ReadonlySet<string>;
   /** For how long the machines of lost boards have not answered. */
@@ -64,7 +60,7 @@ export interface VoterReport {
 }
 
 /** The view after `voter` reported that exactly `boards` are connected to it. */
-export function withVoter(
+export function withVoterReport(
   view: PresenceView,
   voter: string,
   { boards, silentForMs }: VoterReport,

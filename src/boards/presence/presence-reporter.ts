@@ -33,7 +33,7 @@ const presenceSchema = z.object({
   silentForMs: z.record(board, z.number().nonnegative()).optional(),
 });
 
-/** Later reports omit this: they already show that the board is not connected. */
+/** Longer silences are not reported, because earlier reports already show the board as disconnected. */
 const silentForMsMax = 10_000;
 
 function encodePresence({ connected, silentSinceMs }: BoardLinks, nowMs: number): Uint8Array {

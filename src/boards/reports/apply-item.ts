@@ -101,13 +101,13 @@ async function applyPodStatus(
   const { client, board, signal } = context;
   const refusal = mirror && (await applyMirrorPod(context, mirror, { namespace, name }));
   if (refusal !== undefined) {
-    await applyEvent(context, mirrorRefused(context, `${namespace}/${name}`, refusal.why));
+    await applyEvent(context, mirrorRefusedEvent(context, `${namespace}/${name}`, refusal.why));
     return refusal;
   }
   return withPod(context, { namespace, name }, async (pod) => {
     const decision = planPodStatusReport(board, uid, status, pod, context.hooks);
     if (decision.kind === "update" && pod !== undefined)
-      await unlessGone(client.updateStatus(podResource, { ...pod, status: decision.status }, signal));
+      await ignoreNotFound(client.updateStatus(podResource, { ...pod, status: decision.status }, signal));
     return decision.kind === "refused" ? decision : undefined;
   });
 }
@@ -144,7 +144,7 @@ async function applyMirrorPod(
   const { pod, outdated: uid } = decision;
   if (uid !== undefined) {
     const options = { gracePeriodSeconds: 0, preconditions: { uid } };
-    await unlessGone(client.delete(podResource, place, options, signal));
+    await ignoreNotFound(client.delete(podResource, place, options, signal));
   }
   try {
     await client.create(podResource, pod, signal);
@@ -155,8 +155,8 @@ async function applyMirrorPod(
   }
 }
 
-/** The pod runs, but nobody sees it in the API: an event of its Node has the reason. */
-function mirrorRefused({ board, nowMs }: ItemContext, pod: string, why: string) {
+/** Builds a Node event that explains why a running static pod is not visible in the API. */
+function mirrorRefusedEvent({ board, nowMs }: ItemContext, pod: string, why: string) {
   const now = formatTime(nowMs);
   return {
     apiVersion: "v1",
@@ -181,7 +181,7 @@ async function applyPodGone(
   if (decision.kind === "refused") return decision;
   if (decision.kind === "remove") {
     const options = { gracePeriodSeconds: 0, preconditions: { uid: decision.uid } };
-    await unlessGone(client.delete(podResource, { namespace, name }, options, signal));
+    await ignoreNotFound(client.delete(podResource, { namespace, name }, options, signal));
   }
   return undefined;
 }
@@ -200,7 +200,7 @@ async function applyVolumeGone(
       ? { finalizers: decision.finalizers }
       : { annotations: { [usedOnAnnotation]: decision.boards.join(",") } };
   const patch = { metadata: { uid, resourceVersion, ...change } };
-  await unlessGone(client.mergePatch(persistentVolumeResource, { name }, patch, signal));
+  await ignoreNotFound(client.mergePatch(persistentVolumeResource, { name }, patch, signal));
   return undefined;
 }
 
@@ -215,13 +215,13 @@ async function applyEvent({ client, board, signal }: ItemContext, reported: unkn
     if (isNotFound(error)) return undefined;
     if (!isAlreadyExists(error)) throw error;
     const { count, lastTimestamp, message } = event;
-    await unlessGone(client.mergePatch(eventResource, event.metadata, { count, lastTimestamp, message }, signal));
+    await ignoreNotFound(client.mergePatch(eventResource, event.metadata, { count, lastTimestamp, message }, signal));
   }
   return undefined;
 }
 
-/** An object that was deleted meanwhile needs no write. */
-async function unlessGone(write: Promise<unknown>): Promise<void> {
+/** Awaits a write, and ignores the error if the object was deleted meanwhile. */
+async function ignoreNotFound(write: Promise<unknown>): Promise<void> {
   try {
     await write;
   } catch (error) {

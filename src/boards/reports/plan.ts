@@ -32,8 +32,8 @@ export type NodeDecision =
     };
 
 /**
- * `firstLabels` are the labels that the board was given when it joined. They are set only when the Node is created.
- * Reported labels that would attract pods or Secrets are left out.
+ * Decides how a board's report changes its Node. `firstLabels`, from the board's join, apply only at creation. Reported
+ * labels that would attract pods or Secrets are dropped.
  */
 export function planNodeReport(
   board: string,
@@ -60,7 +60,7 @@ export function planNodeReport(
   const annotations = { ...current.metadata.annotations, ...metadata.annotations };
   const nextMetadata = { ...current.metadata, labels, annotations };
   // Many scripts assume that the last condition is Ready.
-  const conditions = mergedConditions(current.status.conditions, status.conditions)?.toSorted(
+  const conditions = mergeConditions(current.status.conditions, status.conditions)?.toSorted(
     (one, other) => Number(one.type === "Ready") - Number(other.type === "Ready"),
   );
   const nextStatus = {
@@ -110,7 +110,7 @@ export function withoutForeignKey(
   return { reported: { ...node, metadata: { ...node.metadata, annotations } }, owner };
 }
 
-/** For an index of Nodes by their WireGuard keys. */
+/** Returns the keys for indexing a Node by its WireGuard public key. */
 export function byPublicKey({ metadata }: Node): readonly string[] {
   const key = metadata.annotations?.[publicKeyAnnotation];
   return key === undefined ? [] : [key];
@@ -156,7 +156,7 @@ export function planMirrorPod(board: string, reported: unknown, current: Pod | u
 
 export type PodStatusDecision = Refusal | Unchanged | { readonly kind: "update"; readonly status: PodStatus };
 
-/** `uid` identifies the board's pod. Another pod with the same name is not changed. */
+/** Decides how a report changes a pod's status. Ignores a pod with the same name but another `uid`. */
 export function planPodStatusReport(
   board: string,
   uid: string,
@@ -170,7 +170,7 @@ export function planPodStatusReport(
   if (!parsed.success) return refused(`invalid pod status: ${parsed.error.message}`);
   const { qosClass, nominatedNodeName } = current.status;
   const passing = [...resizeConditions, ...hooks.flatMap((each) => each.passingConditions ?? [])];
-  const conditions = mergedConditions(current.status.conditions, parsed.data.conditions, passing);
+  const conditions = mergeConditions(current.status.conditions, parsed.data.conditions, passing);
   const status = {
     ...(qosClass && { qosClass }),
     ...(nominatedNodeName && { nominatedNodeName }),
@@ -198,7 +198,7 @@ export type VolumeGoneDecision =
   | Refusal
   | Unchanged
   | { readonly kind: "release"; readonly finalizers: readonly string[] }
-  /** `boards` have to reclaim the volume still. */
+  /** `boards` lists the boards that must still reclaim the volume. */
   | { readonly kind: "reclaimed"; readonly boards: readonly string[] };
 
 export function planVolumeGoneReport(
@@ -218,7 +218,7 @@ export function planVolumeGoneReport(
 
 export type EventDecision = Refusal | { readonly kind: "record"; readonly event: Event };
 
-/** The source of an event is always the board, whatever the report says. */
+/** Validates a reported event. Its source is always set to the board, whatever the report contains. */
 export function planEventReport(board: string, reported: unknown): EventDecision {
   const parsed = eventSchema.safeParse(reported);
   if (!parsed.success) return refused(`invalid event: ${parsed.error.message}`);
@@ -231,7 +231,7 @@ export function planEventReport(board: string, reported: unknown): EventDecision
 }
 
 /** Merges the reported conditions with those that others set. A board removes a `passing` type by not reporting it. */
-function mergedConditions<C extends { type: string }>(
+function mergeConditions<C extends { type: string }>(
   current: readonly C[] | undefined,
   reported: readonly C[] | undefined,
   passing: readonly string[] = [],

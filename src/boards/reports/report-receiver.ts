@@ -78,10 +78,10 @@ export class ReportReceiver {
     }
     if (report.sequence !== desk.committed + 1) return;
     desk.applying = report.sequence;
-    this.#options.turns.take(() => this.#apply(board, desk, report));
+    this.#options.turns.take(() => this.#applyReport(board, desk, report));
   }
 
-  async #apply(board: string, desk: Desk, report: Report): Promise<void> {
+  async #applyReport(board: string, desk: Desk, report: Report): Promise<void> {
     const { signal } = desk.ended;
     // The board's own Node first, because its pods refer to it.
     const nodeFirst = report.items.toSorted((a, b) => Number(b.type === "node") - Number(a.type === "node"));
@@ -95,7 +95,7 @@ export class ReportReceiver {
     this.#acknowledge(board, desk);
   }
 
-  /** Never throws. A refused item is dropped; other failures are retried until the session ends. */
+  /** Applies one item, and never throws. A refused item is dropped; other failures are retried until the session ends. */
   async #applyUntilDone(board: string, item: ReportItem, signal: AbortSignal): Promise<void> {
     const { client, cachedPod, nodesWithKey, hooks, clock, random, log } = this.#options;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
@@ -108,7 +108,7 @@ export class ReportReceiver {
         return;
       } catch (error) {
         if (signal.aborted) return;
-        if (isHopeless(error)) {
+        if (isPermanentError(error)) {
           log.warn("report refused", { board, type: item.type, reason: messageOf(error) });
           return;
         }
@@ -129,8 +129,8 @@ export class ReportReceiver {
   }
 }
 
-/** Whether the API refuses the item for good. */
-function isHopeless(error: unknown): boolean {
+/** Whether the API has refused the item permanently, so that a retry is useless. */
+function isPermanentError(error: unknown): boolean {
   return (
     error instanceof ApiError && ["BadRequest", "Forbidden", "Invalid", "RequestEntityTooLarge"].includes(error.reason)
   );

@@ -25,7 +25,7 @@ import { type FleetVoter, isSameForBoard, peerNode } from "./reductions.ts";
 const byNodeName = (pod: Pod): readonly string[] => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]);
 const byReference = (pod: Pod): readonly string[] =>
   referencesOf(pod).map(({ kind, name }) => referenceKey(kind, pod.metadata.namespace ?? "", name));
-/** The board with the volume's directory, and those that have to reclaim it. */
+/** Index keys of a volume: the board that holds its directory, and the boards that must reclaim it. */
 const byBoard = (volume: PersistentVolume): readonly string[] => {
   const board = volume.metadata.labels?.[boardLabel];
   return [...(board === undefined ? [] : [board]), ...boardsToReclaim(volume)];

@@ -2,7 +2,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import { encodePart, type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
 
-/** A board requests the next part at once. After this time, a part or a request was lost. */
+/** The time after which the first part is sent again. A board asks for the next part at once, so something was lost. */
 const repeatMs = 60_000;
 
 export class MessageInParts {
@@ -23,7 +23,7 @@ export class MessageInParts {
     this.#first = { ...place, index: 0 };
     this.#send = send;
     this.#clock = clock;
-    this.#begin();
+    this.#sendFirstPart();
   }
 
   /** Sends the requested part. Returns whether it is the last one. */
@@ -40,8 +40,8 @@ export class MessageInParts {
     this.#cancelRepeat();
   }
 
-  #begin(): void {
+  #sendFirstPart(): void {
     this.#send(encodePart(this.#message, this.#first));
-    this.#cancelRepeat = this.#clock.after(repeatMs, () => this.#begin());
+    this.#cancelRepeat = this.#clock.after(repeatMs, () => this.#sendFirstPart());
   }
 }

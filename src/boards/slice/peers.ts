@@ -9,7 +9,7 @@ import { peerNode } from "./reductions.ts";
 
 export interface SliceChange {
   readonly upserts: readonly SliceObject[];
-  /** Keys. */
+  /** The keys of the removed objects. */
   readonly removes: readonly string[];
 }
 
@@ -39,18 +39,18 @@ export class Peers {
 
   /** The lines of `sliceInventory` before and after that of `key`, each after its line break. */
   inventoryAround(key: string): Around {
-    this.#inventory ??= joined(Array.from(this.objects.values(), peerLine));
-    return this.#around(this.#inventory, key);
+    this.#inventory ??= joinTexts(Array.from(this.objects.values(), peerLine));
+    return this.#splitAround(this.#inventory, key);
   }
 
   /** The objects before and after that of `key` in JSON, each after a comma. */
   jsonAround(key: string): Around {
-    this.#json ??= joined(Array.from(this.objects.values(), peerJson));
-    return this.#around(this.#json, key);
+    this.#json ??= joinTexts(Array.from(this.objects.values(), peerJson));
+    return this.#splitAround(this.#json, key);
   }
 
-  /** Works even if no Node has the key. */
-  #around({ bytes, starts }: Joined, key: string): Around {
+  /** Splits the joined bytes into those before and after the entry of `key`, which need not exist. */
+  #splitAround({ bytes, starts }: Joined, key: string): Around {
     const found = this.#keys.findIndex((other) => other >= key);
     const at = found < 0 ? this.#keys.length : found;
     return [bytes.subarray(0, starts[at]), bytes.subarray(starts[this.objects.has(key) ? at + 1 : at])];
@@ -77,7 +77,7 @@ const entryOf = memoize((peer: SliceObject) => [sliceKey(peer), peer] as const);
 const peerLine = memoize(lineOf);
 const peerJson = memoize((peer: SliceObject) => `,${JSON.stringify(peer)}`);
 
-function joined(texts: readonly string[]): Joined {
+function joinTexts(texts: readonly string[]): Joined {
   const encoder = new TextEncoder();
   const whole = texts.join("");
   const starts = [0];

@@ -18,7 +18,7 @@ import {
 } from "../../client/testing/objects.ts";
 import { type SliceObject, sliceInventory, sliceKey, sliceMessageSchema } from "../../protocol/board-link.ts";
 import { Peers } from "./peers.ts";
-import { planChange, planSlice, type Slice, type SliceSource, sentOf } from "./plan.ts";
+import { planChange, planSlice, type Slice, type SliceSource, toSentSlice } from "./plan.ts";
 import { SliceDigest } from "./slice-digest.ts";
 import { encodeWhole } from "./slice-message.ts";
 
@@ -225,12 +225,12 @@ describe("planChange", () => {
       fc.property(slice, slice, (first, second) => {
         const from = sliceOf(first);
         const to = sliceOf(second);
-        const change = planChange(sentOf(from), to);
+        const change = planChange(toSentSlice(from), to);
         const held = byKey(from);
         for (const key of change?.removes ?? []) expect(held.delete(key)).toBe(true);
         for (const object of change?.upserts ?? []) held.set(sliceKey(object), object);
         expect(versions(held.values())).toEqual(versions(objectsOf(to)));
-        expect(planChange(sentOf(to), to)).toBeUndefined();
+        expect(planChange(toSentSlice(to), to)).toBeUndefined();
         const digest = new SliceDigest();
         // The peers that a board has may be older than its own Node, or lack it.
         const late = to.own.has("Node /b1") ? { own: to.own, peers: from.peers } : from;

@@ -20,11 +20,11 @@ import type { Peers, SliceChange } from "./peers.ts";
 import {
   type FleetVoter,
   fleetObject,
+  fullObjectForBoard,
   namespaceForBoard,
   podForBoard,
   policyForBoard,
   volumeForBoard,
-  whole,
 } from "./reductions.ts";
 
 /** The objects of the fleet from which slices are computed. */
@@ -51,7 +51,7 @@ export interface Slice {
   readonly peers: Peers;
 }
 
-/** If `held` (the board's current peers) is given, the slice reuses it, so the cost does not grow with the fleet. */
+/** Computes a board's slice. Reuses `held` (its current peers) if given, so the cost does not grow with the fleet. */
 export function planSlice(board: string, source: SliceSource, held?: Peers): Slice {
   const own = new Map<string, SliceObject>();
   const add = (stored: SliceObject) => {
@@ -61,10 +61,10 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
   };
   add(fleetObject(source.voters()));
   const node = source.node(board);
-  if (node !== undefined) add(whole(node));
+  if (node !== undefined) add(fullObjectForBoard(node));
   for (const volume of source.volumesOn(board)) add(volumeForBoard(volume));
   const fleetNames = source.referenced("ConfigMap", fleetNamesMap.namespace, fleetNamesMap.name);
-  if (fleetNames !== undefined) add(whole(fleetNames));
+  if (fleetNames !== undefined) add(fullObjectForBoard(fleetNames));
   for (const hooks of source.hooks) hooks.objectsFor?.(board, source.podsOn(board)).forEach(add);
   for (const pod of source.podsOn(board)) {
     add(podForBoard(pod));
@@ -72,7 +72,7 @@ export function planSlice(board: string, source: SliceSource, held?: Peers): Sli
     for (const { kind, name } of referencesOf(pod)) {
       const object = source.referenced(kind, namespace, name);
       if (object === undefined) continue;
-      add(whole(object));
+      add(fullObjectForBoard(object));
       const volume = isClaim(object) ? volumeOfClaim(object, (named) => source.volume(named)) : undefined;
       if (volume !== undefined) add(volumeForBoard(volume));
     }
@@ -109,7 +109,7 @@ export interface SentSlice {
   readonly peers: Peers;
 }
 
-export function sentOf({ own, peers }: Slice): SentSlice {
+export function toSentSlice({ own, peers }: Slice): SentSlice {
   return { own: new Map(Array.from(own, ([key, object]) => [key, object.metadata.resourceVersion])), peers };
 }
 

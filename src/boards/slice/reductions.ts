@@ -29,15 +29,15 @@ const meshAnnotations = [
 /** A voter and the address of its control broker, as boards see it. */
 export interface FleetVoter {
   readonly node: string;
-  /** `10.99.0.1:8883` */
+  /** The broker's address and port, such as `10.99.0.1:8883`. */
   readonly address: string;
   /** A learner does not serve boards yet. */
   readonly role?: "voter" | "learner";
 }
 
-/** The object as it is stored. */
-export function whole(object: ApiObject): SliceObject {
-  return versioned(object, object.metadata.resourceVersion ?? "0");
+/** Converts an object for a slice, keeping all fields except `managedFields`. */
+export function fullObjectForBoard(object: ApiObject): SliceObject {
+  return withResourceVersion(object, object.metadata.resourceVersion ?? "0");
 }
 
 /**
@@ -45,15 +45,15 @@ export function whole(object: ApiObject): SliceObject {
  * version does change when the pod ends, and with conditions that others set for readiness gates.
  */
 export function podForBoard(pod: Pod): SliceObject {
-  return remember(pod, () => versioned(pod, contentVersion(versionedOfPod(pod))));
+  return reduceOnce(pod, () => withResourceVersion(pod, contentVersion(versionedPodFields(pod))));
 }
 
 /** Whether `podForBoard` would give both pods the same version. Much faster than calling it. */
 export function isSameForBoard(one: Pod, other: Pod): boolean {
-  return sameJson(versionedOfPod(one), versionedOfPod(other));
+  return sameJson(versionedPodFields(one), versionedPodFields(other));
 }
 
-function versionedOfPod(pod: Pod): unknown {
+function versionedPodFields(pod: Pod): unknown {
   const { resourceVersion: _, managedFields: __, ...metadata } = pod.metadata;
   const gates = new Set((pod.spec.readinessGates ?? []).map(({ conditionType }) => conditionType));
   const conditions = pod.status.conditions?.filter(({ type }) => gates.has(type));
@@ -63,7 +63,7 @@ function versionedOfPod(pod: Pod): unknown {
 
 /** Another board's Node, reduced to the fields that the mesh and the exchange of images need. */
 export function peerNode(node: Node): SliceObject {
-  return remember(node, () => {
+  return reduceOnce(node, () => {
     const annotations: Record<string, string> = {};
     for (const name of meshAnnotations) {
       const value = node.metadata.annotations?.[name];
@@ -87,14 +87,14 @@ export function peerNode(node: Node): SliceObject {
 /** A volume that still serves its claim is not shown as being deleted, because its directory must stay. */
 export function volumeForBoard(volume: PersistentVolume): SliceObject {
   const { deletionTimestamp, ...metadata } = volume.metadata;
-  if (deletionTimestamp === undefined || volume.status.phase !== "Bound") return whole(volume);
-  return versioned({ ...volume, metadata }, `${volume.metadata.resourceVersion ?? "0"}-kept`);
+  if (deletionTimestamp === undefined || volume.status.phase !== "Bound") return fullObjectForBoard(volume);
+  return withResourceVersion({ ...volume, metadata }, `${volume.metadata.resourceVersion ?? "0"}-kept`);
 }
 
 export function policyForBoard(policy: NetworkPolicy): SliceObject {
   const { apiVersion, kind, metadata, spec } = policy;
   const { name, namespace } = metadata;
-  return remember(policy, () => ({
+  return reduceOnce(policy, () => ({
     apiVersion,
     kind,
     metadata: { name, namespace, resourceVersion: contentVersion(spec) },
@@ -102,11 +102,11 @@ export function policyForBoard(policy: NetworkPolicy): SliceObject {
   }));
 }
 
-/** Only the labels, by which NetworkPolicies select namespaces. */
+/** Reduces a Namespace to its labels, by which NetworkPolicies select it. */
 export function namespaceForBoard(namespace: Namespace): SliceObject {
   const { apiVersion, kind, metadata } = namespace;
   const { name, labels = {} } = metadata;
-  return remember(namespace, () => ({
+  return reduceOnce(namespace, () => ({
     apiVersion,
     kind,
     metadata: { name, labels, resourceVersion: contentVersion(labels) },
@@ -124,7 +124,7 @@ export function fleetObject(voters: readonly FleetVoter[]): SliceObject {
   };
 }
 
-function versioned(object: ApiObject, resourceVersion: string): SliceObject {
+function withResourceVersion(object: ApiObject, resourceVersion: string): SliceObject {
   const { managedFields: _, ...metadata } = object.metadata;
   return { ...object, metadata: { ...metadata, resourceVersion } };
 }
@@ -132,7 +132,7 @@ function versioned(object: ApiObject, resourceVersion: string): SliceObject {
 /** Cached objects never change, so each is reduced only once, however many boards need it. */
 const made = new WeakMap<ApiObject, SliceObject>();
 
-function remember(object: ApiObject, make: () => SliceObject): SliceObject {
+function reduceOnce(object: ApiObject, make: () => SliceObject): SliceObject {
   const known = made.get(object);
   if (known !== undefined) return known;
   const reduced = make();

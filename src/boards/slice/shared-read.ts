@@ -1,4 +1,4 @@
-/** Shares an expensive read between callers: those who call during a read share the next one. */
+/** Shares an expensive read between callers. All calls made during a read share the next read. */
 export class SharedRead {
   readonly #read: () => Promise<void>;
   #running: Promise<void> | undefined;
@@ -11,17 +11,17 @@ export class SharedRead {
   /** Resolves after a read that began after this call. Rejects if that read fails. */
   fresh(): Promise<void> {
     const running = this.#running;
-    if (running === undefined) return this.#begin();
+    if (running === undefined) return this.#startRead();
     this.#next ??= running
       .catch(() => {})
       .then(() => {
         this.#next = undefined;
-        return this.#begin();
+        return this.#startRead();
       });
     return this.#next;
   }
 
-  #begin(): Promise<void> {
+  #startRead(): Promise<void> {
     const running = this.#read().finally(() => {
       if (this.#running === running) this.#running = undefined;
     });

@@ -11,7 +11,7 @@ export function encodeMessage(message: Exclude<SliceMessage, Whole>): Pieces {
 
 const end = "]}";
 
-/** The Nodes of the other boards are encoded once, and their bytes are shared: a thousand boards may return at once. */
+/** Encodes a whole slice. The peers' bytes are encoded once and shared, because a thousand boards may reconnect at once. */
 export function encodeWhole(head: Omit<Whole, "type" | "objects">, { own, peers }: Slice): Pieces {
   // `own` is never empty: it contains the voters. So the peers' first comma always follows an object.
   const message: Whole = { type: "whole", ...head, objects: Array.from(own.values()) };

@@ -7,7 +7,7 @@ import type { Random } from "../../lib/random.ts";
 import type { BoardLinks, Hello } from "../../protocol/board-link.ts";
 import { type PartQuestion, type Pieces, partCount } from "../../protocol/slice-parts.ts";
 import { MessageInParts } from "./message-in-parts.ts";
-import { planChange, planSlice, type SentSlice, type SliceSource, sentOf } from "./plan.ts";
+import { planChange, planSlice, type SentSlice, type SliceSource, toSentSlice } from "./plan.ts";
 import { SliceDigest } from "./slice-digest.ts";
 import { encodeMessage, encodeWhole } from "./slice-message.ts";
 
@@ -73,10 +73,10 @@ export class SliceSender {
       inParts: undefined,
     };
     this.#sessions.set(board, session);
-    void this.#answer(board, session, hello.digest);
+    void this.#answerHello(board, session, hello.digest);
   }
 
-  /** The board has received a part and requests the next. */
+  /** Sends the next part of a message, which the board has requested. */
   answerPart(board: string, question: PartQuestion): void {
     const session = this.#sessions.get(board);
     if (session?.inParts?.answer(question) !== true) return;
@@ -98,7 +98,7 @@ export class SliceSender {
     this.#cancelFlush = this.#cancelFlushOfAll = undefined;
   }
 
-  /** The slice of the board, or of all boards if undefined, may have changed. */
+  /** Schedules an update of the board's slice, or of all slices if `board` is undefined. */
   touch(board: string | undefined): void {
     const { clock } = this.#options;
     if (this.#sessions.size === 0) return;
@@ -122,7 +122,7 @@ export class SliceSender {
     });
   }
 
-  async #answer(board: string, session: Session, held: string): Promise<void> {
+  async #answerHello(board: string, session: Session, held: string): Promise<void> {
     const { clock, random, log, refresh, source } = this.#options;
     const { signal } = session.ended;
     for (let attempt = 0; !signal.aborted; attempt += 1) {
@@ -138,7 +138,7 @@ export class SliceSender {
     if (signal.aborted) return;
     const slice = planSlice(board, source);
     const digest = session.digest.of(slice);
-    session.sent = sentOf(slice);
+    session.sent = toSentSlice(slice);
     const trustedNowMs = this.#options.trustedNowMs?.();
     const timeMs = trustedNowMs === undefined ? undefined : Math.floor(trustedNowMs);
     const common = { session: session.id, sequence: session.sequence, digest, ...(timeMs !== undefined && { timeMs }) };
@@ -152,7 +152,7 @@ export class SliceSender {
     const slice = planSlice(board, this.#options.source, session.arePeersDue ? undefined : session.sent.peers);
     const change = planChange(session.sent, slice);
     session.arePeersDue = false;
-    session.sent = sentOf(slice);
+    session.sent = toSentSlice(slice);
     if (change === undefined) return;
     session.sequence += 1;
     const message = encodeMessage({

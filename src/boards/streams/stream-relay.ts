@@ -30,7 +30,7 @@ export class StreamRelay {
   #upSequence = 0;
   #heardMs: number;
 
-  /** Calls `onEnd` when the opener has been told that the stream has ended. */
+  /** Calls `onEnd` once the stream's last frame has been sent to the voter that opened it. */
   constructor(options: RelayOptions, onEnd: () => void) {
     this.options = options;
     this.#up = new Passage(options.toVoter, onEnd);
@@ -43,7 +43,7 @@ export class StreamRelay {
     return this.#heardMs;
   }
 
-  /** Returns false if the board sends more than it may. */
+  /** Relays a frame from the board. Returns false if the board exceeds the buffer limit. */
   fromBoard(message: Uint8Array, { sequence, type }: FrameHeader): boolean {
     this.#heardMs = this.options.nowMs();
     this.#upSequence = sequence + 1;
@@ -54,7 +54,7 @@ export class StreamRelay {
     return true;
   }
 
-  /** Returns false if the opener sends more than it may. */
+  /** Relays a frame from the opening voter. Returns false if that voter exceeds the buffer limit. */
   fromVoter(message: Uint8Array): boolean {
     this.#heardMs = this.options.nowMs();
     // The opener sent this before it learned that the board has finished.

@@ -18,11 +18,11 @@ export class StreamRelays {
     return this.size >= relaysMax;
   }
 
-  /** `message` is the opener's first frame. */
+  /** Starts relaying a stream. `message` is the first frame from the voter that opens it. */
   open(options: RelayOptions, message: Uint8Array): void {
     const older = this.#byVoterId.get(voterKey(options.voter, options.voterId));
-    if (older !== undefined) this.#leave(older);
-    const relay = new StreamRelay(options, () => this.#forget(relay));
+    if (older !== undefined) this.#closeAndRemove(older);
+    const relay = new StreamRelay(options, () => this.#removeRelay(relay));
     this.#byBoardId.set(options.boardId, relay);
     this.#byVoterId.set(voterKey(options.voter, options.voterId), relay);
     relay.fromVoter(message);
@@ -32,7 +32,7 @@ export class StreamRelays {
   takeFromBoard(node: string, message: Uint8Array, header: FrameHeader): boolean {
     const relay = this.#byBoardId.get(header.id);
     if (relay?.options.node !== node) return false;
-    if (!relay.fromBoard(message, header)) this.#break(relay, `board ${node}`);
+    if (!relay.fromBoard(message, header)) this.#failOnOverflow(relay, `board ${node}`);
     else if (header.type === "end") this.#byBoardId.delete(header.id);
     return true;
   }
@@ -40,12 +40,12 @@ export class StreamRelays {
   takeFromVoter(voter: string, message: Uint8Array, header: FrameHeader): boolean {
     const relay = this.#byVoterId.get(voterKey(voter, header.id));
     if (relay === undefined) return false;
-    if (!relay.fromVoter(message)) this.#break(relay, `voter ${voter}`);
-    else if (header.type === "close") this.#forget(relay);
+    if (!relay.fromVoter(message)) this.#failOnOverflow(relay, `voter ${voter}`);
+    else if (header.type === "close") this.#removeRelay(relay);
     return true;
   }
 
-  /** The board has disconnected, which ends its streams. */
+  /** Ends the streams of a board that has disconnected. */
   endOf(node: string): void {
     for (const relay of this.#byBoardId.values()) {
       if (relay.options.node !== node) continue;
@@ -57,19 +57,20 @@ export class StreamRelays {
 
   /** Removes streams on which both sides have been silent for too long. */
   tick(nowMs: number): void {
-    for (const relay of this.#byVoterId.values()) if (nowMs - relay.heardMs > 2 * silentMsMax) this.#leave(relay);
+    for (const relay of this.#byVoterId.values())
+      if (nowMs - relay.heardMs > 2 * silentMsMax) this.#closeAndRemove(relay);
   }
 
-  #break(relay: StreamRelay, who: string): void {
+  #failOnOverflow(relay: StreamRelay, who: string): void {
     const message = `${who} sent more data than the stream allows`;
     this.#closeOnBoard(relay);
     relay.endUp({ type: "failed", reason: "Internal", message });
   }
 
-  /** Neither side uses the stream any longer. */
-  #leave(relay: StreamRelay): void {
+  /** Closes and removes a stream that neither side uses any longer. */
+  #closeAndRemove(relay: StreamRelay): void {
     this.#closeOnBoard(relay);
-    this.#forget(relay);
+    this.#removeRelay(relay);
   }
 
   #closeOnBoard(relay: StreamRelay): void {
@@ -78,7 +79,7 @@ export class StreamRelays {
     this.#byBoardId.delete(relay.options.boardId);
   }
 
-  #forget(relay: StreamRelay): void {
+  #removeRelay(relay: StreamRelay): void {
     const { boardId, voter, voterId } = relay.options;
     this.#byBoardId.delete(boardId);
     if (this.#byVoterId.get(voterKey(voter, voterId)) === relay) this.#byVoterId.delete(voterKey(voter, voterId));

@@ -24,7 +24,7 @@ import type { StreamLink } from "../../protocol/board-streams/stream-link.ts";
 import { StreamLinks } from "./stream-links.ts";
 import { StreamRelays } from "./stream-relays.ts";
 
-/** If nobody reads, each stream holds up to 256 KiB a channel. */
+/** The maximum number of streams that this voter opens. Each may buffer 256 KiB of unread data per channel. */
 const streamsMax = 128;
 const tickMs = 1_000;
 
@@ -44,7 +44,7 @@ interface OwnStream {
   link: StreamLink | undefined;
   /** The voter that relays it; undefined if the board is connected here. */
   voter: string | undefined;
-  /** Voters that may have the board. */
+  /** The voters that were asked for the board and have not answered yet. */
   readonly asked: Set<string>;
 }
 
@@ -73,10 +73,10 @@ export class VoterStreams implements BoardStreams {
       if (!connected) this.#endStreamsOf(node);
     });
     voters.onMessage((from, message) => this.#onVoterMessage(from, message));
-    this.#show(options.metrics);
+    this.#registerMetrics(options.metrics);
   }
 
-  /** Streams of this voter, and streams that it relays. */
+  /** The number of streams that this voter has opened or relays. */
   get size(): number {
     return this.#own.size + this.#relays.size;
   }
@@ -87,7 +87,7 @@ export class VoterStreams implements BoardStreams {
       const message = `${streamsMax} streams of this voter are open already: end some of them, or ask another voter`;
       throw new BoardStreamError("Unavailable", message);
     }
-    const endpoint = this.#begin(node, request);
+    const endpoint = this.#createStream(node, request);
     const giveUp = () => endpoint.close();
     signal.addEventListener("abort", giveUp, { once: true });
     void endpoint.ended.then(() => signal.removeEventListener("abort", giveUp));
@@ -103,7 +103,7 @@ export class VoterStreams implements BoardStreams {
     this.#cancelTick?.();
   }
 
-  #begin(node: string, request: StreamRequest): StreamEndpoint {
+  #createStream(node: string, request: StreamRequest): StreamEndpoint {
     const { clock, boards, voters } = this.#options;
     const id = this.#newId();
     const isHere = boards.connected.has(node);
@@ -122,7 +122,7 @@ export class VoterStreams implements BoardStreams {
       }),
     };
     this.#own.set(id, own);
-    this.#tickLater();
+    this.#scheduleTick();
     this.#send(own);
     if (!isHere && own.asked.size === 0) this.#boardNotFound(own);
     return own.endpoint;
@@ -149,31 +149,31 @@ export class VoterStreams implements BoardStreams {
     const own = this.#own.get(header.id);
     if (own?.node === node && own.voter === undefined) own.endpoint.receive(frame);
     else if (!this.#relays.takeFromBoard(node, frame, header) && header.type !== "end") {
-      this.#toBoards.to(node).send(closeOf(header.id));
+      this.#toBoards.to(node).send(encodeCloseFrame(header.id));
     }
   }
 
   #onVoterMessage(from: string, message: Uint8Array): void {
     const { frame, header } = this.#toVoters.read(from, message) ?? {};
     if (frame === undefined || header === undefined) return;
-    if (header.isFromBoard) this.#hearThrough(from, frame, header);
+    if (header.isFromBoard) this.#receiveRelayedFrame(from, frame, header);
     else if (header.type === "open") this.#openRelay(from, frame, header);
     else if (!this.#relays.takeFromVoter(from, frame, header) && header.type !== "close") {
-      this.#answer(from, header.id, { type: "end", end: unavailable("the board has moved to another voter") });
+      this.#replyForBoard(from, header.id, { type: "end", end: unavailable("the board has moved to another voter") });
     }
   }
 
-  /** Answers in place of the board that there is no such stream. */
-  #answer(voter: string, id: number, frame: StreamFrame): void {
+  /** Sends a voter a reply on the board's behalf, for a stream that does not exist here. */
+  #replyForBoard(voter: string, id: number, frame: StreamFrame): void {
     this.#toVoters.to(voter).send(encodeFrame({ id, isFromBoard: true, sequence: 0 }, frame));
   }
 
-  /** A frame from the board through its home voter, or from that voter itself. */
-  #hearThrough(voter: string, frame: Uint8Array, { id, type }: FrameHeader): void {
+  /** Handles a frame that another voter relays from a board, or sends on the board's behalf. */
+  #receiveRelayedFrame(voter: string, frame: Uint8Array, { id, type }: FrameHeader): void {
     const own = this.#own.get(id);
     if (own === undefined || (own.voter !== voter && !own.asked.has(voter))) {
       if (type === "end" || type === "absent") return;
-      this.#toVoters.to(voter).send(closeOf(id));
+      this.#toVoters.to(voter).send(encodeCloseFrame(id));
     } else if (type === "absent") {
       own.asked.delete(voter);
       if (own.asked.size === 0) this.#boardNotFound(own);
@@ -191,18 +191,18 @@ export class VoterStreams implements BoardStreams {
     const open = decodeFrame(message);
     const node = open?.type === "open" ? open.node : "";
     if (!boards.connected.has(node)) {
-      this.#answer(from, id, { type: "absent" });
+      this.#replyForBoard(from, id, { type: "absent" });
       return;
     }
     if (this.#relays.isFull) {
       const end = unavailable(`too many streams to boards pass through the voter that board ${node} is connected to`);
-      this.#answer(from, id, { type: "end", end });
+      this.#replyForBoard(from, id, { type: "end", end });
       return;
     }
     const ids = { voterId: id, boardId: this.#newId() };
     const links = { toVoter: this.#toVoters.to(from), toBoard: this.#toBoards.to(node) };
     this.#relays.open({ node, voter: from, ...ids, ...links, nowMs: () => clock.monotonicMs() }, message);
-    this.#tickLater();
+    this.#scheduleTick();
   }
 
   #endStreamsOf(node: string): void {
@@ -213,7 +213,7 @@ export class VoterStreams implements BoardStreams {
     }
   }
 
-  #show(metrics: MetricRegistry): void {
+  #registerMetrics(metrics: MetricRegistry): void {
     const open = "Streams to boards that are open: this voter's own, and those of others that pass through it.";
     metrics.gauge("bramble_streams_open", open, () => this.#own.size, { part: "own" });
     metrics.gauge("bramble_streams_open", open, () => this.#relays.size, { part: "relayed" });
@@ -231,18 +231,18 @@ export class VoterStreams implements BoardStreams {
     return this.#lastId;
   }
 
-  #tickLater(): void {
+  #scheduleTick(): void {
     this.#cancelTick ??= this.#options.clock.after(tickMs, () => {
       this.#cancelTick = undefined;
       this.#toBoards.tick();
       this.#toVoters.tick();
       for (const { endpoint } of this.#own.values()) endpoint.tick();
       this.#relays.tick(this.#options.clock.monotonicMs());
-      if (this.size > 0) this.#tickLater();
+      if (this.size > 0) this.#scheduleTick();
     });
   }
 }
 
-function closeOf(id: number): Uint8Array {
+function encodeCloseFrame(id: number): Uint8Array {
   return encodeFrame({ id, isFromBoard: false, sequence: 0 }, { type: "close" });
 }

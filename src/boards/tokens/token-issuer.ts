@@ -28,10 +28,10 @@ export async function answerTokenRequest(
   const { id, namespace, name } = request;
   let answer: TokenAnswer;
   try {
-    const refusal = whyNot(board, request, cachedPod(namespace, name));
+    const refusal = findRefusalReason(board, request, cachedPod(namespace, name));
     answer =
       refusal === undefined
-        ? { type: "granted", id, token: await issue(client, request, signal) }
+        ? { type: "granted", id, token: await issueToken(client, request, signal) }
         : { type: "refused", id, why: refusal };
   } catch (error) {
     answer = { type: "refused", id, why: messageOf(error) };
@@ -42,7 +42,7 @@ export async function answerTokenRequest(
 }
 
 /** The reason why the board may not have this token; undefined if it may. */
-function whyNot(board: string, request: TokenRequest, pod: Pod | undefined): string | undefined {
+function findRefusalReason(board: string, request: TokenRequest, pod: Pod | undefined): string | undefined {
   const { namespace, name, uid, serviceAccount, audience } = request;
   if (pod?.metadata.uid !== uid || pod.spec.nodeName !== board) return `pod ${namespace}/${name} is not on ${board}`;
   if ((pod.spec.serviceAccountName ?? "default") !== serviceAccount) {
@@ -53,8 +53,8 @@ function whyNot(board: string, request: TokenRequest, pod: Pod | undefined): str
   return isAskedFor ? undefined : `pod ${namespace}/${name} does not request a token for ${JSON.stringify(audience)}`;
 }
 
-/** The token is bound to the pod and ends with it. */
-async function issue(client: ApiClient, request: TokenRequest, signal: AbortSignal): Promise<string> {
+/** Requests a token that is bound to the pod and becomes invalid when the pod is deleted. */
+async function issueToken(client: ApiClient, request: TokenRequest, signal: AbortSignal): Promise<string> {
   const { namespace, name, uid, serviceAccount, audience, expirationSeconds } = request;
   const reply = await client.transport.request(
     {

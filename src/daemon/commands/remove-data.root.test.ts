@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } f
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
-import { containerPlaces, mountSubPath } from "../../agent/volumes/sub-path.ts";
+import { containerSubPathDirectory, mountSubPath } from "../../agent/volumes/sub-path.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removeData } from "./remove-data.ts";
@@ -17,7 +17,7 @@ beforeEach(async () => {
   dataDir = join(directory, "data");
   await mkdir(join(directory, "owners/photos"), { recursive: true });
   await writeFile(join(directory, "owners/photos/one"), "irreplaceable");
-  const place = join(containerPlaces(join(dataDir, "pods/uid"), "main"), "0");
+  const place = join(containerSubPathDirectory(join(dataDir, "pods/uid"), "main"), "0");
   await mountSubPath(join(directory, "owners"), "photos", place, boardMounts);
   expect(await readFile(join(place, "one"), "utf8")).toBe("irreplaceable");
 });
@@ -59,7 +59,7 @@ it("empties a data directory that is a file system of its own, or is reached thr
   await boardMounts.unmountBelow(dataDir);
   execFileSync("mount", ["-t", "tmpfs", "tmpfs", dataDir]);
   await symlink(dataDir, join(directory, "alias"));
-  const place = join(containerPlaces(join(directory, "alias/pods/uid"), "main"), "0");
+  const place = join(containerSubPathDirectory(join(directory, "alias/pods/uid"), "main"), "0");
   await mountSubPath(join(directory, "owners"), "photos", place, boardMounts);
   await removeData({ dataDir: join(directory, "alias"), keepsData: false }, boardMounts);
   expect(await readdir(dataDir)).toEqual([]);

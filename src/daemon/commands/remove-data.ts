@@ -3,7 +3,7 @@ import { readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { podsWithFiles } from "../../agent/pod/pods-with-files.ts";
 import type { Mounts } from "../../agent/ports/files.ts";
-import { removePlaces } from "../../agent/volumes/sub-path.ts";
+import { removeSubPathMountPoints } from "../../agent/volumes/sub-path.ts";
 
 /** The folders that containers still need if the pods are kept. */
 const ofPods = ["pods", "volumes"];
@@ -27,7 +27,7 @@ export async function removeData(
   }
   await mounts.unmountBelow(dataDir);
   const pods = join(dataDir, "pods");
-  for (const uid of await podsWithFiles(pods)) await removePlaces(join(pods, uid));
+  for (const uid of await podsWithFiles(pods)) await removeSubPathMountPoints(join(pods, uid));
   if (!keepsData) await emptyDirectory(dataDir);
 }
 

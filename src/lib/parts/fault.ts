@@ -19,7 +19,7 @@ export interface Fault {
   /** What to do, as a command wherever there is one. */
   readonly remedy: string;
   readonly condition: FaultCondition;
-  /** The board loses data, or is about to. */
+  /** Whether the board is losing data, or is about to. */
   readonly isCritical?: boolean | undefined;
   /** The part has already confirmed the fault, so the row appears and disappears without a delay. */
   readonly isSteady?: boolean | undefined;
@@ -28,7 +28,7 @@ export interface Fault {
 /** A fault that has lasted, in the health table. */
 export interface HealthRow extends Omit<Fault, "isSteady"> {
   readonly part: string;
-  /** RFC 3339, by the board's clock. */
+  /** When the fault began, in RFC 3339 format, by the board's clock. */
   readonly since: string;
 }
 

@@ -21,7 +21,7 @@ const freedShare = 0.87;
 /** An eMMC reports wear in steps of 10%, and warns from 80% on. */
 export const wornPercent = 81;
 
-/** `lasts` returns whether a fault was already present. Between its two thresholds, a fault keeps its state. */
+/** Returns the faults in a reading. `lasts` tests whether a fault is already present; it then ends at a lower threshold. */
 export function hardwareFaults(reading: HardwareReading, lasts: (reason: string) => boolean): readonly Fault[] {
   const { underVoltage, temperatureCelsius = 0, disk, isReadOnly, diskLifeUsedPercent = 0 } = reading;
   const used = disk === undefined || disk.totalBytes === 0 ? 0 : disk.usedBytes / disk.totalBytes;

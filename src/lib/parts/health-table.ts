@@ -7,7 +7,7 @@ import type { Clock } from "../clock.ts";
 import { sameJson } from "../same-json.ts";
 import type { Fault, HealthRow } from "./fault.ts";
 
-/** Longer than a restart of the engine, and than most repairs. */
+/** How long a fault must last to be shown: longer than an engine restart, and than most repairs. */
 const showAfterMs = 10_000;
 /** A fault is over when it has been absent for this long. The time doubles with each return within `rememberMs`. */
 const absent = { delayMsMin: 3_000, delayMsMax: 300_000 };
@@ -38,7 +38,7 @@ export interface HealthWriter {
 interface Entry {
   readonly part: string;
   fault: Fault;
-  /** Undefined while the fault is over. */
+  /** When the fault began; undefined while it is over. */
   firstMs: number | undefined;
   /** The time at which the fault counts as over; undefined while it is present. */
   overMs: number | undefined;
@@ -62,7 +62,7 @@ export class HealthTable implements HealthWriter {
     this.#clock = clock;
   }
 
-  /** The oldest first. */
+  /** The current rows, oldest first. */
   get rows(): readonly HealthRow[] {
     return Array.from(this.#entries.values())
       .flatMap(({ row }) => row ?? [])
@@ -86,7 +86,7 @@ export class HealthTable implements HealthWriter {
       const times = { firstMs: nowMs, overMs: nowMs + restoredMs, shownMs: nowMs - rewordEveryMs, times: 0 };
       this.#entries.set(keyOf(part, fault), { part, fault: { ...fault, isSteady: true }, row, ...times });
     }
-    this.#advance();
+    this.#updateRows();
   }
 
   set(part: string, faults: readonly Fault[]): void {
@@ -98,8 +98,8 @@ export class HealthTable implements HealthWriter {
       const absentMs = fault.isSteady ? 0 : doublingMs(absent, Math.max(0, times - 1));
       entry.overMs = Math.min(overMs, nowMs + absentMs);
     }
-    for (const fault of faults) this.#note(part, fault, undefined);
-    this.#advance();
+    for (const fault of faults) this.#recordFault(part, fault, undefined);
+    this.#updateRows();
   }
 
   repaired(part: string, damage: string): void {
@@ -107,10 +107,10 @@ export class HealthTable implements HealthWriter {
     const before = this.#repairs.get(part);
     const count = before !== undefined && atMs - before.atMs < repairsApartMs ? before.count + 1 : 1;
     this.#repairs.set(part, { total: (before?.total ?? 0) + 1, count, atMs });
-    this.#tell({ type: "repaired", part, damage, count });
+    this.#notifyListeners({ type: "repaired", part, damage, count });
     if (count < repairsMax) return;
-    this.#note(part, repeatedDamage(damage), atMs + repairsApartMs);
-    this.#advance();
+    this.#recordFault(part, repeatedRepairFault(damage), atMs + repairsApartMs);
+    this.#updateRows();
   }
 
   stop(): void {
@@ -118,25 +118,25 @@ export class HealthTable implements HealthWriter {
     this.#cancelTimer();
   }
 
-  #note(part: string, given: Fault, overMs: number | undefined): void {
-    const fault = { ...given, message: shortened(given.message) };
+  #recordFault(part: string, given: Fault, overMs: number | undefined): void {
+    const fault = { ...given, message: shortenMessage(given.message) };
     const key = keyOf(part, fault);
     const known = this.#entries.get(key) ?? { part, row: undefined, shownMs: 0, times: 0, firstMs: undefined };
     this.#entries.set(key, { ...known, fault, overMs, firstMs: known.firstMs ?? this.#clock.monotonicMs() });
   }
 
-  #advance(): void {
+  #updateRows(): void {
     if (this.#isStopped) return;
     const nowMs = this.#clock.monotonicMs();
     const changes: HealthChange[] = [];
-    const nextMs = Math.min(...Array.from(this.#entries.values(), (entry) => this.#step(entry, nowMs, changes)));
+    const nextMs = Math.min(...Array.from(this.#entries.values(), (entry) => this.#updateEntry(entry, nowMs, changes)));
     this.#cancelTimer();
-    if (Number.isFinite(nextMs)) this.#cancelTimer = this.#clock.after(nextMs - nowMs, () => this.#advance());
-    for (const change of changes) this.#tell(change);
+    if (Number.isFinite(nextMs)) this.#cancelTimer = this.#clock.after(nextMs - nowMs, () => this.#updateRows());
+    for (const change of changes) this.#notifyListeners(change);
   }
 
   /** Makes the transition that is due, and returns the time of the next one. */
-  #step(entry: Entry, nowMs: number, changes: HealthChange[]): number {
+  #updateEntry(entry: Entry, nowMs: number, changes: HealthChange[]): number {
     const { part, fault, firstMs, overMs, row, shownMs } = entry;
     if (firstMs === undefined) return Number.POSITIVE_INFINITY;
     if (overMs !== undefined && overMs <= nowMs) {
@@ -146,7 +146,7 @@ export class HealthTable implements HealthWriter {
       return Number.POSITIVE_INFINITY;
     }
     const endMs = overMs ?? Number.POSITIVE_INFINITY;
-    const next = rowOf(part, fault, row?.since ?? timestamp(this.#clock.nowMs() - (nowMs - firstMs)));
+    const next = rowOf(part, fault, row?.since ?? formatTimestamp(this.#clock.nowMs() - (nowMs - firstMs)));
     if (sameJson(next, row) || (overMs !== undefined && !fault.isSteady)) return endMs;
     const dueMs = row !== undefined ? shownMs + rewordEveryMs : firstMs + (fault.isSteady ? 0 : showAfterMs);
     if (nowMs < dueMs) return Math.min(dueMs, endMs);
@@ -156,14 +156,14 @@ export class HealthTable implements HealthWriter {
     return endMs;
   }
 
-  #tell(change: HealthChange): void {
+  #notifyListeners(change: HealthChange): void {
     if (!this.#isStopped) for (const listener of this.#listeners) listener(change);
   }
 }
 
 const repeatedReason = "BrokenAgainAndAgain";
 
-function repeatedDamage(damage: string): Fault {
+function repeatedRepairFault(damage: string): Fault {
   return {
     reason: repeatedReason,
     message: `needs the same repair again and again: ${damage}`,
@@ -182,11 +182,11 @@ function rowOf(part: string, { reason, message, remedy, condition, isCritical }:
   return { part, reason, message, remedy, condition, ...(isCritical === true && { isCritical }), since };
 }
 
-function shortened(message: string): string {
+function shortenMessage(message: string): string {
   const line = message.replaceAll(/\s+/g, " ").trim();
   return line.length > charactersMax ? `${line.slice(0, charactersMax)}…` : line;
 }
 
-function timestamp(timeMs: number): string {
+function formatTimestamp(timeMs: number): string {
   return new Date(timeMs).toISOString().replace(/\.\d+Z$/, "Z");
 }

@@ -73,7 +73,7 @@ export class PartLoop {
   #cancelTimer = () => {};
   #cancelProbe = () => {};
 
-  /** Does nothing until the first `wake`. */
+  /** Creates the loop, which does nothing until the first `wake`. */
   constructor(part: Part, context: PartContext) {
     this.#part = part;
     this.#context = context;
@@ -108,13 +108,13 @@ export class PartLoop {
       this.#cancelProbe();
       const { name, reconcileMsMax = defaultReconcileMsMax } = this.#part;
       this.#cancelTimer();
-      const onLate = () => this.#report(stuck(name, "a step", reconcileMsMax));
+      const onLate = () => this.#reportFaults(partStuckFault(name, "a step", reconcileMsMax));
       if (Number.isFinite(reconcileMsMax)) this.#cancelTimer = deadline(this.#context.clock, reconcileMsMax, onLate);
       try {
         const outcome = await this.#reconcile();
-        if (!signal.aborted) this.#succeeded(outcome);
+        if (!signal.aborted) this.#handleSuccess(outcome);
       } catch (error) {
-        if (!signal.aborted) this.#failed(error);
+        if (!signal.aborted) this.#handleFailure(error);
       }
     }
     this.#isRunning = false;
@@ -136,21 +136,21 @@ export class PartLoop {
     return outcome;
   }
 
-  #succeeded({ faults = [], againMs }: Outcome = {}): void {
+  #handleSuccess({ faults = [], againMs }: Outcome = {}): void {
     this.#failures = 0;
     this.#loggedCause = "";
     this.#faults = faults;
-    this.#report();
+    this.#reportFaults();
     this.#wakeAfter(againMs);
-    this.#probeLater();
+    this.#scheduleProbe();
   }
 
-  #failed(error: unknown): void {
+  #handleFailure(error: unknown): void {
     const { name, failure, retryMsMax = defaultRetryMsMax } = this.#part;
     this.#wakeAfter(doublingMs({ delayMsMin: retryMsMin, delayMsMax: retryMsMax }, this.#failures));
     this.#failures += 1;
     if (this.#part.isReportedElsewhere?.(error) === true) {
-      this.#report();
+      this.#reportFaults();
       return;
     }
     const cause = messageOf(error);
@@ -158,11 +158,13 @@ export class PartLoop {
     const isDue = this.#loggedCause !== cause && (this.#failures & (this.#failures - 1)) === 0;
     if (isDue) this.#context.log.warn("a part of the board has failed, will retry", { part: name, cause });
     if (isDue) this.#loggedCause = cause;
-    this.#report(error instanceof FaultError ? error.fault : { ...failure, message: `${failure.message}: ${cause}` });
+    this.#reportFaults(
+      error instanceof FaultError ? error.fault : { ...failure, message: `${failure.message}: ${cause}` },
+    );
   }
 
-  /** The faults from the last successful `reconcile` stay until the next success. */
-  #report(...further: readonly Fault[]): void {
+  /** Reports `further` together with the faults of the last successful `reconcile`, which stay until the next success. */
+  #reportFaults(...further: readonly Fault[]): void {
     this.#context.health.set(this.#part.name, [...this.#faults, ...further]);
   }
 
@@ -171,7 +173,7 @@ export class PartLoop {
     if (delayMs !== undefined) this.#cancelTimer = this.#context.clock.after(delayMs, () => this.wake());
   }
 
-  #probeLater(): void {
+  #scheduleProbe(): void {
     const { probe } = this.#part;
     const { clock } = this.#context;
     if (probe === undefined || probe.isNeeded?.() === false) return;
@@ -183,15 +185,15 @@ export class PartLoop {
     let isLate = false;
     const cancel = deadline(this.#context.clock, probeMsMax, () => {
       isLate = true;
-      this.#report(stuck(this.#part.name, "a probe", probeMsMax));
+      this.#reportFaults(partStuckFault(this.#part.name, "a probe", probeMsMax));
     });
     this.#cancelProbe = cancel;
     const damage = await findDamage(probe);
     cancel();
     if (round !== this.#round || this.#stopping.signal.aborted) return;
-    if (isLate) this.#report();
+    if (isLate) this.#reportFaults();
     this.#damage = damage;
-    if (damage === undefined) this.#probeLater();
+    if (damage === undefined) this.#scheduleProbe();
     else this.wake();
   }
 }
@@ -204,7 +206,7 @@ export function runPart(part: Part, context: PartContext, signal: AbortSignal): 
   return new Promise((resolve) => signal.addEventListener("abort", () => resolve(loop.stop()), { once: true }));
 }
 
-/** A probe that throws has found damage, too. */
+/** Runs a probe and returns the damage that it found. An exception counts as damage, too. */
 async function findDamage(probe: Probe): Promise<string | undefined> {
   try {
     return await probe.run();
@@ -213,7 +215,7 @@ async function findDamage(probe: Probe): Promise<string | undefined> {
   }
 }
 
-function stuck(part: string, what: string, limitMs: number): Fault {
+function partStuckFault(part: string, what: string, limitMs: number): Fault {
   return {
     reason: "PartStuck",
     message: `${what} of the part ${part} has not ended within ${limitMs / 1_000} s`,

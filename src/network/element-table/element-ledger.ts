@@ -18,7 +18,7 @@ interface Claim {
 
 export class ElementLedger {
   readonly #owned = new Map<string, Elements>();
-  /** In the order of their claims. The first one gets the element. */
+  /** The owners that want each element, in order of request. The first one gets the element. */
   readonly #claims = new Map<string, readonly Claim[]>();
   readonly #held = new Map<string, string>();
   readonly #touched = new Set<string>();
@@ -30,13 +30,13 @@ export class ElementLedger {
   /** Replaces all elements that `owner` needs; none if it is gone. */
   want(owner: string, elements: Elements): void {
     const before = this.#owned.get(owner) ?? new Map<string, string>();
-    for (const [id, data] of before) if (elements.get(id) !== data) this.#withdraw(id, owner);
-    for (const [id, data] of elements) if (before.get(id) !== data) this.#claim(id, { owner, data });
+    for (const [id, data] of before) if (elements.get(id) !== data) this.#removeRequest(id, owner);
+    for (const [id, data] of elements) if (before.get(id) !== data) this.#addRequest(id, { owner, data });
     if (elements.size > 0) this.#owned.set(owner, elements);
     else this.#owned.delete(owner);
   }
 
-  /** The owner of an element for which `owner` needs other data. */
+  /** Returns the elements that `owner` wants but another owner holds with different data, each with that owner. */
   conflicts(owner: string): ReadonlyMap<string, string> {
     const conflicts = new Map<string, string>();
     for (const [id, data] of this.#owned.get(owner) ?? []) {
@@ -46,7 +46,7 @@ export class ElementLedger {
     return conflicts;
   }
 
-  /** From each of these maps, one element that the kernel has. */
+  /** Returns one element that is in the kernel from each of these maps. */
   samples(maps: readonly string[]): Elements {
     const samples = new Map<string, string>();
     for (const map of maps) {
@@ -59,7 +59,7 @@ export class ElementLedger {
     return samples;
   }
 
-  /** Takes a list of the kernel's elements, and compares everything again. */
+  /** Sets the elements that the kernel has, and marks all elements for comparison. */
   hold(elements: Elements): void {
     this.#held.clear();
     for (const [id, data] of elements) this.#held.set(id, data);
@@ -92,12 +92,12 @@ export class ElementLedger {
     return { removes, adds, removed };
   }
 
-  #claim(id: string, claim: Claim): void {
+  #addRequest(id: string, claim: Claim): void {
     this.#claims.set(id, [...(this.#claims.get(id) ?? []), claim]);
     this.#touched.add(id);
   }
 
-  #withdraw(id: string, owner: string): void {
+  #removeRequest(id: string, owner: string): void {
     const left = (this.#claims.get(id) ?? []).filter((claim) => claim.owner !== owner);
     if (left.length > 0) this.#claims.set(id, left);
     else this.#claims.delete(id);

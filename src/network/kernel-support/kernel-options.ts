@@ -14,20 +14,20 @@ export interface KernelOption {
   readonly probe: string;
 }
 
-const hooked = (family: string) =>
+const hookProbeRuleset = (family: string) =>
   `add table ${family} ${trialTableName}\nadd chain ${family} ${trialTableName} probe { type filter hook forward priority 0; }\n`;
 const table = `ip ${trialTableName}`;
 
-function ruled(...rules: readonly string[]): string {
+function ruleProbeRuleset(...rules: readonly string[]): string {
   const lines = [`table ${table}`, `chain ${table} probe`, ...rules.map((rule) => `rule ${table} probe ${rule}`)];
   return lines.map((line) => `add ${line}\n`).join("");
 }
 
-function expression(name: string, module: string, usedBy: RegExp, ...rules: readonly string[]): KernelOption {
-  return { name, module, parent: "CONFIG_NF_TABLES_IPV4", usedBy, probe: ruled(...rules) };
+function expressionOption(name: string, module: string, usedBy: RegExp, ...rules: readonly string[]): KernelOption {
+  return { name, module, parent: "CONFIG_NF_TABLES_IPV4", usedBy, probe: ruleProbeRuleset(...rules) };
 }
 
-/** Each option is listed after its parent. */
+/** All kernel options that the rules use. Each is listed after its parent. */
 export const kernelOptions: readonly KernelOption[] = [
   { name: "CONFIG_NF_TABLES", module: "nf_tables", parent: undefined, usedBy: /table/, probe: "list tables\n" },
   {
@@ -35,26 +35,26 @@ export const kernelOptions: readonly KernelOption[] = [
     module: undefined,
     parent: "CONFIG_NF_TABLES",
     usedBy: /table ip /,
-    probe: hooked("ip"),
+    probe: hookProbeRuleset("ip"),
   },
   {
     name: "CONFIG_NF_TABLES_BRIDGE",
     module: undefined,
     parent: "CONFIG_NF_TABLES",
     usedBy: /table bridge /,
-    probe: hooked("bridge"),
+    probe: hookProbeRuleset("bridge"),
   },
-  expression("CONFIG_NFT_CT", "nft_ct", /\bct (state|mark)/, "ct state new"),
+  expressionOption("CONFIG_NFT_CT", "nft_ct", /\bct (state|mark)/, "ct state new"),
   {
     name: "CONFIG_NF_CONNTRACK_MARK",
     module: undefined,
     parent: "CONFIG_NFT_CT",
     usedBy: /\bct mark/,
-    probe: ruled("ct mark set 1"),
+    probe: ruleProbeRuleset("ct mark set 1"),
   },
-  expression("CONFIG_NFT_NAT", "nft_nat", /\b[sd]nat /, "dnat to 192.0.2.1", "snat to 192.0.2.1"),
-  expression("CONFIG_NFT_MASQ", "nft_masq", /\bmasquerade/, "masquerade"),
-  expression("CONFIG_NFT_NUMGEN", "nft_numgen", /\bnumgen /, "numgen random mod 2 == 0"),
-  expression("CONFIG_NFT_FIB_IPV4", "nft_fib_ipv4", /\bfib /, "fib daddr type local"),
-  expression("CONFIG_NFT_REJECT", "nft_reject_ipv4", /\breject\b/, "reject"),
+  expressionOption("CONFIG_NFT_NAT", "nft_nat", /\b[sd]nat /, "dnat to 192.0.2.1", "snat to 192.0.2.1"),
+  expressionOption("CONFIG_NFT_MASQ", "nft_masq", /\bmasquerade/, "masquerade"),
+  expressionOption("CONFIG_NFT_NUMGEN", "nft_numgen", /\bnumgen /, "numgen random mod 2 == 0"),
+  expressionOption("CONFIG_NFT_FIB_IPV4", "nft_fib_ipv4", /\bfib /, "fib daddr type local"),
+  expressionOption("CONFIG_NFT_REJECT", "nft_reject_ipv4", /\breject\b/, "reject"),
 ];

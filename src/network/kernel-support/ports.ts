@@ -15,7 +15,7 @@ export type RefusalSubject =
   | { readonly kind: "Service"; readonly namespace: string; readonly name: string; readonly uid: string }
   | { readonly kind: "Pod"; readonly uid: string };
 
-/** Called again about once a minute while the refusal lasts. */
+/** Reports an object whose rules the kernel refuses. Called again about once a minute while that lasts. */
 export type ReportRefusal = (subject: RefusalSubject, message: string) => void;
 
 const refused = { reason: "RulesRefused", remedy: "the board tries again every minute" };

@@ -31,7 +31,7 @@ const bridgeTrial = renderChange(`bridge ${trialTableName}`, {
   adds: new Map(),
 });
 
-/** Empty if the kernel accepts everything. */
+/** Tests all tables, and returns the rules that the kernel refuses. */
 export async function surveyRules(check: CheckRules): Promise<readonly SurveyedRefusal[]> {
   const whole = [meshTrial, serviceTrial(new Set(serviceFeatures)), policyTrial({ resets: true }), bridgeTrial];
   const errors: (string | undefined)[] = [];

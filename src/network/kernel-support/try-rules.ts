@@ -5,11 +5,11 @@ import type { CheckRules } from "./ports.ts";
 export interface Refusal {
   /** The error of nft. */
   readonly error: string;
-  /** Empty if the kernel accepts each expression alone. */
+  /** The missing kernel options; empty if the kernel accepts each expression alone. */
   readonly lacking: readonly KernelOption[];
 }
 
-/** Undefined if the kernel accepts the ruleset. */
+/** Tests a ruleset. Returns the error and the missing kernel options, or undefined if the kernel accepts it. */
 export async function tryRules(check: CheckRules, ruleset: string): Promise<Refusal | undefined> {
   const error = await check(ruleset);
   if (error === undefined) return undefined;

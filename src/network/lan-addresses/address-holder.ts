@@ -7,7 +7,14 @@
 import { messageOf } from "../../lib/errors.ts";
 import type { PartContext } from "../../lib/parts/part-loop.ts";
 import { AnsweredAddresses } from "./answered-addresses.ts";
-import { advertiseEveryMs, isStronger, type LanAddress, type LanBoard, silentMsMin, turnOf } from "./plan.ts";
+import {
+  advertiseEveryMs,
+  type LanAddress,
+  type LanBoard,
+  silentMsMin,
+  takeoverDelayMs,
+  winsConflict,
+} from "./plan.ts";
 import type { Advertisement, Advertisements, Answerer, LanAnswers } from "./ports.ts";
 
 export interface AddressHolderOptions extends PartContext {
@@ -15,9 +22,9 @@ export interface AddressHolderOptions extends PartContext {
   readonly node: string;
   readonly lan: LanAnswers;
   readonly advertisements: Pick<Advertisements, "send">;
-  /** This board answers for the address from now on. */
+  /** Called when this board starts to answer for the address. */
   readonly onHeld: (address: LanAddress) => void;
-  /** Another machine answers for the address, and does not advertise it. */
+  /** Called when another machine answers for the address without advertising it. */
   readonly onTaken: (address: LanAddress, by: Answerer) => void;
 }
 
@@ -29,12 +36,12 @@ interface Contest {
   lastTerm: number;
   /** The other board that advertised the address last. */
   holder: string | undefined;
-  /** When to ask the LAN who answers. A holder asks, too, because it may not hear the other one's advertisements. */
+  /** When to send the next ARP check. The holder checks too, because it may miss another holder's advertisements. */
   askAtMs: number;
-  /** Until the next question while a machine answers that does not advertise. */
+  /** The pause between ARP checks while a machine answers that does not advertise the address. */
   pauseMs: number;
   isAsking: boolean;
-  /** Advertisements of a weaker board since this one was alone. */
+  /** The number of advertisements from a lower-ranked board since this board was the only holder. */
   contradictions: number;
   cancelTimer: () => void;
 }
@@ -43,9 +50,9 @@ interface Contest {
 const checkEveryMs = 30_000;
 const pauseMsMin = 1_000;
 const pauseMsMax = 10_000;
-/** A new holder checks after this time that it is alone; boards that took the address together, one after the other. */
+/** The delay before a new holder checks that it is the only one. Boards that took the address together check in turn. */
 const confirmMs = 1_500;
-/** A weaker board that still advertises does not hear this one: then this one gives way. */
+/** After this many advertisements from a lower-ranked board, this board gives way: the other evidently cannot hear it. */
 const contradictionsMax = 2;
 
 export class AddressHolder {
@@ -65,37 +72,37 @@ export class AddressHolder {
     return new AddressHolder(options, await AnsweredAddresses.open(options));
   }
 
-  /** Takes all addresses of the fleet's Services on this board's LANs. Never throws: failures are retried. */
+  /** Sets all addresses of the fleet's Services on this board's LANs. Never throws: failures are retried. */
   update(plans: readonly LanAddress[]): void {
     if (this.#isStopped) return;
     const planned = new Map(plans.map((plan) => [plan.address, plan]));
     for (const [address, contest] of this.#contests) {
       if (planned.has(address)) continue;
-      this.#giveUp(contest);
+      this.#releaseAddress(contest);
       contest.cancelTimer();
       this.#contests.delete(address);
     }
     for (const [address, plan] of planned) {
       const known = this.#contests.get(address);
-      if (known === undefined) this.#contests.set(address, this.#begin(plan));
+      if (known === undefined) this.#contests.set(address, this.#startContest(plan));
       else {
         const hasMoved = known.plan.link !== plan.link;
         known.plan = plan;
-        if (!this.#mayHold(known)) this.#giveUp(known);
+        if (!this.#mayHold(known)) this.#releaseAddress(known);
         else if (hasMoved && known.ownTerm !== undefined) this.#answered.announce(plan);
-        this.#arm(known);
+        this.#scheduleArpCheck(known);
       }
     }
-    this.#settle();
+    this.#applyHeldAddresses();
     this.#advertise();
   }
 
-  /** Takes an advertisement of the board with the address `from`. */
+  /** Handles an advertisement from the board with the address `from`. */
   hear(from: string, advertisement: Advertisement): void {
     if (this.#isStopped) return;
     for (const contest of this.#contests.values()) {
       const board = contest.plan.others.find(({ address }) => address === from);
-      if (board !== undefined) this.#hearOf(contest, board, advertisement[contest.plan.address]);
+      if (board !== undefined) this.#handleAdvertisedTerm(contest, board, advertisement[contest.plan.address]);
     }
   }
 
@@ -107,7 +114,7 @@ export class AddressHolder {
     await this.#answered.stop();
   }
 
-  #begin(plan: LanAddress): Contest {
+  #startContest(plan: LanAddress): Contest {
     const contest: Contest = {
       plan,
       ownTerm: undefined,
@@ -121,35 +128,35 @@ export class AddressHolder {
     };
     if (this.#answered.has(plan.address) && this.#mayHold(contest)) contest.ownTerm = 1;
     // If the address is new, nobody advertises it.
-    else contest.askAtMs += this.#turnMs(contest);
-    this.#arm(contest);
+    else contest.askAtMs += this.#takeoverDelayMs(contest);
+    this.#scheduleArpCheck(contest);
     return contest;
   }
 
-  #hearOf(contest: Contest, board: LanBoard, term: number | undefined): void {
+  #handleAdvertisedTerm(contest: Contest, board: LanBoard, term: number | undefined): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (term === undefined) {
       if (contest.holder !== board.node) return;
-      // The board has given the address up, so its silence need not be waited for.
+      // The board has released the address, so there is no need to wait for a timeout.
       contest.holder = undefined;
-      contest.askAtMs = nowMs + this.#turnMs(contest);
+      contest.askAtMs = nowMs + this.#takeoverDelayMs(contest);
     } else {
       contest.lastTerm = Math.max(contest.lastTerm, term);
-      if (contest.ownTerm !== undefined && this.#contradicts(contest, contest.ownTerm, board, term)) {
+      if (contest.ownTerm !== undefined && this.#resolveConflict(contest, contest.ownTerm, board, term)) {
         contest.askAtMs = nowMs + confirmMs;
       } else {
         contest.holder = board.node;
         contest.pauseMs = pauseMsMin;
-        contest.askAtMs = nowMs + silentMsMin + this.#turnMs(contest);
+        contest.askAtMs = nowMs + silentMsMin + this.#takeoverDelayMs(contest);
       }
     }
-    this.#arm(contest);
+    this.#scheduleArpCheck(contest);
   }
 
-  /** Two boards answer. Returns whether this one keeps the address; otherwise it has given it up. */
-  #contradicts(contest: Contest, ownTerm: number, { node, address }: LanBoard, term: number): boolean {
+  /** Resolves a conflict of two holders. Returns true if this board keeps the address, false if it has released it. */
+  #resolveConflict(contest: Contest, ownTerm: number, { node, address }: LanBoard, term: number): boolean {
     const { node: self, advertisements, log } = this.#options;
-    if (isStronger({ node: self, term: ownTerm }, { node, term }) && contest.contradictions < contradictionsMax) {
+    if (winsConflict({ node: self, term: ownTerm }, { node, term }) && contest.contradictions < contradictionsMax) {
       contest.contradictions += 1;
       advertisements.send(address, this.#advertisement());
       this.#answered.announce(contest.plan);
@@ -160,7 +167,7 @@ export class AddressHolder {
       board: node,
     });
     contest.ownTerm = undefined;
-    this.#settle();
+    this.#applyHeldAddresses();
     return false;
   }
 
@@ -168,34 +175,34 @@ export class AddressHolder {
     return plan.successors.includes(this.#options.node);
   }
 
-  #turnMs({ plan, holder }: Contest): number {
-    return turnOf(plan.successors, this.#options.node, holder) ?? 0;
+  #takeoverDelayMs({ plan, holder }: Contest): number {
+    return takeoverDelayMs(plan.successors, this.#options.node, holder) ?? 0;
   }
 
-  /** Sets the contest's only timer. */
-  #arm(contest: Contest): void {
+  /** Schedules the next ARP check for the address, replacing any earlier timer. */
+  #scheduleArpCheck(contest: Contest): void {
     contest.cancelTimer();
     const { clock } = this.#options;
     if (this.#isStopped || contest.isAsking || !this.#mayHold(contest)) return;
     const restMs = contest.askAtMs - clock.monotonicMs();
-    if (restMs > 0) contest.cancelTimer = clock.after(restMs, () => this.#arm(contest));
-    else void this.#ask(contest);
+    if (restMs > 0) contest.cancelTimer = clock.after(restMs, () => this.#scheduleArpCheck(contest));
+    else void this.#checkByArp(contest);
   }
 
-  async #ask(contest: Contest): Promise<void> {
+  async #checkByArp(contest: Contest): Promise<void> {
     const { lan, clock, log, onTaken } = this.#options;
     const { plan, askAtMs } = contest;
     contest.isAsking = true;
     const boards = plan.others.map(({ address }) => address);
     try {
       const answerer = await lan.whoAnswers(plan.address, plan.link, boards);
-      // An advertisement that came meanwhile has moved the time.
+      // If an advertisement arrived during the check, it has changed `askAtMs`.
       const isCurrent = contest.askAtMs === askAtMs && this.#contests.get(plan.address) === contest;
       if (isCurrent && !this.#isStopped) {
-        if (answerer === undefined) this.#foundFree(contest);
+        if (answerer === undefined) this.#takeOrKeepAddress(contest);
         else {
-          this.#giveUp(contest);
-          this.#settle();
+          this.#releaseAddress(contest);
+          this.#applyHeldAddresses();
           contest.askAtMs = clock.monotonicMs() + contest.pauseMs;
           contest.pauseMs = Math.min(pauseMsMax, 2 * contest.pauseMs);
           onTaken(plan, answerer);
@@ -209,10 +216,10 @@ export class AddressHolder {
       contest.askAtMs = clock.monotonicMs() + pauseMsMax;
     }
     contest.isAsking = false;
-    this.#arm(contest);
+    this.#scheduleArpCheck(contest);
   }
 
-  #foundFree(contest: Contest): void {
+  #takeOrKeepAddress(contest: Contest): void {
     const { clock, node, onHeld } = this.#options;
     contest.pauseMs = pauseMsMin;
     contest.contradictions = 0;
@@ -224,13 +231,13 @@ export class AddressHolder {
     contest.ownTerm = contest.lastTerm;
     contest.holder = undefined;
     contest.askAtMs = clock.monotonicMs() + confirmMs * (1 + contest.plan.successors.indexOf(node));
-    this.#settle();
+    this.#applyHeldAddresses();
     this.#advertise();
     onHeld(contest.plan);
   }
 
-  /** The others learn it at once. */
-  #giveUp(contest: Contest): void {
+  /** Releases the address, and notifies the other boards at once. */
+  #releaseAddress(contest: Contest): void {
     if (contest.ownTerm === undefined) return;
     contest.ownTerm = undefined;
     for (const { address } of contest.plan.others) this.#options.advertisements.send(address, this.#advertisement());
@@ -244,11 +251,11 @@ export class AddressHolder {
     );
   }
 
-  /** Now and every second, as long as this board holds an address. */
+  /** Sends an advertisement now and then every second, as long as this board holds an address. */
   #advertise(): void {
     this.#cancelAdvertising?.();
     this.#cancelAdvertising = undefined;
-    const own = this.#own();
+    const own = this.#heldContests();
     if (own.length === 0 || this.#isStopped) return;
     const advertisement = this.#advertisement();
     for (const to of new Set(own.flatMap(({ plan }) => plan.others.map(({ address }) => address))))
@@ -257,11 +264,11 @@ export class AddressHolder {
   }
 
   /** Lets the kernel answer for the addresses that this board holds. */
-  #settle(): void {
-    this.#answered.want(this.#own().map(({ plan }) => plan));
+  #applyHeldAddresses(): void {
+    this.#answered.want(this.#heldContests().map(({ plan }) => plan));
   }
 
-  #own(): readonly Contest[] {
+  #heldContests(): readonly Contest[] {
     return Array.from(this.#contests.values()).filter(({ ownTerm }) => ownTerm !== undefined);
   }
 }

@@ -48,7 +48,7 @@ export class AnsweredAddresses {
     this.#loop.wake();
   }
 
-  /** Tells the machines on the LAN that the address is here. */
+  /** Announces to the LAN that this board now has the address. */
   announce({ address, link }: LanAddress): void {
     this.#options.lan.announce(address, link).catch((error: unknown) => {
       this.#options.log.warn("cannot announce a Service's address, so clients may need minutes to find it", {
@@ -58,7 +58,7 @@ export class AnsweredAddresses {
     });
   }
 
-  /** Leaves the addresses in place. */
+  /** Stops renewing the addresses, but does not remove them. */
   stop(): Promise<void> {
     return this.#loop.stop();
   }

@@ -66,8 +66,8 @@ export function planLanAddresses(
 }
 
 /**
- * Highest random weight first: each address has an order of its own, so that the boards share several addresses. With
- * `externalTrafficPolicy: Local` only boards with a ready endpoint are in it, while there are any.
+ * Orders the boards that may hold an address by rendezvous hashing, so that several addresses spread over the boards.
+ * With `externalTrafficPolicy: Local`, only boards with a ready endpoint are included, if there are any.
  */
 function successorsOf(
   address: string,
@@ -82,15 +82,15 @@ function successorsOf(
   );
 }
 
-/** When a board holds an address, and since which change of holder. */
+/** A board's hold on an address, with the term in which it took the address. */
 export interface Claim {
   readonly node: string;
-  /** One more at each change. */
+  /** A counter that increases with each change of holder. */
   readonly term: number;
 }
 
-/** Which of two boards that both answer keeps the address: the later one, and of two at the same time the first by name. */
-export function isStronger(one: Claim, other: Claim): boolean {
+/** Whether `one` wins a conflict over an address: the later term wins, then the name that sorts first. */
+export function winsConflict(one: Claim, other: Claim): boolean {
   return one.term === other.term ? one.node < other.node : one.term > other.term;
 }
 
@@ -98,14 +98,18 @@ export function isStronger(one: Claim, other: Claim): boolean {
 export const advertiseEveryMs = 1_000;
 /** A holder whose advertisement is later than this may be gone. */
 export const silentMsMin = advertiseEveryMs + 300;
-/** Between one board's attempt to take over and the next one's. */
+/** The delay between the takeover attempts of two successive boards. */
 const turnMs = 300;
 
 /**
- * How long this board leaves the address to others that come before it. `gone` is the board that held it last.
- * Undefined if this board may not answer.
+ * Returns how long this board waits before a takeover, so that boards before it can go first. `gone` is the previous
+ * holder. Undefined if this board may not answer.
  */
-export function turnOf(successors: readonly string[], self: string, gone: string | undefined): number | undefined {
+export function takeoverDelayMs(
+  successors: readonly string[],
+  self: string,
+  gone: string | undefined,
+): number | undefined {
   const place = successors.filter((name) => name !== gone).indexOf(self);
   return place < 0 ? undefined : place * turnMs;
 }

@@ -1,11 +1,11 @@
 /** The interfaces through which a board answers for addresses on its LAN; implemented in `platform`. */
 
-/** The interface that has the addresses. It has no cable: the kernel answers for them on every LAN of the board. */
+/** The virtual interface that holds the addresses. The kernel answers for them on every LAN of the board. */
 export const lanAddressLink = "bramble-lan";
 
 /** Another machine that answers for an address. */
 export interface Answerer {
-  /** `52:54:00:12:34:56` */
+  /** The MAC address, such as `52:54:00:12:34:56`. */
   readonly hardwareAddress: string;
   readonly isBoard: boolean;
 }
@@ -13,12 +13,10 @@ export interface Answerer {
 export interface LanAnswers {
   /** Addresses for which the kernel still answers, from an earlier process. */
   held(): Promise<readonly string[]>;
-  /**
-   * The kernel answers for these addresses from now on. It ends by itself after two minutes, unless this is called again.
-   */
+  /** Makes the kernel answer for these addresses. They expire after two minutes, unless this is called again. */
   hold(addresses: readonly string[]): Promise<void>;
   release(addresses: readonly string[]): Promise<void>;
-  /** Tells all machines on the LAN that the address is here now. */
+  /** Announces to all machines on the LAN that this board now has the address. */
   announce(address: string, link: string): Promise<void>;
   /**
    * Asks the LAN for the address. Undefined if no other machine has answered in 0.9 s. `boards` are the other boards'

@@ -11,7 +11,7 @@ export interface EnforcedPolicies {
   readonly held: Elements;
 }
 
-/** Between two passes, whatever changes: each goes through all connections of the board. */
+/** The minimum pause between two passes, because each pass scans all connections of the board. */
 const pauseMs = 1_000;
 
 /** Ends established connections that NetworkPolicies forbid. Changes of the rules do not wait for this. */
@@ -21,7 +21,7 @@ export class FlowCutter {
   readonly #onPass: (failure: string | undefined) => void;
   #policies: (() => EnforcedPolicies) | undefined;
   #running: Promise<void> | undefined;
-  /** Set in the pause after a pass. */
+  /** Cancels the pause after a pass; undefined outside that pause. */
   #cancelPause: (() => void) | undefined;
 
   /** `onPass` is called after each pass, with the cause if it has failed. */
@@ -31,13 +31,13 @@ export class FlowCutter {
     this.#onPass = onPass;
   }
 
-  /** Goes through all connections, now or within a second. */
+  /** Scans all connections and cuts the forbidden ones, now or within a second. */
   cut(policies: () => EnforcedPolicies): void {
     this.#policies = policies;
-    if (this.#running === undefined && this.#cancelPause === undefined) this.#run();
+    if (this.#running === undefined && this.#cancelPause === undefined) this.#startPass();
   }
 
-  /** Resolves after the last pass, which waits no longer. */
+  /** Runs a pending pass without the pause, and resolves when it has ended. */
   async stop(): Promise<void> {
     await this.#running;
     this.#endPause();
@@ -45,8 +45,8 @@ export class FlowCutter {
     this.#cancelPause?.();
   }
 
-  #run(): void {
-    this.#running = this.#pass().finally(() => {
+  #startPass(): void {
+    this.#running = this.#cutForbiddenFlows().finally(() => {
       this.#running = undefined;
       this.#cancelPause = this.#clock.after(pauseMs, () => this.#endPause());
     });
@@ -55,10 +55,10 @@ export class FlowCutter {
   #endPause(): void {
     this.#cancelPause?.();
     this.#cancelPause = undefined;
-    if (this.#policies !== undefined) this.#run();
+    if (this.#policies !== undefined) this.#startPass();
   }
 
-  async #pass(): Promise<void> {
+  async #cutForbiddenFlows(): Promise<void> {
     const policies = this.#policies;
     this.#policies = undefined;
     if (policies === undefined) return;

@@ -7,7 +7,7 @@ import type { Elements } from "../element-table/ports.ts";
 import type { Flow } from "./ports.ts";
 import { groupSet, portSet } from "./traffic-rules.ts";
 
-/** `held` are the elements of the kernel's table. */
+/** Returns the flows that the pods' policies forbid. `held` are the elements of the kernel's table. */
 export function forbiddenFlows(
   flows: readonly Flow[],
   pods: readonly IsolatedPod[],
@@ -25,12 +25,12 @@ export function forbiddenFlows(
 
 function isAllowed({ peers, ports }: AllowedTraffic, peer: string, flow: Flow, held: Pick<Elements, "has">): boolean {
   return (
-    (peers === undefined || isAmong(peers, peer, held)) &&
-    (ports === undefined || ports.some((port) => isPort(port, flow, held)))
+    (peers === undefined || isAllowedPeer(peers, peer, held)) &&
+    (ports === undefined || ports.some((port) => matchesPort(port, flow, held)))
   );
 }
 
-function isAmong({ groups, blocks }: AllowedPeers, address: string, held: Pick<Elements, "has">): boolean {
+function isAllowedPeer({ groups, blocks }: AllowedPeers, address: string, held: Pick<Elements, "has">): boolean {
   const isIn = (cidr: string) => {
     const prefix = parsePrefix(cidr);
     return prefix !== undefined && includesAddress(prefix, address);
@@ -41,7 +41,7 @@ function isAmong({ groups, blocks }: AllowedPeers, address: string, held: Pick<E
   );
 }
 
-function isPort(port: AllowedPort, { protocol, server, serverPort }: Flow, held: Pick<Elements, "has">): boolean {
+function matchesPort(port: AllowedPort, { protocol, server, serverPort }: Flow, held: Pick<Elements, "has">): boolean {
   if (port.protocol.toLowerCase() !== protocol || serverPort === undefined) return false;
   if ("name" in port) return held.has(`${portSet(namedPortId(protocol, port.name))} ${server} . ${serverPort}`);
   return serverPort >= port.first && serverPort <= port.last;

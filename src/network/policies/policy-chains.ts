@@ -4,13 +4,13 @@ import { type Direction, trafficRules } from "./traffic-rules.ts";
 
 interface KnownChain extends TableChain {
   readonly direction: Direction;
-  /** What the rules were made from. */
+  /** The allowed traffic from which the rules were rendered. */
   readonly allowed: readonly AllowedTraffic[];
 }
 
 /**
- * The chains that decide on pods' new connections. Pods with the same rules share one. A chain never changes: other
- * rules get another chain, and the pod's element leads there.
+ * The chains that accept or drop pods' new connections. Pods with the same rules share a chain. Chains are immutable:
+ * changed rules get a new chain, and the pod's map element jumps to it.
  */
 export class PolicyChains {
   /** By direction and rules as text. */
@@ -36,7 +36,7 @@ export class PolicyChains {
     return chain.name;
   }
 
-  /** Forgets all chains to which none of these elements leads. */
+  /** Forgets all chains that none of these verdicts jumps to. */
   keep(verdicts: Iterable<string>): void {
     const used = new Set(verdicts);
     for (const [text, { name }] of this.#byRules) if (!used.has(`jump ${name}`)) this.#byRules.delete(text);

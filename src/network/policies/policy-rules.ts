@@ -34,11 +34,11 @@ const notEnforced: Fault = {
   condition: "Degraded",
 };
 
-/** Changes that follow each other more closely are applied together: each time costs a process. */
+/** Changes within this interval are applied together, because each update starts a process. */
 const applyEveryMs = 100;
 /**
- * The table is made again when it has so many more chains and sets, or so much more text in rules, than it needs: none is
- * deleted by itself. A chain names each peer of a pod's policies, and every change of these makes another chain.
+ * The table is rebuilt when it has this many unused chains and sets, or this much unused rule text. Nothing else
+ * deletes them, and every change of a pod's peers creates a new chain.
  */
 const unusedMax = 200;
 const unusedCharactersMax = 150_000;
@@ -63,7 +63,7 @@ export class PolicyRules {
   /** Elements for peers from an earlier process, until a voter has sent the current peers. */
   #earlierPeers: Elements = new Map();
   #isCurrent = false;
-  /** `unknown` after a start, and after a failure. */
+  /** The state of the kernel's table; `unknown` after a start and after a failure. */
   #table: "unknown" | "absent" | "written" = "unknown";
   #outcome: WrittenPolicies = { form: "whole", refusals: [] };
   /** Names of the chains and sets in the table. */
@@ -140,7 +140,7 @@ export class PolicyRules {
     } catch (error) {
       if (podAddress === undefined || isolated().length > 0) throw error;
     }
-    this.#report(isolated());
+    this.#reportRefusals(isolated());
   }
 
   #whenCurrent(): Promise<void> {
@@ -166,7 +166,7 @@ export class PolicyRules {
     if (this.#cancelApply !== undefined) this.#apply();
     await this.#loop.stop();
     await this.#cutter.stop();
-    this.#refuseWaiters(new Error("the network is stopping"));
+    this.#rejectWaiters(new Error("the network is stopping"));
   }
 
   #apply(): void {
@@ -212,13 +212,13 @@ export class PolicyRules {
     const pods = this.#pods;
     this.#hasFailed = false;
     try {
-      await this.#write();
+      await this.#updateTable();
       await this.#unprotected.written(pods);
     } catch (error) {
       this.#table = "unknown";
       await this.#unprotected.refused(this.#pods, messageOf(error));
       this.#hasFailed = true;
-      this.#refuseWaiters(error);
+      this.#rejectWaiters(error);
       throw error;
     }
     this.#applied = change;
@@ -229,20 +229,21 @@ export class PolicyRules {
     return {
       faults: [
         ...refusalFaults(this.#outcome.refusals),
-        ...(this.#cutFailure === undefined ? [] : [notCut(this.#cutFailure)]),
+        ...(this.#cutFailure === undefined ? [] : [connectionsNotCutFault(this.#cutFailure)]),
       ],
     };
   }
 
-  async #write(): Promise<void> {
-    if (this.#pods.length === 0) await this.#remove();
-    else if (this.#table !== "written" || this.#outcome.form === "closed" || this.#isOutdated) await this.#replace();
+  async #updateTable(): Promise<void> {
+    if (this.#pods.length === 0) await this.#removeTable();
+    else if (this.#table !== "written" || this.#outcome.form === "closed" || this.#isOutdated)
+      await this.#replaceTable();
     // A module may have been installed meanwhile.
-    else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replace();
-    else if (this.#isCheckDue && !(await unlessMismatch(this.#probe()))) {
-      await this.#replace();
+    else if (this.#isCheckDue && this.#outcome.refusals.length > 0) await this.#replaceTable();
+    else if (this.#isCheckDue && !(await unlessMismatch(this.#verifyTable()))) {
+      await this.#replaceTable();
       this.#options.health.repaired("policies", "another program changed the rules of NetworkPolicies");
-    } else if (!(await unlessMismatch(this.#change()))) await this.#replace();
+    } else if (!(await unlessMismatch(this.#applyDifference()))) await this.#replaceTable();
   }
 
   /** While connections cannot be cut, the rules check every packet instead. */
@@ -254,30 +255,30 @@ export class PolicyRules {
     this.#loop.wake();
   }
 
-  async #remove(): Promise<void> {
+  async #removeTable(): Promise<void> {
     if (this.#table === "absent") return;
     await removePolicyTables(this.#options);
     this.#table = "absent";
   }
 
   /** Writes the whole table in one transaction: at first, and after other programs have changed it. */
-  async #replace(): Promise<void> {
+  async #replaceTable(): Promise<void> {
     const { policyTable, log } = this.#options;
     if (this.#table === "unknown" && !this.#isCurrent) {
       const held = await policyTable.read().catch((error: unknown) => {
         log.warn("cannot read the rules of NetworkPolicies, recreating them", { cause: messageOf(error) });
       });
-      this.#setEarlierPeers(new Map(Array.from(held ?? []).filter(([id]) => isOfPeer(id))));
+      this.#setEarlierPeers(new Map(Array.from(held ?? []).filter(([id]) => isPeerElement(id))));
     }
     this.#table = "unknown";
     this.#isOutdated = false;
     this.#ledger.hold(new Map());
     const { adds } = this.#ledger.takeDifference();
     this.#chains.keep(adds.values());
-    const shape = this.#shape({ resets: true });
-    const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#shape({ resets: false }) };
+    const shape = this.#buildShape({ resets: true });
+    const wanted = { pods: this.#pods, elements: adds, shape, silentShape: this.#buildShape({ resets: false }) };
     this.#outcome = await writePolicyTables(this.#options, wanted);
-    this.#report(this.#pods);
+    this.#reportRefusals(this.#pods);
     this.#written = namesIn(shape);
     this.#writtenCharacters = charactersIn(shape);
     this.#table = "written";
@@ -285,12 +286,12 @@ export class PolicyRules {
     this.#cutForbidden();
   }
 
-  async #change(): Promise<void> {
-    const whole = this.#shape();
+  async #applyDifference(): Promise<void> {
+    const whole = this.#buildShape();
     const hasMuchUnused =
       this.#written.size > namesIn(whole).size + unusedMax ||
       this.#writtenCharacters > charactersIn(whole) + unusedCharactersMax;
-    if (hasMuchUnused) return this.#replace();
+    if (hasMuchUnused) return this.#replaceTable();
     const difference = this.#ledger.takeDifference();
     const { removes, adds } = difference;
     if (removes.length + adds.size === 0) return;
@@ -299,22 +300,22 @@ export class PolicyRules {
     await this.#options.policyTable.apply({ shape, removes, adds });
     this.#written = this.#written.union(namesIn(shape));
     this.#writtenCharacters += charactersIn(shape);
-    if (mayForbid(difference)) this.#cutForbidden();
+    if (mayForbidConnections(difference)) this.#cutForbidden();
   }
 
-  /** Declares everything again and replaces one element of each map with itself, which fails if it was emptied. */
-  async #probe(): Promise<void> {
+  /** Declares everything again, and replaces one element per map with itself. That fails if a map was emptied. */
+  async #verifyTable(): Promise<void> {
     this.#isCheckDue = false;
     const adds = this.#ledger.samples(["pods", "egress", "ingress"]);
-    await this.#options.policyTable.apply({ shape: this.#shape(), removes: Array.from(adds.keys()), adds });
+    await this.#options.policyTable.apply({ shape: this.#buildShape(), removes: Array.from(adds.keys()), adds });
   }
 
-  #report(pods: readonly IsolatedPod[]): void {
+  #reportRefusals(pods: readonly IsolatedPod[]): void {
     for (const message of this.#outcome.refusals)
       for (const { address } of pods) this.#options.onRefusal(address, message);
   }
 
-  #shape(options = { resets: this.#outcome.form === "whole" }): TableShape {
+  #buildShape(options = { resets: this.#outcome.form === "whole" }): TableShape {
     const { maps, chains } = policyTableShape({ ...options, rechecks: this.#cutFailure !== undefined });
     return { maps: [...maps, ...this.#sets.values()], chains: [...chains, ...this.#chains.all] };
   }
@@ -323,13 +324,13 @@ export class PolicyRules {
     this.#cutter.cut(() => ({ pods: this.#pods, held: this.#ledger.held }));
   }
 
-  #refuseWaiters(error: unknown): void {
+  #rejectWaiters(error: unknown): void {
     for (const { reject } of this.#waiters) reject(error);
     this.#waiters = [];
   }
 }
 
-/** Does nothing if they are gone already. */
+/** Removes both NetworkPolicy tables, if they exist. */
 export async function removePolicyTables({
   policyTable,
   policyBridgeTable,
@@ -338,7 +339,7 @@ export async function removePolicyTables({
   await policyBridgeTable.remove();
 }
 
-function notCut(cause: string): Fault {
+function connectionsNotCutFault(cause: string): Fault {
   return {
     reason: "ConnectionsNotEnded",
     message: `connections that a new NetworkPolicy forbids hang instead of ending: ${cause}`,
@@ -355,11 +356,11 @@ function charactersIn({ chains }: TableShape): number {
   return chains.flatMap(({ rules }) => rules).reduce((sum, rule) => sum + rule.length, 0);
 }
 
-/** Further peers forbid nothing. A pod's own elements may: until now it was free, or the address was another pod's. */
-function mayForbid({ removes, adds }: Difference): boolean {
-  return removes.length > 0 || !Array.from(adds.keys()).every(isOfPeer);
+/** Whether a change may forbid existing connections. New peers cannot; removals and a pod's own new elements can. */
+function mayForbidConnections({ removes, adds }: Difference): boolean {
+  return removes.length > 0 || !Array.from(adds.keys()).every(isPeerElement);
 }
 
-function isOfPeer(id: string): boolean {
+function isPeerElement(id: string): boolean {
   return /^(peers|ports)-/.test(id);
 }

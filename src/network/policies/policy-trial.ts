@@ -5,7 +5,7 @@ import { PolicyChains } from "./policy-chains.ts";
 import { podElements, setsOf } from "./policy-elements.ts";
 import { policyTableShape } from "./table-shape.ts";
 
-/** The sample's policy has every kind of peer and port. */
+/** A sample pod whose policy has every kind of peer and port. */
 const samplePod: IsolatedPod = {
   address: "10.42.1.2",
   ingress: [

@@ -24,6 +24,6 @@ export interface Flows {
 
 /** Cuts pods off from other pods without nftables. The board itself still reaches them. */
 export interface PodCutoff {
-  /** Exactly these pods are cut off afterwards, also if an earlier process has cut off others. */
+  /** Cuts off exactly these pods, and reconnects all others, including those that an earlier process cut off. */
   set(pods: readonly Pick<IsolatedPod, "address" | "egress">[]): Promise<void>;
 }

@@ -23,7 +23,7 @@ const maps: readonly TableMap[] = [
   { name: "selves", kind: "set", type: "type ipv4_addr . ipv4_addr" },
 ];
 
-/** One bit of the mark of packets between pods of this board: the rules below have seen them. */
+/** The packet mark bit that shows that the rules below have checked a packet between two pods of this board. */
 const seenMark = "0x01000000";
 
 const markAsSeen = `iifname "${bridgeName}" oifname "${bridgeName}" meta mark set meta mark | ${seenMark}`;

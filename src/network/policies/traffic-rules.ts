@@ -1,4 +1,4 @@
-/** Renders what a pod may exchange as nftables rules. */
+/** Renders a pod's allowed traffic as nftables rules. */
 import type { AllowedPort, AllowedTraffic } from "../../api/rules/network-policy/pod-isolation.ts";
 import { namedPortId } from "../../api/rules/network-policy/policy-peers.ts";
 import { contains, type Prefix, parsePrefix } from "../../lib/ipv4.ts";
@@ -20,7 +20,7 @@ interface Block {
   readonly prefix: Prefix;
 }
 
-/** Pods share what their policies allow, so each rule is rendered once. */
+/** Caches rendered rules, because pods with the same policies share their allowed traffic. */
 const rendered = { ingress: new WeakMap<AllowedTraffic, RenderedTraffic>(), egress: new WeakMap() } satisfies Record<
   Direction,
   WeakMap<AllowedTraffic, RenderedTraffic>
@@ -43,7 +43,7 @@ export function trafficRules(direction: Direction, allowed: readonly AllowedTraf
     }
   }
   for (const [ports, blocks] of blocksByPorts) {
-    const widest = widestOf(blocks.values());
+    const widest = dropNestedBlocks(blocks.values());
     const match = widest.length === 1 ? widest[0] : `{ ${widest.join(", ")} }`;
     rules.add(`${peerAddress(direction)} ${match} ${ports}return`);
   }
@@ -73,8 +73,8 @@ function renderTraffic(direction: Direction, { peers, ports }: AllowedTraffic): 
   };
 }
 
-/** Leaves out the blocks within others: nftables refuses intervals that overlap. */
-function widestOf(blocks: Iterable<Block>): readonly string[] {
+/** Drops address blocks that lie within others, because nftables refuses overlapping intervals. */
+function dropNestedBlocks(blocks: Iterable<Block>): readonly string[] {
   const sorted = Array.from(blocks).sort((a, b) => a.prefix.base - b.prefix.base || a.prefix.bits - b.prefix.bits);
   const widest: Block[] = [];
   for (const block of sorted) {
@@ -109,7 +109,7 @@ function rangesMatch(protocol: string, ranges: readonly PortRange[]): string {
   return `${protocol} dport { ${texts.join(", ")} } `;
 }
 
-/** nftables refuses ranges that overlap. */
+/** Merges overlapping and adjacent port ranges, because nftables refuses overlaps. */
 function mergeRanges(ranges: readonly PortRange[]): readonly PortRange[] {
   const merged: PortRange[] = [];
   for (const range of ranges.toSorted((a, b) => a.first - b.first)) {

@@ -15,7 +15,7 @@ export class UnprotectedPods {
   readonly #options: UnprotectedPodsOptions;
   /** The pods and policies that were written last. */
   #protected: readonly IsolatedPod[] = [];
-  /** `unknown`: an earlier process may have cut pods off. */
+  /** Whether any pods are cut off. `unknown` at the start, because an earlier process may have cut some off. */
   #cutOff: "unknown" | "some" | "none" = "unknown";
 
   constructor(options: UnprotectedPodsOptions) {

@@ -27,10 +27,10 @@ export interface WrittenPolicies {
   readonly refusals: readonly string[];
 }
 
-/** Throws if the write fails without a refusal, or if the fail-closed table cannot be written either. */
+/** Writes both policy tables. Throws on errors other than refusals, or if the fail-closed table fails too. */
 export async function writePolicyTables(tables: PolicyTables, wanted: WantedPolicies): Promise<WrittenPolicies> {
   const { form, refusals } = await writeRules(tables, wanted);
-  const change = anew(policyBridgeTableShape);
+  const change = replaceTableChange(policyBridgeTableShape);
   try {
     await tables.policyBridgeTable.apply(change);
     return { form, refusals };
@@ -46,20 +46,22 @@ async function writeRules(
   { pods, elements, shape, silentShape }: WantedPolicies,
 ): Promise<WrittenPolicies> {
   const refusalOf = (tried: TableShape) =>
-    tryRules(checkRules, renderChange(`ip ${trialTableName}`, anew(tried, elements)));
+    tryRules(checkRules, renderChange(`ip ${trialTableName}`, replaceTableChange(tried, elements)));
   try {
-    await policyTable.apply(anew(shape, elements));
+    await policyTable.apply(replaceTableChange(shape, elements));
     return { form: "whole", refusals: [] };
   } catch (error) {
     const ofWhole = error instanceof TableMismatch ? await refusalOf(shape) : undefined;
     if (ofWhole === undefined) throw error;
     const ofSilent = await refusalOf(silentShape);
     const form = ofSilent === undefined ? "silent" : "closed";
-    await policyTable.apply(form === "silent" ? anew(silentShape, elements) : anew(closedTableShape(pods)));
+    await policyTable.apply(
+      form === "silent" ? replaceTableChange(silentShape, elements) : replaceTableChange(closedTableShape(pods)),
+    );
     return { form, refusals: [`${policyEffects[form]}: ${describeRefusal(ofSilent ?? ofWhole)}`] };
   }
 }
 
-function anew(shape: TableShape, adds: Elements = new Map()) {
+function replaceTableChange(shape: TableShape, adds: Elements = new Map()) {
   return { isAnew: true, shape, removes: [], adds };
 }

@@ -12,9 +12,9 @@ export interface PathSight extends ReportingBoard {
   /** Seconds since 1970; undefined before the first handshake. */
   readonly handshakeSeconds: number | undefined;
   readonly receivedBytes: number;
-  /** Whether packets to it have recently remained without an answer. */
+  /** Whether recent packets to the peer were not answered. */
   readonly isUnreachable: boolean;
-  /** Whether a voter forwards packets to it now. */
+  /** Whether a voter currently relays packets to the peer. */
   readonly isRelayed: boolean;
 }
 
@@ -25,9 +25,9 @@ export interface PathState {
   readonly receivedBytes: number;
   /** When something new was last seen. The board's clock may jump, so the handshake's own time is not used. */
   readonly heardMs: number;
-  /** Whether anything has come by this path. */
+  /** Whether any packet has arrived over this path. */
   readonly hasWorked: boolean;
-  /** The first of the handshakes since the last silence. */
+  /** The time of the first handshake since the path was last silent. */
   readonly worksSinceMs: number | undefined;
   readonly isSilent: boolean;
   readonly isMissing: boolean;
@@ -92,12 +92,12 @@ function judgePath(known: PathState | undefined, sight: PathSight, { nowMs, keep
   };
 }
 
-/** Whether the first packet by this path may still come. */
-export function isAwaited(path: PathState | undefined, nowMs: number): boolean {
+/** Whether the path is new and still waits for its first packet. */
+export function awaitsFirstPacket(path: PathState | undefined, nowMs: number): boolean {
   return path !== undefined && !path.hasWorked && isNewPath(path, nowMs);
 }
 
-/** Whether nothing comes from the peer at its current endpoint. The one that its Node declares may be better. */
+/** Whether the peer is silent at its current endpoint. The endpoint on its Node may then be better. */
 export function isLost(path: PathState | undefined, nowMs: number): boolean {
   return path?.isSilent === true && !isNewPath(path, nowMs);
 }
@@ -105,13 +105,13 @@ export function isLost(path: PathState | undefined, nowMs: number): boolean {
 export interface PathReportRequest {
   readonly paths: PathStates;
   readonly sights: readonly PathSight[];
-  /** The board itself, with what it has published. */
+  /** This board, with the report that it has published. */
   readonly own: ReportingBoard;
   readonly voters: readonly string[];
   readonly nowMs: number;
 }
 
-/** What the board should publish. Relays keep their order as long as they work, so that pairs of boards keep theirs. */
+/** Computes the report to publish. Working relays keep their order, so that pairs of boards keep their relay. */
 export function reportPaths({ paths, sights, own, voters, nowMs }: PathReportRequest): PathReport {
   const missing = sights.filter(({ node }) => paths.get(node)?.isMissing);
   if (missing.length === 0) return { relays: [], relayed: [] };
@@ -122,7 +122,7 @@ export function reportPaths({ paths, sights, own, voters, nowMs }: PathReportReq
   };
   const relays = Array.from(new Set([...own.relays, ...voters.toSorted()])).filter(works);
   return {
-    // A board that reaches no voter has lost its own link, and that passes.
+    // Keeps the old relays if no voter is reachable: the board's own link is down, which is temporary.
     relays: relays.length > 0 ? relays : own.relays,
     relayed: missing.flatMap(({ node, relays: theirs }) => (own.node < node && theirs.length > 0 ? [node] : [])).sort(),
   };

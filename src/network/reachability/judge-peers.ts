@@ -13,7 +13,7 @@ export interface PeerCount {
 }
 
 export interface PeerState extends PeerCount {
-  /** Since when it has got packets without sending any. */
+  /** Since when packets have been sent to the peer without any coming back. */
   readonly silentSinceMs: number | undefined;
   /** Whether it has ever answered a probe: some firewalls drop them. */
   readonly answers: boolean;
@@ -29,9 +29,9 @@ export type PeerStates = ReadonlyMap<string, PeerState>;
 /** The size of a keep-alive packet, which needs no answer. */
 const keepaliveBytes = 32;
 const doubtMs = 1_000;
-/** WireGuard itself answers data within 10 s. */
+/** The allowed silence of a peer that never answers probes. WireGuard itself answers data within 10 s. */
 const doubtWithoutAnswersMs = 15_000;
-/** Established connections survive shorter interruptions. */
+/** The silence after which a peer's connections are closed. They survive shorter interruptions. */
 const giveUpMs = 20_000;
 /** Interval of probes to a board whose firewall may drop them. */
 const learnAgainMs = 600_000;
@@ -56,15 +56,15 @@ function judgePeer(known: PeerState | undefined, count: PeerCount, nowMs: number
     ...known,
     ...count,
     silentSinceMs,
-    // It may just have had nothing to send: whatever the last probe was for, the next one is due now.
+    // Probes a newly silent peer at once, whenever the last probe was: it may just have had nothing to send.
     probeAgainMs: known.silentSinceMs === undefined && silentSinceMs !== undefined ? nowMs : known.probeAgainMs,
-    isUnreachable: !count.hasEndpoint || known.isUnreachable || silentMs >= doubtOf(known),
+    isUnreachable: !count.hasEndpoint || known.isUnreachable || silentMs >= allowedSilenceMs(known),
     isGivenUp: known.isGivenUp || silentMs >= giveUpMs,
   };
 }
 
 /** For how long a peer may be silent before it counts as unreachable. */
-function doubtOf({ answers }: PeerState): number {
+function allowedSilenceMs({ answers }: PeerState): number {
   return answers ? doubtMs : doubtWithoutAnswersMs;
 }
 
@@ -106,7 +106,7 @@ export function checkAgainMs(peers: PeerStates, nowMs: number): number | undefin
     if (!hasEndpoint) return [givenUpMs];
     if (silentSinceMs === undefined) return [];
     if (isUnreachable) return isGivenUp ? givenUpMs : absentMs;
-    const leftMs = silentSinceMs + doubtOf(peer) - nowMs;
+    const leftMs = silentSinceMs + allowedSilenceMs(peer) - nowMs;
     return peer.answers ? Math.min(doubtfulMs, leftMs) : leftMs;
   });
   return pauses.length === 0 ? undefined : Math.min(...pauses);

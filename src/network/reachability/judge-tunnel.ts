@@ -12,11 +12,11 @@ export interface TunnelObservation {
   readonly unreachable: ReadonlySet<string>;
   /** Whether the path to a voter has worked, or must work. Boards behind different NATs may never have needed one. */
   readonly isPathExpected: boolean;
-  /** UDP. */
+  /** The tunnel's UDP port. */
   readonly port: number;
 }
 
-/** To be called only while a voter on another board is known to run. */
+/** Returns a fault if the tunnel is blocked. Call it only while a voter on another board is known to run. */
 export function judgeTunnel({
   voters,
   others,

@@ -5,10 +5,10 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { Part } from "../../lib/parts/part-loop.ts";
 
-/** Multiples of 16, to which WireGuard pads its packets. */
+/** The MTUs to try. They are multiples of 16, because WireGuard pads its packets to that. */
 const smallerMtus = [1_376, 1_328, 1_280, 1_200, 1_104, 992, 800, 576];
 const smallBytes = 64;
-/** A link may lose packets of any size. */
+/** The number of probes per size, because a link may lose packets of any size. */
 const tries = 3;
 const peersPerRound = 8;
 /** A firewall may drop all probes, briefly or permanently. So the pause between probes grows, up to this limit. */

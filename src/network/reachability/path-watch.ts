@@ -1,11 +1,11 @@
-/** Remembers which boards this one reaches directly, and says what to publish when that changes. */
+/** Tracks which boards this one reaches directly, and computes the report to publish when that changes. */
 import { endpointAnnotation } from "../../api/mesh-annotations.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { TunnelPeer } from "../ports.ts";
-import { type Mesh, type MeshNode, reportOf } from "../render/mesh.ts";
+import { type Mesh, type MeshNode, pathReportOf } from "../render/mesh.ts";
 import { defaultKeepaliveSeconds } from "../render/peer-changes.ts";
 import type { PathReport } from "../render/relays.ts";
-import { isAwaited, isLost, judgePaths, type PathSight, type PathStates, reportPaths } from "./judge-paths.ts";
+import { awaitsFirstPacket, isLost, judgePaths, type PathSight, type PathStates, reportPaths } from "./judge-paths.ts";
 
 export interface PathCheck {
   readonly mesh: Mesh;
@@ -18,7 +18,7 @@ export interface PathCheck {
 }
 
 export interface PathFindings {
-  /** Undefined if the board has published the same already. */
+  /** The report to publish; undefined if it has not changed. */
   readonly report: PathReport | undefined;
   /** The keys of new peers that have not answered yet. Send them a packet, and check again soon. */
   readonly awaited: readonly string[];
@@ -45,7 +45,7 @@ export class PathWatch {
     const ownEndpoint = ownNode?.metadata.annotations?.[endpointAnnotation];
     const sights = mesh.peers.map(({ node, publicKey, endpoint, via }): PathSight => {
       return {
-        ...reportOf(node, nodes),
+        ...pathReportOf(node, nodes),
         place: [publicKey, endpoint, ownEndpoint].join(),
         handshakeSeconds: byKey.get(publicKey)?.handshakeSeconds,
         receivedBytes: byKey.get(publicKey)?.receivedBytes ?? 0,
@@ -54,12 +54,12 @@ export class PathWatch {
       };
     });
     this.#paths = judgePaths(this.#paths, sights, { nowMs, keepaliveMs: this.#keepaliveMs });
-    const { node, ...published } = reportOf(this.#self, nodes);
+    const { node, ...published } = pathReportOf(this.#self, nodes);
     const report = reportPaths({ paths: this.#paths, sights, own: { node, ...published }, voters, nowMs });
     return {
       report: sameJson(report, published) ? undefined : report,
       awaited: mesh.peers.flatMap(({ node, publicKey }) =>
-        isAwaited(this.#paths.get(node), nowMs) ? [publicKey] : [],
+        awaitsFirstPacket(this.#paths.get(node), nowMs) ? [publicKey] : [],
       ),
     };
   }

@@ -18,7 +18,7 @@ export interface WatchPeersOptions {
   readonly probeIntervalMsMax: number;
   /** Calls back with all unreachable boards whenever one is added or removed. */
   readonly onUnreachable: (nodes: ReadonlySet<string>) => void;
-  /** The board has been unreachable for so long that its connections should be closed. */
+  /** Called when a board has been unreachable for so long that its connections should be closed. */
   readonly onGivenUp: (node: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
@@ -38,7 +38,7 @@ export function peersPart(options: WatchPeersOptions): Part {
 
   const withUnsent = unsentCounter();
 
-  const ask = async (node: string) => {
+  const probePeer = async (node: string) => {
     if (!(await options.answers(node))) return;
     const peer = peers.get(node);
     if (peer !== undefined) peers = new Map(peers).set(node, { ...peer, answers: true });
@@ -51,12 +51,12 @@ export function peersPart(options: WatchPeersOptions): Part {
     if (packets !== sent) busyUntilMs = nowMs + busyMs;
     const counts = withUnsent(await options.count(), packets !== sent);
     sent = packets;
-    // Not earlier: a probe may have been answered meanwhile.
+    // Reads `peers` only after the await, because a probe may have been answered meanwhile.
     const before = peers;
     const choice = chooseProbes(judgePeers(before, counts, nowMs), nowMs, options.probeIntervalMsMax);
     peers = choice.peers;
     dueMs = nowMs + (checkAgainMs(peers, nowMs) ?? Number.POSITIVE_INFINITY);
-    for (const node of choice.ask) void ask(node);
+    for (const node of choice.ask) void probePeer(node);
     for (const { node, isGivenUp } of peers.values()) {
       if (isGivenUp && before.get(node)?.isGivenUp === false) options.onGivenUp(node);
     }
@@ -95,7 +95,7 @@ export function peersPart(options: WatchPeersOptions): Part {
   };
 }
 
-/** The kernel itself sends a stray packet now and then, which belongs to no peer. */
+/** The checks in a row before packets count as unsent. The kernel sometimes sends a packet that belongs to no peer. */
 const unsentChecksMin = 3;
 const unsentPacketBytes = 100;
 

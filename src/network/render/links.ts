@@ -34,14 +34,14 @@ export function renderBridge(actual: readonly string[] | undefined, podCidr: str
   return lines;
 }
 
-/** A bridge that is down has no route to its pods. Somebody may also have deleted that route. */
+/** Sets the bridge up and restores the route to its pods, if that route is missing. */
 export function renderBridgeUp(actual: readonly Route[], podCidr: string): string[] {
   if (actual.some(({ prefix }) => prefix === podCidr)) return [];
   return [`link set ${bridgeName} up`, `route replace ${podCidr} dev ${bridgeName} src ${gatewayOf(podCidr).address}`];
 }
 
 export interface RoutedPeer extends Pick<MeshPeer, "podCidr"> {
-  /** Of the path there. */
+  /** The MTU of the path to the peer. */
   readonly mtu: number;
 }
 

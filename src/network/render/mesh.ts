@@ -76,10 +76,10 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest):
   const keys = new Map([[ownPublicKey, self]]);
   const peers: MeshPeer[] = [];
   for (const node of nodes.filter((each) => each !== own).sort(byAge)) {
-    const candidate = candidateOf(node, fleetCidr);
+    const candidate = parsePeerCandidate(node, fleetCidr);
     if (candidate === undefined) continue;
     const { name } = node.metadata;
-    const reason = typeof candidate === "string" ? candidate : objection(candidate, claims, keys);
+    const reason = typeof candidate === "string" ? candidate : findPeerConflict(candidate, claims, keys);
     if (reason !== undefined || typeof candidate === "string") {
       rejected.push({ node: name, reason: reason ?? "" });
       continue;
@@ -95,21 +95,21 @@ export function planMesh({ self, ownPublicKey, fleetCidr, nodes }: MeshRequest):
   };
   return {
     ownCidr: typeof ownPrefix === "object" ? own?.spec?.podCIDR : undefined,
-    peers: relayed(self, peers.map(withFreeNextKey), nodes).sort((a, b) => (a.node < b.node ? -1 : 1)),
+    peers: withRelays(self, peers.map(withFreeNextKey), nodes).sort((a, b) => (a.node < b.node ? -1 : 1)),
     rejected,
   };
 }
 
 /** The board's report about its paths, as its Node shows it. */
-export function reportOf(node: string, nodes: readonly MeshNode[]): ReportingBoard {
+export function pathReportOf(node: string, nodes: readonly MeshNode[]): ReportingBoard {
   return { node, ...readPathReport(nodes.find(({ metadata }) => metadata.name === node)?.metadata.annotations) };
 }
 
-function relayed(self: string, peers: readonly MeshPeer[], nodes: readonly MeshNode[]): MeshPeer[] {
+function withRelays(self: string, peers: readonly MeshPeer[], nodes: readonly MeshNode[]): MeshPeer[] {
   const names = new Set(peers.map(({ node }) => node));
-  const own = reportOf(self, nodes);
+  const own = pathReportOf(self, nodes);
   return peers.map((peer) => {
-    const via = relayBetween(own, reportOf(peer.node, nodes));
+    const via = relayBetween(own, pathReportOf(peer.node, nodes));
     return via !== undefined && names.has(via) ? { ...peer, via } : peer;
   });
 }
@@ -120,25 +120,29 @@ interface Candidate {
 }
 
 /** A peer, the reason why the Node is rejected, or undefined while the Node is incomplete. */
-function candidateOf(node: MeshNode, fleetCidr: string): Candidate | string | undefined {
+function parsePeerCandidate(node: MeshNode, fleetCidr: string): Candidate | string | undefined {
   const { name, annotations } = node.metadata;
   const publicKey = annotations?.[publicKeyAnnotation];
   const podCidr = node.spec?.podCIDR;
   if (publicKey === undefined || podCidr === undefined) return undefined;
   const prefix = podPrefix(node, fleetCidr);
   if (typeof prefix === "string") return prefix;
-  if (!isKey(publicKey)) return "its WireGuard key is malformed";
+  if (!isWireGuardKey(publicKey)) return "its WireGuard key is malformed";
   const endpoint = annotations?.[endpointAnnotation];
   if (endpoint !== undefined && !isEndpoint(endpoint)) return `its endpoint ${JSON.stringify(endpoint)} is malformed`;
   const nextKey = annotations?.[nextKeyAnnotation] ?? "";
-  return { peer: { node: name, publicKey, ...(isKey(nextKey) && { nextKey }), endpoint, podCidr }, prefix };
+  return { peer: { node: name, publicKey, ...(isWireGuardKey(nextKey) && { nextKey }), endpoint, podCidr }, prefix };
 }
 
-function isKey(text: string): boolean {
+function isWireGuardKey(text: string): boolean {
   return /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/.test(text);
 }
 
-function objection(candidate: Candidate, claims: Map<string, Prefix>, keys: Map<string, string>): string | undefined {
+function findPeerConflict(
+  candidate: Candidate,
+  claims: Map<string, Prefix>,
+  keys: Map<string, string>,
+): string | undefined {
   const keyHolder = keys.get(candidate.peer.publicKey);
   if (keyHolder !== undefined) return `its WireGuard key is ${keyHolder}'s`;
   for (const [holder, claimed] of claims) {

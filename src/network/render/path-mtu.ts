@@ -5,12 +5,12 @@
 import { includesAddress, parseNetwork } from "../../lib/ipv4.ts";
 import { type InterfaceAddress, mtuBytes } from "../ports.ts";
 
-/** What WireGuard adds to a packet, at most. */
+/** WireGuard's maximum overhead per packet. */
 const tunnelBytes = 80;
-/** With WireGuard's part, less than what mobile networks carry. */
+/** The MTU for paths through a router. With WireGuard's overhead, it still fits mobile networks. */
 const routedMtuBytes = 1280;
 
-/** `endpoint` is the peer's, or undefined if the path is unknown. */
+/** Returns the MTU for a peer. `endpoint` is undefined if the path is unknown. */
 export function pathMtu(endpoint: string | undefined, addresses: readonly InterfaceAddress[]): number {
   const remote = endpoint?.split(":")[0] ?? "";
   const onLan = addresses.find(({ address, bits }) => {

@@ -4,7 +4,7 @@ import type { MeshPeer } from "./mesh.ts";
 
 /** Keeps the mapping of a NAT router open, and makes a board that returns send the first packet. */
 export const defaultKeepaliveSeconds = 25;
-/** For a relayed peer from which nothing comes: each keep-alive packet causes 90 s of vain handshakes. */
+/** The keep-alive interval for a silent relayed peer. It is long: each packet causes 90 s of failed handshakes. */
 const relayedKeepaliveSeconds = 3600;
 
 export interface PeerMemory {
@@ -35,7 +35,7 @@ export function renderPeerChanges(
   const removals = actual.filter(({ publicKey }) => !wanted.has(publicKey));
   return [
     ...removals.flatMap(({ publicKey }) => ["peer", publicKey, "remove"]),
-    // Without a prefix or an endpoint: it only waits for the board.
+    // Adds each announced next key without a prefix or endpoint, so that its handshake is accepted later.
     ...desired.flatMap(({ nextKey }) => (nextKey === undefined || held.has(nextKey) ? [] : ["peer", nextKey])),
     ...desired.flatMap((peer) => {
       const { publicKey, endpoint } = peer;
@@ -59,7 +59,7 @@ export function renderPeerChanges(
   ];
 }
 
-/** A board that has no link to a voter learns from the tunnel that a peer already uses its next key. */
+/** Switches to a peer's next key if that has the newer handshake. This works even without a link to a voter. */
 function withCurrentKey(peer: MeshPeer, held: ReadonlyMap<string, TunnelPeer>): MeshPeer {
   const { publicKey, nextKey } = peer;
   if (nextKey === undefined) return peer;

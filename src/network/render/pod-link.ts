@@ -12,16 +12,16 @@ export function podLinkName(podUid: string): string {
 export interface PodLinkRequest {
   readonly hostLink: string;
   readonly sandboxPid: number;
-  /** `10.42.1.7` */
+  /** The pod's address, such as `10.42.1.7`. */
   readonly address: string;
   /** The board's own prefix. */
   readonly podCidr: string;
 }
 
 export interface PodLinkPlan {
-  /** To be run first, on the board. */
+  /** The commands to run first, on the board. */
   readonly outside: readonly string[];
-  /** To be run in the sandbox's network namespace. */
+  /** The commands to run in the sandbox's network namespace. */
   readonly inside: readonly string[];
 }
 

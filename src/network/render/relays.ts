@@ -7,7 +7,7 @@ import { relayedAnnotation, relaysAnnotation } from "../../api/mesh-annotations.
 
 export const pathAnnotations = [relaysAnnotation, relayedAnnotation] as const;
 
-/** What a board publishes about its paths. Both lists are empty while it reaches all other boards directly. */
+/** A board's published report on its paths. Both lists are empty while it reaches all other boards directly. */
 export interface PathReport {
   /** Voters that the board reaches directly, the preferred one first. */
   readonly relays: readonly string[];
@@ -18,10 +18,13 @@ export interface PathReport {
 type Annotations = Readonly<Record<string, string>> | undefined;
 
 export function readPathReport(annotations: Annotations): PathReport {
-  return { relays: listOf(annotations?.[relaysAnnotation]), relayed: listOf(annotations?.[relayedAnnotation]) };
+  return {
+    relays: splitCommaList(annotations?.[relaysAnnotation]),
+    relayed: splitCommaList(annotations?.[relayedAnnotation]),
+  };
 }
 
-/** A board cannot remove an annotation from its Node, so an empty list is an empty text. */
+/** Converts a report to annotations. An empty list becomes an empty text, because a board cannot remove annotations. */
 export function writePathReport({ relays, relayed }: PathReport): Record<string, string> {
   return { [relaysAnnotation]: relays.join(), [relayedAnnotation]: relayed.join() };
 }
@@ -37,6 +40,6 @@ export function relayBetween(one: ReportingBoard, other: ReportingBoard): string
   return first.relays.find((relay) => relay !== second.node && second.relays.includes(relay));
 }
 
-function listOf(text: string | undefined): readonly string[] {
+function splitCommaList(text: string | undefined): readonly string[] {
   return text === undefined || text === "" ? [] : text.split(",");
 }

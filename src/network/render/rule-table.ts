@@ -5,7 +5,7 @@ export interface RuleTableRequest {
   readonly podCidr: string;
   /** Prefixes to which a pod's packets keep the pod's own address. */
   readonly flatCidrs: readonly string[];
-  /** The voter that the API's address leads to; undefined if no voter is known. */
+  /** The route from the API's address to a voter; undefined if no voter is known. */
   readonly api?: ApiRoute | undefined;
   /** The board's name server; undefined if there is none. */
   readonly dns?: DnsRoute | undefined;
@@ -25,7 +25,7 @@ export interface DnsRoute {
 }
 
 export interface Endpoint {
-  /** IPv4. */
+  /** An IPv4 address. */
   readonly address: string;
   readonly port: number;
 }

@@ -10,7 +10,7 @@ import { parseAddress } from "../../lib/ipv4.ts";
 /** The largest number of UDP ports of one Service, and of its other ports. */
 export const markedPortsMax = 63;
 
-/** In the form of an nftables match: `ct mark and <mask> == <value>`. */
+/** Matches the connections of all Services, as in `ct mark and <mask> == <value>`. */
 export const serviceMark = { mask: "0xff000000", value: "0xb7000000" } as const;
 
 const localBit = 0x80;

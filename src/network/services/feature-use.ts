@@ -60,12 +60,12 @@ export class FeatureUse {
     return [...this.#refused.values()];
   }
 
-  /** `user` is undefined if the owner is gone. */
+  /** Sets the features that an owner uses. `user` is undefined if the owner is gone. */
   set(owner: string, user: FeatureUser | undefined): void {
     if (user !== undefined && (user.features.size > 0 || user.isExposed)) this.#users.set(owner, user);
     else this.#users.delete(owner);
     this.#want(owner, user?.elementsWithout(new Set(this.#refused.keys())) ?? new Map());
-    if (user !== undefined) this.#reportTo(user);
+    if (user !== undefined) this.#reportRefusalsOf(user);
   }
 
   /**
@@ -123,7 +123,7 @@ export class FeatureUse {
     for (const [owner, user] of this.#users) this.set(owner, user);
   }
 
-  #reportTo({ subject, features, whyPartlyServed }: FeatureUser): void {
+  #reportRefusalsOf({ subject, features, whyPartlyServed }: FeatureUser): void {
     const why = whyPartlyServed?.();
     if (why !== undefined) this.#options.onRefusal(subject, why);
     for (const [feature, message] of this.#refused)

@@ -6,7 +6,7 @@ import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } fr
 import { hostPortElements, isOnAllAddresses, serviceElements } from "./service-elements.ts";
 import { featuresOf, type ServiceFeature, withoutFeatures } from "./service-features.ts";
 
-/** `rules` returns the current rules, which change with the boards' addresses. */
+/** Describes a Service's use of features. `rules` returns the current rules, which change with the boards' addresses. */
 export function serviceUser(service: BoardService, rules: () => ForwardingRules): FeatureUser {
   const { namespace, name, uid = "", clusterIP, externalIPs, loadBalancerIPs } = service;
   const hasRules = clusterIP !== undefined;

@@ -14,7 +14,7 @@ export interface ForwardingRules {
   readonly boardAddresses: ReadonlySet<string>;
 }
 
-/** The result has no board addresses yet. Throws if a range is not a prefix. */
+/** Creates the forwarding rules, without board addresses at first. Throws if a range is not a prefix. */
 export function forwardingRules(
   { serviceCidr, podCidrFleet }: { readonly serviceCidr: string; readonly podCidrFleet: string },
   keptPorts: Iterable<number>,
@@ -37,7 +37,7 @@ export function whyExternalPortReserved(
   { port, protocol }: BoardServicePort,
   rules: ForwardingRules,
 ): string | undefined {
-  // The API, the name server, images, copies and backups have their addresses there.
+  // These ranges hold the addresses of the API, the name server, and the servers of images, copies and backups.
   if (rules.isClusterAddress(address) || rules.isPodAddress(address))
     return `the external IP ${address} is not served, because it lies in the fleet's range for pods or Services: choose an address of your LAN`;
   const isKept = rules.keptPorts.has(port) || (protocol === "UDP" && port === lanAdvertisementPort);

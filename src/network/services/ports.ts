@@ -15,7 +15,7 @@ export interface GoneEndpoint {
   readonly port: string;
 }
 
-/** Connections that the kernel would still forward although no Service leads there any more. */
+/** Connections that the kernel would still forward by rules that no longer exist. */
 export type StaleFlow =
   /** UDP flows to an endpoint. */
   | ({ readonly type: "endpoint" } & GoneEndpoint)

@@ -11,7 +11,7 @@ import type { Elements } from "../element-table/ports.ts";
 import { connectionMark, hostPortMark, markedPortsMax } from "./connection-mark.ts";
 import { type ForwardingRules, whyExternalPortReserved, whyNodePortReserved } from "./forwarding-rules.ts";
 
-/** Empty for Services without addresses: headless ones and those of the type ExternalName. */
+/** Returns a Service's elements; none for headless and ExternalName Services, which have no address. */
 export function serviceElements(service: BoardService, rules: ForwardingRules): Elements {
   const { routedElsewhere, keptPorts } = rules;
   const { clusterIP, type } = service;
@@ -64,7 +64,7 @@ function addPools(
     endpoints.filter(({ isLocal }) => isLocal),
     port,
   );
-  // An address that a person wrote names no board, and may belong to a pod of this board.
+  // A manually written endpoint names no board, so it may belong to a pod of this board.
   const own = usableTargets(
     endpoints.filter(({ isLocal, node }) => isLocal || node === undefined),
     port,

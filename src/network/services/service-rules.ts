@@ -32,7 +32,7 @@ const notUpdated: Fault = {
   remedy: "see bramble doctor on the board",
   condition: "NetworkUnavailable",
 };
-/** They have elements as soon as there is a Service with an endpoint. */
+/** The maps that have elements as soon as any Service has an endpoint. */
 const mapsInUse = ["addresses", "pools", "endpoint-0"];
 
 export class ServiceRules {
@@ -40,7 +40,7 @@ export class ServiceRules {
   #forwarding: ForwardingRules;
   readonly #ledger = new ElementLedger();
   readonly #features: FeatureUse;
-  /** Connections are closed one by one, and changes do not wait for this: new connections depend only on the rules. */
+  /** Connections that wait to be closed, one by one. Changes do not wait for that: new connections use the new rules. */
   readonly #stale = new Map<string, StaleFlow>();
   #cutting: Promise<void> | undefined;
   /** Chains that this process has written. */
@@ -139,7 +139,7 @@ export class ServiceRules {
     try {
       if (isCheck) await this.#features.retryRefused();
       await this.#features.updateFilter();
-      await this.#advance(this.#ranges, isCheck);
+      await this.#updateTable(this.#ranges, isCheck);
     } catch (error) {
       this.#isCompared = false;
       if (error instanceof RulesRefused) this.#refusal = error;
@@ -148,51 +148,51 @@ export class ServiceRules {
     return { faults: refusalFaults(this.#features.refusals) };
   }
 
-  async #advance(ranges: ShapeRequest, isCheck: boolean): Promise<void> {
-    const isDamaged = this.#isCompared && isCheck && !(await unlessMismatch(this.#probe(ranges)));
+  async #updateTable(ranges: ShapeRequest, isCheck: boolean): Promise<void> {
+    const isDamaged = this.#isCompared && isCheck && !(await unlessMismatch(this.#verifyTable(ranges)));
     const hasSameFeatures = this.#features.active.symmetricDifference(this.#declared).size === 0;
-    if (this.#isCompared && hasSameFeatures && !isDamaged && (await unlessMismatch(this.#change()))) return;
-    await this.#compare(ranges);
+    if (this.#isCompared && hasSameFeatures && !isDamaged && (await unlessMismatch(this.#applyDifference()))) return;
+    await this.#resyncTable(ranges);
     if (isDamaged) this.#options.health.repaired("services", "another program changed the rules of Services");
   }
 
   /** Replaces one element of each map with itself. This changes nothing, but fails if the map was emptied. */
-  async #probe(ranges: ShapeRequest): Promise<void> {
+  async #verifyTable(ranges: ShapeRequest): Promise<void> {
     const adds = this.#ledger.samples(mapsInUse);
     const shape = fullTableShape(ranges, this.#declared, this.#written);
     await this.#options.table.apply({ shape, removes: Array.from(adds.keys()), adds });
   }
 
-  async #change(): Promise<void> {
+  async #applyDifference(): Promise<void> {
     const difference = this.#ledger.takeDifference();
     const { removes, adds } = difference;
     if (removes.length + adds.size === 0) return;
     const chains = chainsFor(adds.values()).difference(this.#written);
     await this.#options.table.apply({ shape: declareChains(chains, this.#declared), removes, adds });
     for (const name of chains) this.#written.add(name);
-    await this.#release(difference, staleFlows(difference, this.#options.isClusterAddress));
+    await this.#clearStaleConnections(difference, staleFlows(difference, this.#options.isClusterAddress));
   }
 
   /** Writes all chains and corrects all elements. Established connections are not affected. */
-  async #compare(ranges: ShapeRequest): Promise<void> {
+  async #resyncTable(ranges: ShapeRequest): Promise<void> {
     const { table, log } = this.#options;
     this.#isCompared = false;
     const held = await table.read().catch((error: unknown) => {
       log.warn("cannot read the rules of Services, recreating them", { cause: messageOf(error) });
       return undefined;
     });
-    const difference = await this.#write(ranges, held);
+    const difference = await this.#writeTable(ranges, held);
     this.#isCompared = true;
     const flows = staleFlows(difference, this.#options.isClusterAddress);
-    await this.#release(difference, held === undefined ? [{ type: "withoutService" }] : flows);
+    await this.#clearStaleConnections(difference, held === undefined ? [{ type: "withoutService" }] : flows);
     if (held === undefined) return;
     await table.prune(fullTableShape(ranges, this.#declared, this.#written)).catch((error: unknown) => {
       log.warn("cannot delete unused rules of Services", { cause: messageOf(error) });
     });
   }
 
-  /** `held` are the kernel's elements; without them the table is replaced. */
-  async #write(ranges: ShapeRequest, held: Elements | undefined): Promise<Difference> {
+  /** Writes the table as a difference from `held`, the kernel's elements. Without `held`, replaces the whole table. */
+  async #writeTable(ranges: ShapeRequest, held: Elements | undefined): Promise<Difference> {
     const { table, log } = this.#options;
     this.#ledger.hold(held ?? new Map());
     const difference = this.#ledger.takeDifference();
@@ -203,7 +203,7 @@ export class ServiceRules {
       await table.apply({ ...(held === undefined && { isAnew: true }), shape, ...difference });
     } catch (error) {
       if (!(error instanceof TableMismatch)) throw error;
-      if (await this.#features.leaveOutRefused()) return this.#write(ranges, held);
+      if (await this.#features.leaveOutRefused()) return this.#writeTable(ranges, held);
       if (held === undefined) throw error;
       log.info("recreating the rules of Services", { cause: error.message });
       await table.apply({ isAnew: true, shape, removes: [], adds: this.#ledger.held });
@@ -211,8 +211,8 @@ export class ServiceRules {
     return difference;
   }
 
-  /** The rules are up to date. Removes the kernel's state of connections by older rules. */
-  async #release(difference: Difference, flows: readonly StaleFlow[]): Promise<void> {
+  /** Removes connection state and session affinity left by older rules. Call it after the rules are updated. */
+  async #clearStaleConnections(difference: Difference, flows: readonly StaleFlow[]): Promise<void> {
     const kept = goneEndpoints(difference).filter(({ mark }) => this.#ledger.held.has(`kept ${mark}`));
     for (const flow of flows) this.#stale.set(JSON.stringify(flow), flow);
     this.#cutting ??= this.#cutStale().finally(() => {

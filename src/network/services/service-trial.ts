@@ -11,7 +11,7 @@ import { chainsFor, fullTableShape } from "./table-shape.ts";
 const ranges = { podCidr: "10.42.1.0/24", podCidrFleet: "10.42.0.0/16", serviceCidr: "10.43.0.0/16" };
 const ports = (["TCP", "UDP", "SCTP"] as const).map((protocol) => ({ name: "", protocol, port: 80 }));
 
-/** The sample uses every feature. */
+/** A sample Service that uses every feature. */
 const sampleService: BoardService = {
   namespace: "default",
   name: "sample",

@@ -19,7 +19,7 @@ export function goneEndpoints({ removed, adds }: Difference): readonly GoneEndpo
   });
 }
 
-/** `endpoint-0 0xb7000014` with `10.42.1.7 . 8080` as `0xb7000014 10.42.1.7 8080`. */
+/** Formats each endpoint element as `<mark> <address> <port>`, such as `0xb7000014 10.42.1.7 8080`. */
 function endpointTexts(elements: Elements): readonly string[] {
   return Array.from(elements, ([id, data]) => {
     const [map = "", mark] = id.split(" ");

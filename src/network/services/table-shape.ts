@@ -14,7 +14,7 @@ export interface ShapeRequest {
   readonly podCidr: string;
   /** The range of all boards' pod prefixes, `10.42.0.0/16`. */
   readonly podCidrFleet: string;
-  /** `10.43.0.0/16` */
+  /** The range of Service addresses, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
 }
 
@@ -74,20 +74,20 @@ export function isServiceChain(name: string): boolean {
   return /^(lead-outer|input|(pick|slot|keep|remember)-\d+)$/.test(name);
 }
 
-function only<T>(isUsed: boolean, ...items: readonly T[]): readonly T[] {
+function includeIf<T>(isUsed: boolean, ...items: readonly T[]): readonly T[] {
   return isUsed ? items : [];
 }
 
-function withPorts(features: ServiceFeatures): string {
+function portProtocolsMatch(features: ServiceFeatures): string {
   return features.has("sctp") ? "meta l4proto { tcp, udp, sctp }" : "meta l4proto { tcp, udp }";
 }
 
 /** The chains that find the pool for a packet's destination. */
 function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures): readonly TableChain[] {
   const lookups = (prefix: string) => [
-    ...only(features.has("sourceRanges"), `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`),
+    ...includeIf(features.has("sourceRanges"), `${servicePort} @guarded ip saddr . ${servicePort} != @admitted drop`),
     `ct mark set ${servicePort} map @${prefix}addresses ct mark vmap @pools`,
-    ...only(features.has("boardPorts"), `${nodePort} map @${prefix}ports ct mark vmap @pools`),
+    ...includeIf(features.has("boardPorts"), `${nodePort} map @${prefix}ports ct mark vmap @pools`),
   ];
   const hasOuter = features.has("externalLocal");
   return [
@@ -98,7 +98,7 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
     { name: "lead", rules: lookups("") },
     // Packets from outside the board. Services with `externalTrafficPolicy: Local` route them only to endpoints on
     // this board.
-    ...only(hasOuter, { name: "lead-outer", rules: [...lookups("outer-"), "goto lead"] }),
+    ...includeIf(hasOuter, { name: "lead-outer", rules: [...lookups("outer-"), "goto lead"] }),
     // Before Docker's own port rules, which have the priority -100.
     {
       name: "prerouting",
@@ -106,10 +106,10 @@ function lookupChains({ serviceCidr }: ShapeRequest, features: ServiceFeatures):
       rules: hasOuter ? [`iifname "${bridgeName}" goto lead`, "goto lead-outer"] : ["goto lead"],
     },
     { name: "output", hook: "type nat hook output priority -105", rules: ["goto lead"] },
-    // After the rules for the API and the name server.
+    // Refuses packets to unused Service addresses. Runs after the rules for the API and the name server.
     {
       name: "stray",
-      rules: [`ip daddr ${serviceCidr} ${withPorts(features)} goto refuse`, `ip daddr ${serviceCidr} drop`],
+      rules: [`ip daddr ${serviceCidr} ${portProtocolsMatch(features)} goto refuse`, `ip daddr ${serviceCidr} drop`],
     },
     { name: "stray-prerouting", hook: "type nat hook prerouting priority -95", rules: ["goto stray"] },
     { name: "stray-output", hook: "type nat hook output priority -95", rules: ["goto stray"] },
@@ -126,7 +126,7 @@ function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: Service
       hook: "type nat hook postrouting priority 95",
       rules: [
         `ct mark & ${serviceMark.mask} != ${serviceMark.value} return`,
-        ...only(remembers, "ct mark vmap @kept"),
+        ...includeIf(remembers, "ct mark vmap @kept"),
         // A pod that reaches itself would drop a packet with its own address as source.
         `ip saddr . ip daddr @selves snat to ${gateway}`,
         `ip saddr 127.0.0.0/8 oifname != "lo" snat to ${gateway}`,
@@ -138,7 +138,7 @@ function sourceChains({ podCidr, podCidrFleet }: ShapeRequest, features: Service
       ],
     },
     // Packets to endpoints on the board's own network are not forwarded, and so pass this hook.
-    ...only(remembers, {
+    ...includeIf(remembers, {
       name: "input",
       hook: "type nat hook input priority 95",
       rules: [`${isService} ct mark vmap @kept`],
@@ -165,7 +165,7 @@ export function chainsFor(verdicts: Iterable<string>): ReadonlySet<string> {
 
 /** Declares chains by name, and the maps that they use. */
 export function declareChains(names: Iterable<string>, features: ServiceFeatures): TableShape {
-  const chains = Array.from(names, (name) => chainOf(name, features));
+  const chains = Array.from(names, (name) => buildChain(name, features));
   const slots = chains.flatMap(({ name }) => (name.startsWith("slot-") ? [name.slice("slot-".length)] : []));
   return {
     chains,
@@ -177,9 +177,9 @@ export function declareChains(names: Iterable<string>, features: ServiceFeatures
   };
 }
 
-function chainOf(name: string, features: ServiceFeatures): TableChain {
+function buildChain(name: string, features: ServiceFeatures): TableChain {
   const [kind = "", count = ""] = name.split("-");
-  const ported = withPorts(features);
+  const ported = portProtocolsMatch(features);
   switch (kind) {
     case "pick": {
       if (!features.has("balancing")) return { name, rules: ["goto slot-0"] };

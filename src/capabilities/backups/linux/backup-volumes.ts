@@ -3,7 +3,7 @@ import { readdir } from "node:fs/promises";
 import { dirname } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { isThere } from "../../../agent/volumes/is-there.ts";
-import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
 import { asideName } from "../../volumes/contract/copy-plan.ts";
 import { incomingPrefix } from "../../volumes/contract/directory-names.ts";
@@ -52,7 +52,7 @@ export async function restoreClaim(
 ): Promise<JobResult<"restoreClaim">> {
   const directory = await resolveVolumeDirectory(job, volumes);
   const { directories } = volumes;
-  const place = besides(directory, incomingPrefix);
+  const place = siblingPath(directory, incomingPrefix);
   return restores.run(directory, async () => {
     await directories.removeIncoming(place);
     const shortage = await directories.makeSpace(dirname(directory), job.bytes);

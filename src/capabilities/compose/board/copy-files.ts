@@ -6,7 +6,7 @@ import { createHash } from "node:crypto";
 // biome-ignore lint/style/noRestrictedImports: removes only its own records, and a file that was still arriving
 import { type FileHandle, open, readdir, readFile, readlink, rename, rm, stat, symlink } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
-import { placeOf } from "../../../agent/volumes/held-path.ts";
+import { descriptorPath } from "../../../agent/volumes/held-path.ts";
 import { openSubPath } from "../../../agent/volumes/open-sub-path.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
@@ -33,10 +33,10 @@ export function copyFiles(source: string, claim: string): Promise<void> {
 
 async function copyFile(root: string, path: string, claim: string, records: FileHandle): Promise<void> {
   const bytes = await readFile(join(root, path));
-  const record = `${placeOf(records)}/${shortSha256(path)}`;
+  const record = `${descriptorPath(records)}/${shortSha256(path)}`;
   if ((await readlink(record).catch(() => "")) === shortSha256(bytes)) return;
   await using folder = await openSubPath(claim, dirname(path));
-  const pathInFolder = (name: string) => `${placeOf(folder)}/${name}`;
+  const pathInFolder = (name: string) => `${descriptorPath(folder)}/${name}`;
   const target = pathInFolder(basename(path));
   const incoming = pathInFolder(".bramble-incoming");
   await rm(incoming, { force: true });

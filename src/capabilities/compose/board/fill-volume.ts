@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
 import { NoSuchPathError } from "../../../agent/ports/runtime.ts";
 import { isThere } from "../../../agent/volumes/is-there.ts";
-import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import { hasErrorCode, messageOf } from "../../../lib/errors.ts";
 import { KeyedMutex } from "../../../lib/keyed-mutex.ts";
@@ -24,8 +24,8 @@ export function fillVolume(
   archiver: Archiver,
   signal: AbortSignal,
 ): Promise<void> {
-  const incoming = besides(directory, incomingPrefix);
-  const complete = besides(directory, ".filling-");
+  const incoming = siblingPath(directory, incomingPrefix);
+  const complete = siblingPath(directory, ".filling-");
   return volumeLocks.run(directory, async () => {
     try {
       if (!(await isThere(complete))) {

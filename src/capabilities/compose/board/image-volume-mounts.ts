@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { AgentContext } from "../../../agent/agent-context.ts";
-import { label, latest, observePod } from "../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, label, observePod } from "../../../agent/pod/observed-pod.ts";
 import { podImages } from "../../../agent/pod/pod-image.ts";
 import { podDirectory } from "../../../agent/pod/pod-mounts.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
@@ -47,7 +47,11 @@ export async function imageVolumeMounts(
   const { uid = "", annotations } = pod.metadata;
   const paths = unmountedVolumePaths(container, image.volumes);
   if (paths.length === 0) return [];
-  const previous = latest(observePod(uid, await runtime.list(`${label.uid}=${uid}`)), "app", container.name);
+  const previous = findLatestContainer(
+    observePod(uid, await runtime.list(`${label.uid}=${uid}`)),
+    "app",
+    container.name,
+  );
   const volumeNameForPath = (path: string) =>
     `${imageVolumePrefix}${contentVersion(`${container.name} ${path}`).slice(0, 12)}`;
   const hostDirectoryForPath = (path: string) => join(podDirectory(uid, context), "volumes", volumeNameForPath(path));

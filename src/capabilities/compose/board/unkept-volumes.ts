@@ -1,6 +1,6 @@
 /** Finds the `VOLUME`s of a pod's images that no claim backs, for the pod's condition. */
 
-import { latest, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, type ObservedPod } from "../../../agent/pod/observed-pod.ts";
 import type { Runtime } from "../../../agent/ports/runtime.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
 import { type ImageVolume, imageVolumesAnnotation, unmountedVolumePaths } from "../contract/image-volumes.ts";
@@ -16,7 +16,7 @@ export class UnkeptVolumes {
   async update(pod: Pod, observed: ObservedPod, runtime: Pick<Runtime, "image">): Promise<void> {
     if (pod.metadata.annotations?.[imageVolumesAnnotation] === undefined) return;
     for (const container of pod.spec.containers) {
-      const imageId = latest(observed, "app", container.name)?.imageId;
+      const imageId = findLatestContainer(observed, "app", container.name)?.imageId;
       if (imageId === undefined || imageId === this.#known.get(container.name)?.imageId) continue;
       const image = await runtime.image(imageId);
       this.#known.set(container.name, { imageId, paths: unmountedVolumePaths(container, image?.volumes) });

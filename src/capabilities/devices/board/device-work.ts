@@ -4,10 +4,10 @@ import { z } from "zod";
 import type { BoardContext } from "../../../agent/board-context.ts";
 import type { ContainerAdditions } from "../../../agent/pod/container-spec.ts";
 import type { Problem } from "../../../agent/pod/container-status.ts";
-import { label, latest, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, label, type ObservedPod, type PodContainer } from "../../../agent/pod/observed-pod.ts";
 import type { ContainerVerdict, ContainerVerdicts } from "../../../agent/pod/plan.ts";
 import { isOver } from "../../../agent/pod/progress.ts";
-import { policyOf } from "../../../agent/pod/restart.ts";
+import { restartPolicyOf } from "../../../agent/pod/restart.ts";
 import { StepError } from "../../../agent/pod/step-error.ts";
 import type { Runtime, RuntimeContainer, RuntimeDevice } from "../../../agent/ports/runtime.ts";
 import type { Container } from "../../../api/kinds/container.ts";
@@ -116,9 +116,10 @@ export class DeviceWork {
     const roles = [["init", pod.spec.initContainers ?? []] as const, ["app", pod.spec.containers] as const];
     for (const [role, containers] of roles)
       for (const container of containers.filter((one) => devicesOfContainer(one).length > 0)) {
-        const last = latest(observed, role, container.name);
+        const last = findLatestContainer(observed, role, container.name);
         // An init container that has done its work waits for nothing, unless the pod starts again.
-        const isDone = last?.state === "exited" && last.exitCode === 0 && policyOf(pod, container, role) !== "Always";
+        const isDone =
+          last?.state === "exited" && last.exitCode === 0 && restartPolicyOf(pod, container, role) !== "Always";
         if (isDone && last.sandboxId === observed.sandboxes[0]?.id) continue;
         const verdict =
           last?.state === "running"
@@ -166,7 +167,7 @@ export class DeviceWork {
     container: Container,
     running: PodContainer,
   ): Promise<ContainerVerdict | undefined> {
-    const isRestarted = policyOf(pod, container, running.role) === "Always";
+    const isRestarted = restartPolicyOf(pod, container, running.role) === "Always";
     // A program that exits cleanly on SIGTERM would otherwise count as having succeeded.
     const fullSeconds = isRestarted ? pod.spec.terminationGracePeriodSeconds : 0;
     // A container of an earlier release has no recorded devices, and an upgrade must restart no pod.

@@ -3,7 +3,7 @@
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import { type Pod, podResource } from "../../../api/kinds/pod.ts";
 import { imageUsesOf, loadedImageName } from "../../../api/rules/images/pod-images.ts";
-import { whole } from "../../../boards/slice/reductions.ts";
+import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
 import { oldAndNewObjects } from "../../../client/define-controller.ts";
@@ -70,7 +70,11 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
         : pods.flatMap(loadedImageNamesOfPod).flatMap((name) => images.cache.get(name) ?? []);
     const pinned = pins.cache.size === 0 ? [] : pods.flatMap(pinKeysOf).flatMap((key) => pins.cache.get(key) ?? []);
     const loaded = [...imagesByStoringBoard.get(board), ...named];
-    return [...(settings ? [whole(settings)] : []), ...loaded.map(toSliceImage), ...pinned.map(toSlicePin)];
+    return [
+      ...(settings ? [fullObjectForBoard(settings)] : []),
+      ...loaded.map(toSliceImage),
+      ...pinned.map(toSlicePin),
+    ];
   };
   const pinner = new ImagePinner({ ...context, lookUpImage });
   const answering = { ...context, pinner, pods: allPods };

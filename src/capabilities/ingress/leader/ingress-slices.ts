@@ -5,8 +5,8 @@ import { nodeResource } from "../../../api/kinds/node.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { ingressPortsAnnotation } from "../../../api/services/ingress-ports.ts";
-import { annotationsOf, type IsKept, reduced } from "../../../boards/fleet-part/reductions.ts";
-import { whole } from "../../../boards/slice/reductions.ts";
+import { annotationsOf, buildReducedObject, type IsKept } from "../../../boards/fleet-part/reductions.ts";
+import { fullObjectForBoard } from "../../../boards/slice/reductions.ts";
 import type { SliceContext } from "../../../boards/slice-extension.ts";
 import type { SliceHooks } from "../../../boards/slice-hooks.ts";
 import { oldAndNewObjects } from "../../../client/define-controller.ts";
@@ -34,7 +34,7 @@ export function ingressSlices({ informers, touchAll }: Pick<SliceContext, "infor
       const labels = nodes.cache.get(board)?.metadata.labels;
       const served = servedIngresses(labels, ingresses.cache.values(), Array.from(classes.cache.values()));
       const keys = Array.from(new Set(served.flatMap(secretsOfIngress)));
-      return keys.flatMap((key) => secrets.cache.get(key) ?? []).map(whole);
+      return keys.flatMap((key) => secrets.cache.get(key) ?? []).map(fullObjectForBoard);
     },
     shareKinds(share) {
       share(ingressResource, toSliceIngress);
@@ -52,13 +52,19 @@ const classAnnotations =
   /^(ingressclass\.kubernetes\.io\/is-default-class|bramble\.io\/(boards|acme-thumbprint|also-serves|ipv6|trusted-proxies))$/;
 
 function toSliceIngress({ metadata, spec }: Ingress): SliceObject {
-  return reduced("networking.k8s.io/v1", "Ingress", metadata, metadataWithAge(metadata, isIngressAnnotation), { spec });
+  return buildReducedObject(
+    "networking.k8s.io/v1",
+    "Ingress",
+    metadata,
+    metadataWithAge(metadata, isIngressAnnotation),
+    { spec },
+  );
 }
 
 function toSliceIngressClass({ metadata, spec }: IngressClass): SliceObject {
   const { controller } = spec;
   const kept = metadataWithAge(metadata, (key) => classAnnotations.test(key));
-  return reduced("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });
+  return buildReducedObject("networking.k8s.io/v1", "IngressClass", metadata, kept, { spec: { controller } });
 }
 
 /** Keeps the creation time, which decides conflicts between two objects. */

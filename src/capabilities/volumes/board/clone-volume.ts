@@ -2,7 +2,7 @@
 import { dirname } from "node:path";
 import type { Archiver } from "../../../agent/ports/files.ts";
 import { isThere } from "../../../agent/volumes/is-there.ts";
-import { besides, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import { makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import { failedMount } from "../../../agent/volumes/volume-files.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { incomingPrefix } from "../contract/directory-names.ts";
@@ -47,7 +47,7 @@ async function cloneVolume(
 ): Promise<void> {
   const { archiver, directories } = origins;
   if (archiver === undefined) throw failedMount("this board cannot copy volumes");
-  const aside = besides(directory, incomingPrefix);
+  const aside = siblingPath(directory, incomingPrefix);
   try {
     const source = origins.directoryOf(origin);
     await directories.removeIncoming(aside);

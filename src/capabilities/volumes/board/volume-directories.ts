@@ -7,7 +7,7 @@ import { rename, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { DiskSpace } from "../../../agent/ports/machine.ts";
 import { isThere, namesIn } from "../../../agent/volumes/is-there.ts";
-import { besides, makeDirectories, makeDirectory } from "../../../agent/volumes/make-path.ts";
+import { makeDirectories, makeDirectory, siblingPath } from "../../../agent/volumes/make-path.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { assert } from "../../../lib/assert.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
@@ -199,7 +199,7 @@ export class VolumeDirectories implements DirectoryAccess {
     await this.disks.remember(dirname(directory));
     // Created now, because the disk may be full when the trash is needed.
     await makeDirectories(join(dirname(directory), trashName), 0o700);
-    await this.calls.writeDurably(besides(directory, markerPrefix), JSON.stringify(marker));
+    await this.calls.writeDurably(siblingPath(directory, markerPrefix), JSON.stringify(marker));
   }
 
   /** Syncs the directory before its marker; otherwise a new volume could count as missing after a power cut. */
@@ -209,14 +209,14 @@ export class VolumeDirectories implements DirectoryAccess {
 
   async #replaceDirectory(directory: string, source: string): Promise<void> {
     await this.#finishOrUndoReplacement(directory);
-    if (await isThere(directory)) await this.#renameDurably(directory, besides(directory, replacedPrefix));
+    if (await isThere(directory)) await this.#renameDurably(directory, siblingPath(directory, replacedPrefix));
     await this.#renameDurably(source, directory);
     await this.#finishOrUndoReplacement(directory);
     this.changes.send({ type: "changed" });
   }
 
   async #finishOrUndoReplacement(directory: string): Promise<void> {
-    const former = besides(directory, replacedPrefix);
+    const former = siblingPath(directory, replacedPrefix);
     if (!(await isThere(former))) return;
     if (await isThere(directory)) await this.#putInTrash(former, directory, "replaced");
     else await this.#renameDurably(former, directory);

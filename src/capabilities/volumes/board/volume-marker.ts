@@ -1,7 +1,7 @@
 /** The file beside a volume's directory. It records that the directory has existed, and which volume owns it. */
 import { readFile } from "node:fs/promises";
 import { z } from "zod";
-import { besides } from "../../../agent/volumes/make-path.ts";
+import { siblingPath } from "../../../agent/volumes/make-path.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import { jsonOf } from "../../../lib/json-of.ts";
 import { volumeOriginSchema } from "../contract/volume-origin.ts";
@@ -23,7 +23,7 @@ export type VolumeMarker = z.infer<typeof markerSchema>;
 export async function readMarker(directory: string): Promise<VolumeMarker | "absent" | "unreadable"> {
   try {
     return (
-      markerSchema.safeParse(jsonOf(await readFile(besides(directory, markerPrefix), "utf8"))).data ?? "unreadable"
+      markerSchema.safeParse(jsonOf(await readFile(siblingPath(directory, markerPrefix), "utf8"))).data ?? "unreadable"
     );
   } catch (thrown) {
     return hasErrorCode(thrown, "ENOENT") ? "absent" : "unreadable";

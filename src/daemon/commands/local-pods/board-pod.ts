@@ -1,7 +1,7 @@
 /** Joins the containers in the engine with the stored specifications, and summarizes each pod. Pure. */
-import { latest, type ObservedPod, observePod, observePods } from "../../../agent/pod/observed-pod.ts";
+import { findLatestContainer, type ObservedPod, observePod, observePods } from "../../../agent/pod/observed-pod.ts";
 import { hasFailed, isOver } from "../../../agent/pod/progress.ts";
-import { policyOf, restartAtMs, restarts } from "../../../agent/pod/restart.ts";
+import { restartAtMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
 import type { RuntimeContainer } from "../../../agent/ports/runtime.ts";
 import { type Pod, podSchema } from "../../../api/kinds/pod.ts";
 import { containersOf, isTerminating, sidecarsOf } from "../../../api/kinds/pod-state.ts";
@@ -82,11 +82,11 @@ export function localPodStatus({ pod, observed }: BoardPod, nowMs: number): stri
   if (pod.spec.containers.length === 0) return "Pending";
   if (pod.status.phase === "Failed") return pod.status.reason ?? "Error";
   if (isOver(pod, observed)) return hasFailed(pod, observed) ? "Error" : "Completed";
-  const apps = pod.spec.containers.map(({ name }) => latest(observed, "app", name));
+  const apps = pod.spec.containers.map(({ name }) => findLatestContainer(observed, "app", name));
   const hasBegun = apps.some((container) => container !== undefined);
   const waiting = containersOf(pod).flatMap((spec) => {
     const newest = observed.containers.find(({ name }) => name === spec.name);
-    return newest?.state === "exited" && restarts(policyOf(pod, spec, newest.role), newest) ? [newest] : [];
+    return newest?.state === "exited" && shouldRestart(restartPolicyOf(pod, spec, newest.role), newest) ? [newest] : [];
   });
   if (waiting.some((container) => restartAtMs(container, nowMs) > nowMs))
     return hasBegun ? "CrashLoopBackOff" : "Init:CrashLoopBackOff";

@@ -1,6 +1,6 @@
 /** Implements `LocalPods` with the board's container engine. */
 import { label } from "../../../agent/pod/observed-pod.ts";
-import { findLogged } from "../../../agent/streams/find-pod.ts";
+import { findContainerForLog } from "../../../agent/streams/find-pod.ts";
 import type { LocalCommand, LocalLogOptions, LocalPods } from "../../../cli/local/local-pods.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { requireTerminal } from "../../../platform/host/clients/exec-client.ts";
@@ -30,7 +30,7 @@ async function* readLog(
   { follow, previous, timestamps, tail, sinceMs, limitBytes = Number.POSITIVE_INFINITY }: LocalLogOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const { id } = findLogged(pod, observed, name, previous);
+  const { id } = findContainerForLog(pod, observed, name, previous);
   const since = sinceMs === undefined ? undefined : clock.nowMs() - sinceMs;
   let leftBytes = limitBytes;
   for await (const bytes of runtime.logs(id, { follow, timestamps, tailLines: tail, sinceMs: since }, signal)) {

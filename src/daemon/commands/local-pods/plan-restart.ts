@@ -1,7 +1,7 @@
 /** Decides which containers a restart stops, and refuses a restart after which the agent would not start them. Pure. */
 import type { PodContainer } from "../../../agent/pod/observed-pod.ts";
 import { isOver } from "../../../agent/pod/progress.ts";
-import { policyOf, restartAtMs, restartDelayMs, restarts } from "../../../agent/pod/restart.ts";
+import { restartAtMs, restartDelayMs, restartPolicyOf, shouldRestart } from "../../../agent/pod/restart.ts";
 import type { Container } from "../../../api/kinds/container.ts";
 import { containersOf, isTerminating } from "../../../api/kinds/pod-state.ts";
 import { shortDuration } from "../../../api/printing.ts";
@@ -54,10 +54,10 @@ function planContainer(
   const { name } = pod.metadata;
   const container = observed.containers.find((one) => one.name === spec.name && one.state !== "created");
   if (container === undefined) return [];
-  const policy = policyOf(pod, spec, container.role);
+  const policy = restartPolicyOf(pod, spec, container.role);
   if (container.state === "exited") {
     const backoffMs = Math.max(0, restartAtMs(container, nowMs) - nowMs);
-    return restarts(policy, container) ? [{ spec, container, action: "wait", backoffMs }] : [];
+    return shouldRestart(policy, container) ? [{ spec, container, action: "wait", backoffMs }] : [];
   }
   if (policy === "Never")
     throw new UsageError(

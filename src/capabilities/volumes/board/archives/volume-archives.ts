@@ -7,7 +7,7 @@ import { dirname } from "node:path";
 import type { Archiver } from "../../../../agent/ports/files.ts";
 import { StreamRefusal } from "../../../../agent/streams/stream-refusal.ts";
 import { isThere } from "../../../../agent/volumes/is-there.ts";
-import { besides, makeDirectories, makeDirectory } from "../../../../agent/volumes/make-path.ts";
+import { makeDirectories, makeDirectory, siblingPath } from "../../../../agent/volumes/make-path.ts";
 import { messageOf } from "../../../../lib/errors.ts";
 import { incomingPrefix } from "../../contract/directory-names.ts";
 import type { VolumePlace } from "../../contract/volume-access.ts";
@@ -73,7 +73,7 @@ export class VolumeArchives {
     if (shortage !== undefined) throw new StreamRefusal("BadRequest", shortage);
     const ended = Promise.withResolvers<void>();
     this.#arriving.set(directory, { signal, ended: ended.promise });
-    const place = besides(directory, incomingPrefix);
+    const place = siblingPath(directory, incomingPrefix);
     const discard = async () => {
       await directories.removeIncoming(place).finally(() => {
         this.#arriving.delete(directory);

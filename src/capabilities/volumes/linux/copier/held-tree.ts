@@ -1,7 +1,7 @@
 /** Reaches the entries of a directory tree one name at a time, by descriptors, and never through a symbolic link. */
 import { constants } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";
-import { pathOnly, placeOf } from "../../../../agent/volumes/held-path.ts";
+import { descriptorPath, pathOnly } from "../../../../agent/volumes/held-path.ts";
 import { hasErrorCode, ignoreMissingPath } from "../../../../lib/errors.ts";
 
 export interface Location {
@@ -61,7 +61,7 @@ export class HeldTree implements AsyncDisposable {
 
 /** Builds a path to the last component of `path` through the descriptor of its open parent directory. */
 export function pathInOpenDirectory(parent: FileHandle, path: string): Buffer {
-  return Buffer.from(`${placeOf(parent)}/${path.slice(path.lastIndexOf("/") + 1) || "."}`, "latin1");
+  return Buffer.from(`${descriptorPath(parent)}/${path.slice(path.lastIndexOf("/") + 1) || "."}`, "latin1");
 }
 
 export function openEntry(at: Buffer | string): Promise<FileHandle | undefined> {

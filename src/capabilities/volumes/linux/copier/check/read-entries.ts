@@ -4,7 +4,7 @@ import { type BigIntStats, constants } from "node:fs";
 import { type FileHandle, lstat, open, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
-import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { descriptorPath, pathOnly } from "../../../../../agent/volumes/held-path.ts";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
@@ -125,7 +125,7 @@ async function checksumEntry(
   if (stats.isSymbolicLink()) sum.update(await readlink(at, "buffer"));
   if (stats.isFile()) {
     sum.update(`${size}\n`);
-    await using file = await openToRead(placeOf(held));
+    await using file = await openToRead(descriptorPath(held));
     if (depth === "disk") await reader.calls.dropCache(file);
     for await (const { index, bytes } of readSegments(file, stats, reader.calls)) {
       reader.signal.throwIfAborted();

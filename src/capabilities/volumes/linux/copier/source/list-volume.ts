@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { pipeline } from "node:stream/promises";
-import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
 import { OperationalError } from "../../../../../lib/errors.ts";
 import { type StartedProcess, startProcess } from "../../../../../platform/host/child-process.ts";
 import { commandEnvironment } from "../../../../../platform/host/run-command.ts";
@@ -66,7 +66,7 @@ function startFind(root: FileHandle, signal: AbortSignal) {
   const find = startProgram(
     "find",
     [".", "-ignore_readdir_race", "-xdev", "-printf", lineFormat],
-    placeOf(root),
+    descriptorPath(root),
     signal,
   );
   const hash = createHash("sha256");

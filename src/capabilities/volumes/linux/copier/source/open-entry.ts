@@ -1,7 +1,7 @@
 /** Opens an entry of a listing, which a pod may have changed since, and reads everything but a large file's content. */
 import type { BigIntStats } from "node:fs";
 import { type FileHandle, readlink } from "node:fs/promises";
-import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
 import { hasErrorCode, ignoreMissingPath } from "../../../../../lib/errors.ts";
 import type { Entry } from "../../../board/transfer/listing.ts";
 import type { Attributes } from "../../../board/transfer/messages.ts";
@@ -43,7 +43,7 @@ export async function openListedEntry(
   const target = stats.isSymbolicLink() ? await readLinkTarget(at) : Buffer.alloc(0);
   if (target === undefined) return undefined;
   // Opened for reading only now, when the entry is known not to be a device or a FIFO.
-  const file = stats.isFile() ? stack.use(await openToRead(placeOf(held))) : undefined;
+  const file = stats.isFile() ? stack.use(await openToRead(descriptorPath(held))) : undefined;
   if (file !== undefined && settles) await calls.settle(file);
   const attributes = attributesOf(stats, await calls.extendedAttributes(held));
   const isAsListed = async () => matchesListedStamp(await held.stat({ bigint: true }), entry);

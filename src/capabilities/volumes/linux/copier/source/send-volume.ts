@@ -1,7 +1,7 @@
 /** The source's side of a copy: passes while the pods run, a last pass while they are paused, and the commit. */
 import { constants } from "node:fs";
 import { open, statfs } from "node:fs/promises";
-import { pathOnly, placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { descriptorPath, pathOnly } from "../../../../../agent/volumes/held-path.ts";
 import type { Clock } from "../../../../../lib/clock.ts";
 import { untilAborted } from "../../../../../lib/until-aborted.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
@@ -67,7 +67,7 @@ export async function sendVolume(
   if ((await all(isAsProven)) && copy !== undefined) return await end({ ...copy, time: surveyTime }, false, 0);
 
   const scratchDirectory = await context.scratchDirectory();
-  const hasReliableTimes = typesWithReliableTimes.has((await statfs(placeOf(root))).type);
+  const hasReliableTimes = typesWithReliableTimes.has((await statfs(descriptorPath(root))).type);
   using calls = new FileCalls();
   await using pages = new ListingPages(channel, scratchDirectory);
   await using hashes = new SentHashes(scratchDirectory);

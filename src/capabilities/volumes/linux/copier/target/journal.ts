@@ -5,7 +5,7 @@
 import { constants } from "node:fs";
 import { type FileHandle, mkdir, open, statfs, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { openName } from "../../../../../agent/volumes/held-path.ts";
+import { openWithoutFollowing } from "../../../../../agent/volumes/held-path.ts";
 import { byteText } from "../../../../../lib/byte-text.ts";
 import { messageOf } from "../../../../../lib/errors.ts";
 import { blockBytes } from "../../../board/transfer/block-hashes.ts";
@@ -131,10 +131,10 @@ export class Journal implements AsyncDisposable {
     const staged = join(this.#place.journal, String(name));
     if (change.type === "symlink") await symlink(change.payload, staged);
     else {
-      await using journal = await openName(this.#place.journal);
+      await using journal = await openWithoutFollowing(this.#place.journal);
       await this.#calls.makeNode(journal, name, typeBits[change.kind], change.device);
     }
-    await using entry = await openName(staged);
+    await using entry = await openWithoutFollowing(staged);
     await this.#calls.setAttributes(entry, change.attributes);
   }
 
@@ -173,7 +173,7 @@ export class Journal implements AsyncDisposable {
   /** Sets the extended attributes on a trial entry, to fail early if this file system does not support them. */
   async #testAttributes(name: string, attributes: Attributes): Promise<void> {
     if (attributes.extended === "") return;
-    await using trial = await openName(join(this.#place.journal, name));
+    await using trial = await openWithoutFollowing(join(this.#place.journal, name));
     await this.#calls.setAttributes(trial, { ...attributes, permissions: 0o700 });
   }
 

@@ -1,6 +1,6 @@
 /** The target's side of a copy: answers from the last complete copy, and takes changes into a journal. */
 import { join } from "node:path";
-import { placeOf } from "../../../../../agent/volumes/held-path.ts";
+import { descriptorPath } from "../../../../../agent/volumes/held-path.ts";
 import { ignoreMissingPath } from "../../../../../lib/errors.ts";
 import { hashBlocks } from "../../../board/transfer/block-hashes.ts";
 import type { Channel } from "../../../board/transfer/channel.ts";
@@ -106,7 +106,7 @@ async function sendBlockHashes(
   await using held = await tree.open(inode ?? path);
   const stats = await held?.stat({ bigint: true });
   if (held === undefined || !stats?.isFile()) return;
-  await using file = await openToRead(placeOf(held));
+  await using file = await openToRead(descriptorPath(held));
   for await (const { index, bytes } of readSegments(file, stats, calls)) {
     channel.signal.throwIfAborted();
     await channel.writer.put({ type: "hashes", segment: index }, hashBlocks(bytes));
