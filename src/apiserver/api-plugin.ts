@@ -35,9 +35,9 @@ export interface ApiPlugin {
 
 /** Steps for the four places that `admission-steps.ts` leaves to plugins, in the order in which they run. */
 export interface AdmissionSteps {
-  /** Before Kubernetes' steps add defaults: these see the object as the client sent it. */
+  /** Steps that run before defaults are added, and so see the object as the client sent it. */
   readonly beforeDefaults?: readonly MutatingStep[];
-  /** After the defaults, and before the kind's validation. */
+  /** Steps that run after the defaults and before the kind's validation. */
   readonly afterDefaults?: readonly MutatingStep[];
   /** Checks of the requester's rights. These steps and the next ones also run for deletions. */
   readonly authorize?: readonly ValidatingStep[];
@@ -45,7 +45,7 @@ export interface AdmissionSteps {
 }
 
 export interface StartingFleet {
-  /** No leader has created the fleet's first objects before. */
+  /** True if no leader has created the fleet's initial objects yet. */
   readonly isNew: boolean;
   /** Throws `ApiError`. */
   list<T extends ApiObject>(resource: Resource<T>): Promise<readonly T[]>;

@@ -1,4 +1,4 @@
-/** The API server without its wire: every request of every room of a voter passes here, HTTPS or not. */
+/** The API server without its transport. All requests pass here, both HTTPS and in-process ones. */
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent, Identity } from "../api/exchange.ts";
 import { withKindRules } from "../api/kind-rules.ts";
@@ -18,7 +18,7 @@ import { ServiceHoldings } from "./admission/service-holdings.ts";
 import { AdmissionWebhooks } from "./admission/webhooks/admission-webhooks.ts";
 import { AggregatedApis } from "./aggregation/aggregated-apis.ts";
 import { Aggregator } from "./aggregation/aggregator.ts";
-import { type FrontProxyPair, keepFrontProxy } from "./aggregation/front-proxy.ts";
+import { cacheFrontProxyCertificate, type FrontProxyPair } from "./aggregation/front-proxy.ts";
 import type { ApiPlugin } from "./api-plugin.ts";
 import type { AuditOptions } from "./audit/audit-log.ts";
 import { type Access, createAccess } from "./authorization/create-access.ts";
@@ -52,24 +52,23 @@ export interface Connection {
   readonly subresource: "attach" | "exec" | "portforward" | "proxy";
   readonly namespace: string | undefined;
   readonly name: string;
-  /** `PodExecOptions` and its like. */
+  /** The connection's options, such as `PodExecOptions`. */
   readonly options: { readonly apiVersion: string; readonly kind: string };
 }
 
-/** Answers share objects with one another and with the server: they are never to be changed. */
+/** The objects in replies are shared with other replies and the server, so callers must not change them. */
 export interface ApiServer {
   /** Passes requests on to the extensions that serve further APIs. */
   readonly aggregator: Aggregator;
   /** Authentication and authorization for requests over HTTPS; requests of this process need none. */
   readonly access: Access;
-  /** The served kinds. */
   readonly kinds: ServedKinds;
   readonly plugins: readonly ApiPlugin[];
-  /** A refusal is a reply. Rejects only with the reason of an aborted signal. */
+  /** Handles a request. API errors come as replies; rejects only if the signal aborts. */
   request(request: ApiRequest, identity: Identity, options?: RequestOptions): Promise<ApiReply>;
-  /** Resolves when the watch stands. Throws `ApiError` and what else `refusalOf` knows; the events throw nothing. */
+  /** Resolves when the watch is open, or throws an error for `refusalOf`. Iterating the events never throws. */
   openWatch(request: ApiRequest, identity: Identity, signal: AbortSignal): Promise<AsyncIterable<ApiWatchEvent>>;
-  /** As `openWatch`; whatever goes wrong is an `ERROR` event with a `Status`, and the end. */
+  /** Like `openWatch`, but any failure becomes a final `ERROR` event with a `Status`. */
   watch(request: ApiRequest, identity: Identity, signal: AbortSignal): AsyncIterable<ApiWatchEvent>;
   /** Asks the admission webhooks for connections; returns their notes for the audit log. Throws `ApiError`. */
   admitConnection(
@@ -77,16 +76,15 @@ export interface ApiServer {
     identity: Identity,
     signal: AbortSignal,
   ): Promise<Readonly<Record<string, string>>>;
-  /** For a client in this process; `fence` is the term its writes are valid in. */
+  /** Returns a transport for an in-process client; `fence` is the term in which its writes are valid. */
   asTransport(identity: Identity, fence?: number): ApiTransport;
 }
 
 export interface ApiServerOptions {
   readonly store: ReplicatedStore;
-  /** The built-in kinds. */
   readonly kinds: KindTable;
   readonly plugins: readonly ApiPlugin[];
-  /** Kept apart from all other objects; unless given, this server has its own that no other voter knows. */
+  /** The store of events. By default the server has a private one, not shared with other voters. */
   readonly events?: EventStore;
   /** Opens streams to the boards, for their resource usage. */
   readonly boards?: BoardStreams;
@@ -94,18 +92,18 @@ export interface ApiServerOptions {
   readonly hearsVoter?: (id: string) => boolean;
   /** Reaches webhooks, aggregated APIs and OpenID Connect providers; without it, none can be reached. */
   readonly extensionTransport?: ExtensionTransport;
-  /** Signs the certificate by which extensions know this server; without it, none is asked. */
+  /** Signs this server's client certificate for extensions; without it, no extension is called. */
   readonly signFrontProxy?: () => Promise<FrontProxyPair>;
-  /** Notes what is asked over HTTPS; nothing is noted by default. */
+  /** Enables the audit log of HTTPS requests; off by default. */
   readonly audit?: AuditOptions;
   /** The range of the Services' addresses; `defaultServiceCidr` unless given. */
   readonly serviceCidr?: string | undefined;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
-  /** A UUID that was never given before. */
+  /** Returns a new, unique UUID. */
   readonly newUid: () => string;
-  /** Sees every stored object before it is shared; tests freeze it. */
+  /** Called with each stored object before it is shared; tests use this to freeze it. */
   readonly prepareShared?: (object: ApiObject) => ApiObject;
 }
 
@@ -157,7 +155,7 @@ export function createApiServer(options: ApiServerOptions): ApiServer {
   const aggregator = new Aggregator(
     new AggregatedApis(fleet, options.kinds),
     extensions,
-    keepFrontProxy(signFrontProxy, clock),
+    cacheFrontProxyCertificate(signFrontProxy, clock),
   );
   const dispatching = { kinds, apis: aggregator.apis, contextOf };
   const server: ApiServer = {

@@ -46,20 +46,24 @@ export async function ensureBootstrapObjects(
   const fleet: StartingFleet = { isNew: first.status === 404, list: (resource) => list(api, resource, signal) };
   // Runs before the namespaces are created, so that the next leader still sees a new fleet if this one fails.
   for (const plugin of plugins)
-    for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await ensure(api, object, signal);
+    for (const object of (await plugin.firstObjects?.(fleet)) ?? []) await createIfMissing(api, object, signal);
   for (const name of namespaces)
-    await ensure(api, { resource: namespaceResource, body: { metadata: { name } } }, signal);
+    await createIfMissing(api, { resource: namespaceResource, body: { metadata: { name } } }, signal);
   for (const [name, value, description] of systemPriorities)
-    await ensure(api, { resource: priorityClassResource, body: { metadata: { name }, value, description } }, signal);
+    await createIfMissing(
+      api,
+      { resource: priorityClassResource, body: { metadata: { name }, value, description } },
+      signal,
+    );
   const roles = plugins.flatMap(({ clusterRoles = [] }) => clusterRoles);
   await ensureDefaultRoles(api, roles, signal);
-  await ensure(api, { resource: roleResource, body: extensionReader }, signal);
+  await createIfMissing(api, { resource: roleResource, body: extensionReader }, signal);
 }
 
 /** Publishes the Services' address range to clients. Throws like `ensureBootstrapObjects`. */
 export async function ensureServiceRange(api: ApiTransport, cidr: string): Promise<void> {
   const body = { metadata: { name: "kubernetes" }, spec: { cidrs: [cidr] } };
-  await ensure(api, { resource: serviceCidrResource, body });
+  await createIfMissing(api, { resource: serviceCidrResource, body });
 }
 
 async function list<T extends ApiObject>(api: ApiTransport, resource: Resource<T>, signal?: AbortSignal) {
@@ -68,7 +72,11 @@ async function list<T extends ApiObject>(api: ApiTransport, resource: Resource<T
   return (body as { readonly items: readonly T[] }).items;
 }
 
-async function ensure(api: ApiTransport, { resource, body }: FirstObject, signal?: AbortSignal): Promise<void> {
+async function createIfMissing(
+  api: ApiTransport,
+  { resource, body }: FirstObject,
+  signal?: AbortSignal,
+): Promise<void> {
   const path = collectionPath(resource, body.metadata.namespace);
   const found = await api.request({ method: "GET", path: `${path}/${body.metadata.name}` }, signal);
   if (found.status === 200) return;

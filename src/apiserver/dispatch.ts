@@ -1,4 +1,4 @@
-/** From a request to the verb that answers it. */
+/** Routes a request to the handler of its verb. */
 
 import { ApiError } from "../api/api-error.ts";
 import type { ApiReply, ApiRequest, Identity } from "../api/exchange.ts";
@@ -39,9 +39,9 @@ export interface Caller {
   readonly signal: AbortSignal | undefined;
   /** See `RequestOptions`. */
   readonly stepAside: () => void;
-  /** Tells the client something that refuses nothing. */
+  /** Sends a warning to the client; the request still proceeds. */
   readonly warn: (text: string) => void;
-  /** Tells the audit log something. */
+  /** Adds an annotation to the request's audit event. */
   readonly note: (key: string, value: string) => void;
   /** See `VerbRequest`. */
   readonly answers: WebhookAnswers;
@@ -77,19 +77,21 @@ export async function dispatch(
   const context = contextOf(verb.resource, caller.stepAside);
   const { method } = request;
   if (name !== undefined && subresource !== undefined)
-    return onSubresource(context, { ...verb, name }, method, subresource);
+    return handleSubresource(context, { ...verb, name }, method, subresource);
   const { backing } = verb.resource;
   switch (backing) {
     case "review":
-      return onReview(context, verb, name, method);
+      return handleReview(context, verb, name, method);
     case "binding":
       if (name !== undefined || method !== "POST") throw ApiError.methodNotAllowed(verb.resource, method);
       return { status: 201, body: await createBinding(context, verb) };
     case "measured":
-      return onMeasured(context, verb, name, method);
+      return handleMeasuredKind(context, verb, name, method);
     case "store":
     case "events":
-      return name === undefined ? onCollection(context, verb, method) : onObject(context, { ...verb, name }, method);
+      return name === undefined
+        ? handleCollection(context, verb, method)
+        : handleObject(context, { ...verb, name }, method);
     default:
       return unreachable(backing);
   }
@@ -129,8 +131,8 @@ export async function toVerbRequest(
   };
 }
 
-/** Reviews have no names, so that there is nothing at the path of one. */
-async function onReview(
+/** Handles a review. Reviews have no names, so a path with a name gets 404. */
+async function handleReview(
   { access }: ServerContext,
   request: VerbRequest,
   name: string | undefined,
@@ -141,7 +143,7 @@ async function onReview(
   return { status: 201, body: await answerReview(access, request) };
 }
 
-async function onMeasured(
+async function handleMeasuredKind(
   { measured }: ServerContext,
   request: VerbRequest,
   name: string | undefined,
@@ -154,7 +156,7 @@ async function onMeasured(
   };
 }
 
-async function onCollection(context: ServerContext, request: VerbRequest, method: Method): Promise<ApiReply> {
+async function handleCollection(context: ServerContext, request: VerbRequest, method: Method): Promise<ApiReply> {
   switch (method) {
     case "GET":
       return { status: 200, body: await (request.asText ? listObjectsText : listObjects)(context, request) };
@@ -167,10 +169,10 @@ async function onCollection(context: ServerContext, request: VerbRequest, method
   }
 }
 
-async function onObject(context: ServerContext, request: ObjectRequest, method: Method): Promise<ApiReply> {
+async function handleObject(context: ServerContext, request: ObjectRequest, method: Method): Promise<ApiReply> {
   switch (method) {
     case "GET": {
-      // Notices are headers, and so come before the text is read.
+      // Warnings go into headers, which are sent first, so a kind with read warnings cannot be streamed as text.
       const isText = request.asText && request.resource.readWarnings === undefined;
       return { status: 200, body: await (isText ? getObjectText : getObject)(context, request) };
     }
@@ -185,7 +187,7 @@ async function onObject(context: ServerContext, request: ObjectRequest, method: 
   }
 }
 
-async function onSubresource(
+async function handleSubresource(
   context: ServerContext,
   request: ObjectRequest,
   method: Method,
@@ -226,7 +228,7 @@ async function onSubresource(
     case "PATCH approval":
       return patchObject(context, request, mergeApproval);
     case "POST token":
-      return { status: 201, body: await tokenFor(context, request) };
+      return { status: 201, body: await handleTokenRequest(context, request) };
     case "PUT finalize":
       return { status: 200, body: await replaceObject(context, request, mergeFinalizers) };
     default:
@@ -234,7 +236,7 @@ async function onSubresource(
   }
 }
 
-function tokenFor({ fleet, access: { tokens }, clock }: ServerContext, request: ObjectRequest) {
+function handleTokenRequest({ fleet, access: { tokens }, clock }: ServerContext, request: ObjectRequest) {
   const { identity, namespace = "", name, body } = request;
   return requestToken({ identity, objects: fleet, tokens, clock }, { namespace, name }, body);
 }

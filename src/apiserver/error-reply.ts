@@ -1,4 +1,4 @@
-/** The one place where what was thrown becomes a `Status`. */
+/** Converts thrown errors to `Status` replies. */
 import { ApiError } from "../api/api-error.ts";
 import type { ApiStatus } from "../api/meta/status.ts";
 import { messageOf } from "../lib/errors.ts";
@@ -29,7 +29,7 @@ function asApiError(thrown: unknown, log: Logger): ApiError {
   }
   // Without a Retry-After: a person must free space.
   if (thrown instanceof DiskFullError) return ApiError.serviceUnavailable(thrown.message);
-  // Without a Retry-After, which clients heed by themselves: the change may have happened.
+  // No Retry-After, because clients would retry automatically although the change may have happened.
   if (thrown instanceof OutcomeUnknownError) {
     if (thrown.cause instanceof NoMajorityError)
       return ApiError.timeout(`${thrown.cause.message}. The change may still take effect: check before trying again`);

@@ -4,10 +4,10 @@
 const kubernetesMinor = 34;
 
 export interface BuildInfo {
-  /** `0.1.0` */
+  /** The Bramble release, such as `0.1.0`. */
   readonly version: string;
   readonly gitCommit?: string | undefined;
-  /** RFC 3339 */
+  /** The build time, in RFC 3339 format. */
   readonly buildDate?: string;
 }
 

@@ -24,7 +24,7 @@ export function mayCampaign(raft: Raft): boolean {
 export function campaign(raft: Raft): void {
   becomePreCandidate(raft);
   askForPreVotes(raft);
-  decide(raft);
+  tallyVotes(raft);
 }
 
 function askForPreVotes(raft: Raft, voters: readonly PeerId[] = votersOf(raft)): void {
@@ -35,8 +35,8 @@ function askForPreVotes(raft: Raft, voters: readonly PeerId[] = votersOf(raft)):
 }
 
 /**
- * For a learner or a new peer whose leader is silent. It sends vote requests, because they show its present address, and
- * ignores the answers. Another peer's log may already make it a voter, whose vote the next leader needs.
+ * Sends pre-votes from a learner or new peer whose leader is silent, to announce its address; answers are ignored.
+ * Another peer's log may already make it a voter, whose vote the next leader needs.
  */
 export function seekLeader(raft: Raft): void {
   raft.leader = undefined;
@@ -48,7 +48,7 @@ export function seekLeader(raft: Raft): void {
 
 /** A peer refuses its vote to a shorter log. A peer without a configuration gives no vote at all. */
 function mayVoteFor(raft: Raft, message: MessageOf<"preVote"> | MessageOf<"requestVote">): boolean {
-  // Without a configuration its disk was emptied, as no new peer is asked for a vote. It may have voted in this term.
+  // A peer without a configuration has lost its disk (new peers are not asked), and may have voted in this term.
   return peersOf(raft).length > 0 && isUpToDate(raft.log, message.lastIndex, message.lastTerm);
 }
 
@@ -80,10 +80,10 @@ export function handleRequestVoteResponse(raft: Raft, message: MessageOf<"reques
 
 function recordVote(raft: Raft, from: string, granted: boolean): void {
   if (!raft.votes.has(from)) raft.votes.set(from, granted);
-  decide(raft);
+  tallyVotes(raft);
 }
 
-function decide(raft: Raft): void {
+function tallyVotes(raft: Raft): void {
   switch (countVotes(votersOf(raft), raft.votes)) {
     case "pending":
       return;
@@ -108,7 +108,7 @@ function askForVotes(raft: Raft, isHandover: boolean): void {
     const ballot = { lastIndex: lastIndex(raft.log), lastTerm: lastTerm(raft.log) };
     send(raft, id, { type: "requestVote", ...ballot, isHandover });
   }
-  decide(raft);
+  tallyVotes(raft);
 }
 
 function startLeading(raft: Raft): void {

@@ -72,13 +72,13 @@ export function handleInstallSnapshot(raft: Raft, message: MessageOf<"installSna
       send(raft, message.from, { type: "snapshotWanted", index: assembly.index, offset: assembly.receivedBytes });
       return;
     }
-    install(raft, { index, term, peers, data: assembly.bytes });
+    installSnapshot(raft, { index, term, peers, data: assembly.bytes });
   }
   send(raft, message.from, { type: "appendAccepted", matchIndex: raft.commitIndex });
 }
 
 /** Replaces the whole log by the snapshot, which the driver then writes to disk. */
-function install(raft: Raft, snapshot: Snapshot): void {
+function installSnapshot(raft: Raft, snapshot: Snapshot): void {
   const { index, peers } = snapshot;
   resetTo(raft.log, snapshot);
   raft.configurations.splice(0, raft.configurations.length, { index, peers });

@@ -82,8 +82,7 @@ export function invariantLogsMatch(a: RaftLog, b: RaftLog): void {
   }
 }
 
-/** A term has at most one leader. */
-export function invariantOneLeaderATerm(rafts: readonly Raft[]): void {
+export function invariantOneLeaderPerTerm(rafts: readonly Raft[]): void {
   const leaders = rafts.filter((raft) => raft.role === "leader");
   assert(new Set(leaders.map((raft) => raft.term)).size === leaders.length, "a term has at most one leader");
 }

@@ -76,20 +76,20 @@ export function isPaused(progress: Progress, limits: FlowLimits): boolean {
 }
 
 export function becomeProbe(progress: Progress): void {
-  enter(progress, "probe");
+  enterState(progress, "probe");
   progress.nextIndex = progress.matchIndex + 1;
 }
 
 export function becomeReplicate(progress: Progress): void {
-  enter(progress, "replicate");
+  enterState(progress, "replicate");
   progress.nextIndex = progress.matchIndex + 1;
 }
 
 export function becomeSnapshot(progress: Progress): void {
-  enter(progress, "snapshot");
+  enterState(progress, "snapshot");
 }
 
-function enter(progress: Progress, state: Progress["state"]): void {
+function enterState(progress: Progress, state: Progress["state"]): void {
   progress.state = state;
   progress.probeSent = false;
   progress.inFlight = [];

@@ -36,7 +36,7 @@ export interface RaftTuning {
   readonly snapshotTicksMax: number;
 }
 
-/** For ticks of 100 ms. */
+/** The default tuning, for ticks of 100 ms. */
 export const defaultRaftTuning: RaftTuning = {
   electionTicksMin: 10,
   // Votes are split only where two peers campaign within one round trip, which four ticks make rare enough.
@@ -93,7 +93,7 @@ export interface Raft {
   heartbeatElapsedTicks: number;
   electionTimeoutTicks: number;
   readonly votes: Map<PeerId, boolean>;
-  /** Every other peer's progress while this peer leads, else empty. */
+  /** The progress of every other peer; empty unless this peer is the leader. */
   readonly progress: Map<PeerId, Progress>;
   heartbeatRound: number;
   pendingReads: PendingRead[];

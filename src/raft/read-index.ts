@@ -46,12 +46,14 @@ function askMajority(raft: Raft): void {
   const voters = votersOf(raft);
   const others = voters.filter((id) => id !== raft.id);
   const needed = majorityOf(voters.length) - (voters.length - others.length);
-  others.sort((one, other) => ackedRoundOf(raft, other) - ackedRoundOf(raft, one) || byLog(raft, one, other));
+  others.sort(
+    (one, other) => ackedRoundOf(raft, other) - ackedRoundOf(raft, one) || compareByMatchIndex(raft, one, other),
+  );
   for (const id of others.slice(0, needed)) sendHeartbeat(raft, id);
 }
 
 /** Before the first round of a term, the voters that accepted the term's first entry count as active. */
-function byLog({ progress }: Raft, one: PeerId, other: PeerId): number {
+function compareByMatchIndex({ progress }: Raft, one: PeerId, other: PeerId): number {
   return (progress.get(other)?.matchIndex ?? 0) - (progress.get(one)?.matchIndex ?? 0);
 }
 

@@ -32,7 +32,7 @@ export function broadcastCommit(raft: Raft): void {
   if (raft.role === "leader") broadcastAppend(raft);
 }
 
-/** One appendEntries. Returns whether it was sent. */
+/** Sends one appendEntries, if flow control and `when` allow it. Returns whether it was sent. */
 function sendAppend(raft: Raft, to: PeerId, when: "ifEntries" | "ifNews" | "evenIfEmpty"): boolean {
   const progress = raft.progress.get(to);
   if (progress === undefined || isPaused(progress, raft.tuning)) return false;

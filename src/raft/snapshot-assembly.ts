@@ -19,11 +19,11 @@ export function takeChunk(
   assembly: SnapshotAssembly | undefined,
   message: MessageOf<"installSnapshot">,
 ): SnapshotAssembly {
-  const current = assembly === undefined || isReplaced(assembly, message) ? begin(message) : assembly;
-  if (!isOf(current, message) || message.offset !== current.receivedBytes) return current;
+  const current = assembly === undefined || isReplaced(assembly, message) ? startAssembly(message) : assembly;
+  if (!isSameSnapshot(current, message) || message.offset !== current.receivedBytes) return current;
   const checksum = fnv1aBytes(message.data, current.checksum);
   // The bytes received so far differ from this leader's snapshot, so the transfer starts again.
-  if (checksum !== message.checksum) return begin(message);
+  if (checksum !== message.checksum) return startAssembly(message);
   current.bytes.set(message.data, message.offset);
   current.receivedBytes += message.data.byteLength;
   current.checksum = checksum;
@@ -34,7 +34,7 @@ export function isWhole({ bytes, receivedBytes }: SnapshotAssembly): boolean {
   return receivedBytes === bytes.byteLength;
 }
 
-function begin({ term: leaderTerm, snapshot }: MessageOf<"installSnapshot">): SnapshotAssembly {
+function startAssembly({ term: leaderTerm, snapshot }: MessageOf<"installSnapshot">): SnapshotAssembly {
   const { index, term, byteCount } = snapshot;
   return {
     index,
@@ -46,11 +46,11 @@ function begin({ term: leaderTerm, snapshot }: MessageOf<"installSnapshot">): Sn
   };
 }
 
-function isOf({ index, term, bytes }: SnapshotAssembly, { snapshot }: MessageOf<"installSnapshot">): boolean {
+function isSameSnapshot({ index, term, bytes }: SnapshotAssembly, { snapshot }: MessageOf<"installSnapshot">): boolean {
   return index === snapshot.index && term === snapshot.term && bytes.byteLength === snapshot.byteCount;
 }
 
 function isReplaced(assembly: SnapshotAssembly, message: MessageOf<"installSnapshot">): boolean {
-  if (isOf(assembly, message)) return false;
+  if (isSameSnapshot(assembly, message)) return false;
   return message.snapshot.index > assembly.index || message.term > assembly.leaderTerm;
 }

@@ -27,18 +27,18 @@ export function step(raft: Raft, message: Message): void {
   // A peer back from isolation must not depose a leader we still hear (thesis §4.2.3).
   const mayDisturb = message.type === "preVote" || (message.type === "requestVote" && !message.isHandover);
   if (message.term > raft.term && mayDisturb && hearsLeader(raft)) return;
-  if (message.term > raft.term && !isHypothetical(message)) {
+  if (message.term > raft.term && !hasPreVoteTerm(message)) {
     becomeFollower(raft, message.term, undefined);
   }
-  handle(raft, message);
+  dispatchMessage(raft, message);
 }
 
-/** The term of a pre-vote is one that no peer has entered yet. */
-function isHypothetical(message: Message): boolean {
+/** Whether the message carries a pre-vote's term, which no peer has entered yet. */
+function hasPreVoteTerm(message: Message): boolean {
   return message.type === "preVote" || (message.type === "preVoteResponse" && message.granted);
 }
 
-/** Tells a deposed leader, or a peer that asks for a stale vote, which term it is; everything else is just late. */
+/** Replies with the current term to a deposed leader or a stale pre-vote; ignores other old messages. */
 function answerStale(raft: Raft, message: Message): void {
   switch (message.type) {
     case "appendEntries":
@@ -52,8 +52,8 @@ function answerStale(raft: Raft, message: Message): void {
   }
 }
 
-function handle(raft: Raft, message: Message): void {
-  assert(message.term === raft.term || isHypothetical(message), "handlers run in the message's own term");
+function dispatchMessage(raft: Raft, message: Message): void {
+  assert(message.term === raft.term || hasPreVoteTerm(message), "handlers run in the message's own term");
   switch (message.type) {
     case "preVote":
       handlePreVote(raft, message);

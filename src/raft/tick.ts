@@ -7,7 +7,7 @@ import { awaitsRound, broadcastHeartbeat } from "./read-index.ts";
 import { becomeFollower } from "./role.ts";
 import { tickHandover } from "./transfer.ts";
 
-/** Ticks have no effect on a leader without peers. */
+/** How many ticks a leader without peers may sleep, since they have no effect on it. */
 const aloneTicks = 80;
 
 export function tick(raft: Raft): void {
@@ -19,8 +19,8 @@ export function tick(raft: Raft): void {
 }
 
 /**
- * The number of ticks until one may have an effect if no message comes before. A follower that hears its leader counts
- * the last ones before its timeout singly: if its process stood still, the leader's messages are read meanwhile.
+ * How many ticks the driver may sleep if no message arrives. A follower with a leader takes the last ticks before its
+ * timeout one by one, so that after a stall of its process it reads the leader's messages first.
  */
 export function ticksToEffect(raft: Raft): number {
   const { electionTicksMin, heartbeatTicks } = raft.tuning;
@@ -60,7 +60,7 @@ function tickSnapshot(progress: Progress, snapshotTicksMax: number): void {
   if (progress.snapshotTicks >= snapshotTicksMax) becomeProbe(progress);
 }
 
-/** Also starts the next observation period. */
+/** Whether a majority has answered since the last check. Also resets the activity flags. */
 function heardMajority(raft: Raft): boolean {
   const voters = votersOf(raft);
   const heard = voters.filter((id) => id === raft.id || raft.progress.get(id)?.recentlyActive === true).length;

@@ -31,7 +31,7 @@ export function transferLeadership(raft: Raft, to: PeerId): TransferOutcome {
  */
 export function sendTimeoutNow(raft: Raft, from: PeerId): void {
   if (raft.handover?.to !== from) return;
-  // With an incomplete log it would lose the election.
+  // The successor needs the whole log first, or it would lose the election.
   if (raft.progress.get(from)?.matchIndex === lastIndex(raft.log)) send(raft, from, { type: "timeoutNow" });
 }
 

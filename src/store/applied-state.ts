@@ -8,7 +8,7 @@ import type { StateBackend } from "./state-backend.ts";
 import type { Version } from "./version.ts";
 import type { VersionIndex } from "./version-index.ts";
 
-/** About 2 to 4 MB, enough for a few hundred objects. */
+/** The value cache's size limit: about 2 to 4 MB, enough for a few hundred objects. */
 const cacheSizeMax = 2_000_000;
 
 export class AppliedState {
@@ -69,13 +69,13 @@ export class AppliedState {
     const missing = versions.filter((_, at) => found[at] === undefined);
     const generation = this.#generation;
     const read = await this.#backend.getMany(missing.map((version) => valueKey(generation, version)));
-    const stored = new Map(missing.map((version, at) => [version, verified(version, read[at])]));
+    const stored = new Map(missing.map((version, at) => [version, verifyChecksum(version, read[at])]));
     if (remember && generation === this.#generation) this.#cache.add(stored);
     return versions.map((version, at) => found[at] ?? stored.get(version) ?? "");
   }
 }
 
-function verified(version: Version, value: string | undefined): string {
+function verifyChecksum(version: Version, value: string | undefined): string {
   if (value !== undefined && crc32(value) === version.checksum) return value;
   throw damagedState(`${version.key} at revision ${version.modRevision}`);
 }

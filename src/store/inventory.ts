@@ -3,7 +3,7 @@
  * log without an error and omits unreadable writes, so that whole checkpoints may be missing.
  */
 import { crc32 } from "node:zlib";
-import { headerText, place } from "./layout.ts";
+import { formatPosition, headerText } from "./layout.ts";
 import type { Version } from "./version.ts";
 
 export interface Inventory {
@@ -24,7 +24,7 @@ export function takeInventory(versions: Iterable<Version>): Inventory {
 
 /** Cached, because the index and the checkpoints each add and remove a version, which never changes. */
 function checksumOf(version: Version): number {
-  version.inventoryChecksum ??= crc32(headerText(version), crc32(place(version)));
+  version.inventoryChecksum ??= crc32(headerText(version), crc32(formatPosition(version)));
   return version.inventoryChecksum;
 }
 

@@ -40,15 +40,15 @@ export function stateOperation(record: StateRecord): BackendOperation {
 export function parseState(text: string | undefined): StateRecord {
   const inventory = { versions: 0, checksum: 0 };
   const nothing = { format: 1, generation: 0, appliedIndex: 0, revision: 0, compacted: 0, inventory };
-  return parseOr(stateRecordSchema, text === undefined ? nothing : jsonOf(text), "the state record");
+  return parseOrThrowDamaged(stateRecordSchema, text === undefined ? nothing : jsonOf(text), "the state record");
 }
 
 export function headerKey(generation: number, version: Version): string {
-  return `${generationPrefix(generation)}/h/${place(version)}`;
+  return `${generationPrefix(generation)}/h/${formatPosition(version)}`;
 }
 
 export function valueKey(generation: number, version: Version): string {
-  return `${generationPrefix(generation)}/v/${place(version)}`;
+  return `${generationPrefix(generation)}/v/${formatPosition(version)}`;
 }
 
 export function headerText(version: Version): string {
@@ -58,7 +58,7 @@ export function headerText(version: Version): string {
 /** Throws `TerminalError`. */
 export function parseHeader(entry: BackendEntry): Version {
   const position = /\/h\/(\d+)\.(\d+)$/.exec(entry.key);
-  const [key, type, createRevision, size, checksum] = parseOr(headerSchema, jsonOf(entry.value), entry.key);
+  const [key, type, createRevision, size, checksum] = parseOrThrowDamaged(headerSchema, jsonOf(entry.value), entry.key);
   return {
     key,
     type,
@@ -92,11 +92,11 @@ function generationPrefix(generation: number): string {
  * A version's position in the history, `<revision>.<ordinal>`. The width is fixed, so that the order of the keys is the
  * order of the revisions; 16 digits hold every safe integer.
  */
-export function place(version: Version): string {
+export function formatPosition(version: Version): string {
   return `${version.modRevision.toString().padStart(16, "0")}.${version.ordinal.toString().padStart(5, "0")}`;
 }
 
-function parseOr<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
+function parseOrThrowDamaged<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   throw damagedState(what);

@@ -16,7 +16,7 @@ export async function* snapshotFrames(state: AppliedState, appliedIndex: number)
   const { revision, compacted } = index;
   const versions = index.retained();
   yield encodeContents({ format: 1, appliedIndex, revision, compacted, versions: versions.length });
-  for (const piece of pieces(versions)) {
+  for (const piece of splitIntoPieces(versions)) {
     if (state.generation !== generation) throw new Error("a snapshot replaced the state while it was read");
     const puts = piece.filter((version) => version.type === "put");
     const values = await state.values(puts, false);
@@ -25,7 +25,7 @@ export async function* snapshotFrames(state: AppliedState, appliedIndex: number)
   }
 }
 
-function* pieces(versions: readonly Version[]): Generator<readonly Version[]> {
+function* splitIntoPieces(versions: readonly Version[]): Generator<readonly Version[]> {
   let piece: Version[] = [];
   let size = 0;
   for (const version of versions) {

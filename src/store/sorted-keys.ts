@@ -8,7 +8,7 @@ export class SortedKeys {
   readonly #blocks: string[][] = [];
 
   add(key: string): void {
-    const { block, at } = this.#first((other) => other >= key);
+    const { block, at } = this.#findFirst((other) => other >= key);
     const keys = this.#blocks[block];
     if (keys === undefined) this.#blocks.push([key]);
     else if (keys[at] !== key) {
@@ -18,7 +18,7 @@ export class SortedKeys {
   }
 
   remove(key: string): void {
-    const { block, at } = this.#first((other) => other >= key);
+    const { block, at } = this.#findFirst((other) => other >= key);
     const keys = this.#blocks[block];
     if (keys?.[at] !== key) return;
     keys.splice(at, 1);
@@ -27,7 +27,7 @@ export class SortedKeys {
 
   /** Keys that begin with `prefix` and come after `after`. Do not change the set during the iteration. */
   *withPrefix(prefix: string, after = ""): Generator<string> {
-    let { block, at } = this.#first((key) => key >= prefix && key > after);
+    let { block, at } = this.#findFirst((key) => key >= prefix && key > after);
     for (let keys = this.#blocks[block]; keys !== undefined; keys = this.#blocks[block]) {
       for (let key = keys[at]; key !== undefined; key = keys[at]) {
         if (!key.startsWith(prefix)) return;
@@ -41,8 +41,8 @@ export class SortedKeys {
 
   /** The number of keys that `withPrefix` gives, without visiting them. */
   count(prefix: string, after = ""): number {
-    const start = this.#first((key) => key >= prefix && key > after);
-    const end = this.#first((key) => key > prefix && key > after && !key.startsWith(prefix));
+    const start = this.#findFirst((key) => key >= prefix && key > after);
+    const end = this.#findFirst((key) => key > prefix && key > after && !key.startsWith(prefix));
     const between = this.#blocks.slice(start.block, end.block).reduce((sum, { length }) => sum + length, 0);
     return between - start.at + end.at;
   }
@@ -50,7 +50,7 @@ export class SortedKeys {
   /**
    * The position of the first key where `holds` is true, else the last block's end. `holds` must stay true after it.
    */
-  #first(holds: (key: string) => boolean): { readonly block: number; readonly at: number } {
+  #findFirst(holds: (key: string) => boolean): { readonly block: number; readonly at: number } {
     const blocks = this.#blocks;
     const block = firstIndex(blocks.length - 1, (index) => holds(blocks[index]?.at(-1) ?? ""));
     const keys = blocks[block] ?? [];

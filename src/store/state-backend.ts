@@ -15,7 +15,7 @@ export interface BackendRange {
   /** The end, exclusive. */
   readonly to: string;
   readonly limit?: number;
-  /** From the last key to the first. */
+  /** Whether to scan from the last key to the first. */
   readonly reverse?: boolean;
 }
 
@@ -28,7 +28,7 @@ export interface StateBackend {
    */
   getMany(keys: readonly string[]): Promise<readonly (string | undefined)[]>;
   scan(range: BackendRange): AsyncIterable<BackendEntry>;
-  /** Atomic, even in a power cut, and durable when it resolves. */
+  /** Writes a batch atomically, even in a power cut; it is durable when this resolves. */
   write(batch: readonly BackendOperation[]): Promise<void>;
   close(): Promise<void>;
 }

@@ -80,7 +80,7 @@ export interface RangeResult {
   readonly revision: Revision;
   /** Whether keys remain after the last item. */
   readonly more: boolean;
-  /** Their number, if `counts` was set. */
+  /** The number of remaining keys, if `counts` was set. */
   readonly remaining?: number;
 }
 

@@ -35,7 +35,7 @@ export class VersionIndex {
     return this.#revision;
   }
 
-  /** Reads and watches reach back to here. */
+  /** The oldest revision that can still be read or watched. */
   get compacted(): Revision {
     return this.#compacted;
   }

@@ -28,12 +28,12 @@ interface Batch {
   readonly events: Promise<readonly StoreEvent[]>;
 }
 
-/** Larger batches are of watches that catch up, each from a revision of its own. */
+/** The largest batch that watches share. Larger ones belong to watches that catch up from different revisions. */
 const sharedChangesMax = 50;
 const sharedBatchesMax = 50;
 /**
- * Of all shared batches but the last, in UTF-16 units: an idle fleet keeps them until its next change, which may be far
- * off.
+ * The size limit of the shared batches, except the last, in UTF-16 units. They stay in memory until the next change,
+ * which may take long in an idle fleet.
  */
 const sharedSizeMax = 1_000_000;
 
@@ -41,7 +41,7 @@ export class WatchHub {
   readonly #state: AppliedState;
   readonly #waiting = new WaitingWatches();
   #closed = false;
-  /** What watches of the same keys read of the newest revision: there may be hundreds of them. */
+  /** The batches read at the newest revision, shared among watches of the same prefix; there may be hundreds. */
   readonly #shared = new Map<string, Batch>();
   #sharedSize = 0;
   #sharedAt: { readonly index: VersionIndex; readonly revision: Revision } | undefined;
@@ -104,12 +104,12 @@ export class WatchHub {
     const known = this.#shared.get(key);
     if (known !== undefined) return known;
     const { changes, reached, size } = nextChanges(index, prefix, after);
-    const batch = { changes, reached, events: changes.length === 0 ? noEvents : this.#events(changes) };
+    const batch = { changes, reached, events: changes.length === 0 ? noEvents : this.#readEvents(changes) };
     const hasSpace = this.#shared.size < sharedBatchesMax && this.#sharedSize < sharedSizeMax;
     if (hasSpace && changes.length > 0 && changes.length <= sharedChangesMax) {
       this.#shared.set(key, batch);
       this.#sharedSize += size;
-      // The next watch reads again, because the disk may answer then.
+      // Do not cache a failed read, so that the next watch tries the disk again.
       batch.events.catch(() => this.#forget(key, batch));
     }
     return batch;
@@ -119,7 +119,7 @@ export class WatchHub {
     if (this.#shared.get(key) === batch) this.#shared.delete(key);
   }
 
-  async #events(changes: readonly Change[]): Promise<StoreEvent[]> {
+  async #readEvents(changes: readonly Change[]): Promise<StoreEvent[]> {
     const puts: Version[] = [];
     for (const { version, before } of changes) {
       if (before !== undefined) puts.push(before);

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Duplex } from "node:stream";
 import { clientIdentity } from "../../src/apiserver/authentication/authenticate.ts";
-import { ownHost } from "../../src/apiserver/http/foreign-pages.ts";
+import { createHostCheck } from "../../src/apiserver/http/foreign-pages.ts";
 import { ProcessBoard } from "../../src/apiserver/streams/testing/process-board.ts";
 import { telemetryGate } from "../../src/apiserver/telemetry/telemetry-gate.ts";
 import type { Loose } from "../../src/apiserver/testing/test-api.ts";
@@ -67,7 +67,7 @@ export class FixtureFleet implements AsyncDisposable {
       dashboard: { assets: built.assets, facts: { fleet, version: "0.0.0", caSha256: "ab".repeat(32) } },
       telemetry: { connections: door, isOwnHost: (host) => isOwnHost(host) },
     });
-    const isOwnHost = ownHost({ certPem: https.board.cert });
+    const isOwnHost = createHostCheck({ certPem: https.board.cert });
     const credentials = {
       caPem: https.authority.caPem,
       certificatePem: https.board.cert,

@@ -1,6 +1,6 @@
 /** Watches a fleet from outside and objects to the first thing that must never happen. */
 import { assert } from "../../src/lib/assert.ts";
-import { checkInvariants, invariantLogsMatch, invariantOneLeaderATerm } from "../../src/raft/invariants.ts";
+import { checkInvariants, invariantLogsMatch, invariantOneLeaderPerTerm } from "../../src/raft/invariants.ts";
 import { lastIndex, lastTerm, termAt } from "../../src/raft/log.ts";
 import type { HardState } from "../../src/raft/message.ts";
 import type { Raft } from "../../src/raft/raft.ts";
@@ -60,7 +60,7 @@ export class Checkers {
 
   checkPairs(voters: readonly SimulatedVoter[]): void {
     const rafts = voters.map((voter) => voter.store?.raft).filter((raft) => raft !== undefined);
-    invariantOneLeaderATerm(rafts);
+    invariantOneLeaderPerTerm(rafts);
     for (const [place, raft] of rafts.entries()) {
       for (const other of rafts.slice(place + 1)) invariantLogsMatch(raft.log, other.log);
     }

@@ -2,7 +2,7 @@
 
 import type { ApiPlugin } from "../api-plugin.ts";
 import { guardProviderSettings } from "../authentication/oidc/guard-provider-settings.ts";
-import { nameRequester, requireSignerRight } from "../authorization/certificates/certificate-steps.ts";
+import { requireSignerRight, setRequester } from "../authorization/certificates/certificate-steps.ts";
 import { restrictNode } from "../authorization/node/restrict-node.ts";
 import { preventEscalation } from "../authorization/rbac/prevent-escalation.ts";
 import type { AdmissionContext } from "./admission.ts";
@@ -29,7 +29,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       ...added.flatMap(({ beforeDefaults = [] }) => beforeDefaults),
       warnOfMissingNames,
       checkOlderReleases(plugins.flatMap(({ features = [] }) => features)),
-      nameRequester,
+      setRequester,
       contentFinalizer,
       defaultStorageClass,
       serviceAccountOfPod,

@@ -21,17 +21,15 @@ export interface AdmissionContext {
   /** The store of all kinds but events. */
   readonly fleet: ObjectStore;
   readonly builtInKinds: KindTable;
-  /** The voters. */
   readonly members: () => readonly Member[];
-  /** Authentication and authorization. */
   readonly access: Access;
   readonly clock: Clock;
   readonly random: Random;
-  /** A UUID that was never given before. */
+  /** Returns a new, unique UUID. */
   readonly newUid: () => string;
-  /** Runs writes that would conflict one after another. */
+  /** Serializes writes that would conflict with each other. */
   readonly turns: KeyedMutex;
-  /** Which addresses and ports are taken. */
+  /** The addresses and ports that Services use. */
   readonly holdings: ServiceHoldings;
   readonly defaultPriority: DefaultPriority;
   /** The range of the Services' addresses, `10.43.0.0/16`. */
@@ -40,18 +38,18 @@ export interface AdmissionContext {
   readonly steps: { readonly mutating: readonly MutatingStep[]; readonly validating: readonly ValidatingStep[] };
 }
 
-/** Admission webhooks. Each function throws `ApiError` where one of them refuses the request, or fails and must not. */
+/** Admission webhooks. Each function throws `ApiError` if one refuses, or fails with the failure policy Fail. */
 export interface Webhooks {
   /** True if there are certainly no webhooks and no policies, as in most fleets. */
   readonly areNone: boolean;
   /**
-   * The object as the mutating webhooks leave it. If one of them has changed it, `complete` adds what the server itself
-   * adds to objects, and webhooks that want to see later changes are asked once more.
+   * Returns the object after the mutating webhooks. If one changed it, `complete` adds the server's defaults again, and
+   * webhooks with the reinvocation policy IfNeeded are called once more.
    */
   mutate(request: ObjectAdmissionRequest, complete: (object: ApiObject) => Promise<ApiObject>): Promise<ApiObject>;
   /** Asks the validating webhooks. */
   validate(request: Submitted): Promise<void>;
-  /** Asks all webhooks about a request without an object that they could change. */
+  /** Calls all webhooks for a request that has no object to mutate, such as a deletion. */
   judge(request: Submitted): Promise<void>;
 }
 
@@ -61,11 +59,11 @@ export interface AdmissionRequest {
   readonly subresource?: string | undefined;
   readonly namespace: string | undefined;
   readonly name: string;
-  /** As it was, of an object that is there. */
+  /** The stored object before this request, if there is one. */
   readonly oldObject?: ApiObject | undefined;
   readonly identity: Identity;
   readonly dryRun: boolean;
-  /** As the client asked. */
+  /** The query parameters of the client's request. */
   readonly query: Readonly<Record<string, string>>;
   /** DeleteOptions; those of other operations follow from the query. */
   readonly options?: object | undefined;
@@ -73,19 +71,19 @@ export interface AdmissionRequest {
   /** See `RequestOptions`. */
   readonly stepAside: () => void;
   readonly answers: WebhookAnswers;
-  /** Tells the client something that refuses nothing. */
+  /** Sends a warning to the client; the request still proceeds. */
   readonly warn: (text: string) => void;
-  /** Tells the audit log something, under a key of its own. */
+  /** Adds an annotation to the request's audit event. */
   readonly note: (key: string, value: string) => void;
 }
 
 /** A request with the object that it submits, if it submits one. */
 export type Submitted = AdmissionRequest & { readonly object?: ApiObject | undefined };
 
-/** A request that brings an object, complete as its kind makes it. */
+/** A request with an object that already has its kind's defaults. */
 export interface ObjectAdmissionRequest extends AdmissionRequest {
   readonly object: ApiObject;
-  /** What the request may make of an object that a webhook has changed: an update of a status changes nothing else. */
+  /** Drops those changes of a webhook that the request may not make: a status update changes only the status. */
   settle(object: ApiObject): ApiObject;
   /** Is called with the name of each webhook that changes the object. */
   readonly onChangedBy?: (webhook: string) => void;
@@ -99,8 +97,8 @@ export interface SideWrites {
 
 export const noSideWrites: SideWrites = { compares: [], mutations: [] };
 
-/** In the same order. Nothing is written twice: no two steps write the same keys. */
-export function allWrites(first: SideWrites, second: SideWrites): SideWrites {
+/** Concatenates the writes in order. No two steps write the same key. */
+export function mergeSideWrites(first: SideWrites, second: SideWrites): SideWrites {
   return {
     compares: [...first.compares, ...second.compares],
     mutations: [...first.mutations, ...second.mutations],
@@ -126,7 +124,7 @@ export function ofNewPods(
 
 type Judgement = SideWrites | undefined | Promise<SideWrites | undefined>;
 
-/** A step that judges what is to be stored. Throws `ApiError` to refuse. */
+/** A step that validates the object before it is stored. Throws `ApiError` to refuse. */
 export type ValidatingStep = (context: AdmissionContext, request: Submitted) => Judgement;
 
 /** A step that concerns only objects of one kind. All others pass at once, without a promise to wait for. */

@@ -8,7 +8,7 @@ import type { ApiObject } from "../../api/meta/object-meta.ts";
 import {
   type AdmissionContext,
   type AdmissionRequest,
-  allWrites,
+  mergeSideWrites,
   noSideWrites,
   type ObjectAdmissionRequest,
   type SideWrites,
@@ -17,15 +17,15 @@ import { chargeQuotas } from "./resource-quota.ts";
 import { allocateToService } from "./service-allocation.ts";
 
 export interface Admitted extends SideWrites {
-  /** As it is to be stored, but for what `complete` adds. */
+  /** The object to store, without the fields that `complete` adds. */
   readonly object: ApiObject;
-  /** Adds what the fleet chose for it, after its managers have been recorded: that is none of theirs. */
+  /** Adds the allocated addresses and ports. Call it after recording field managers, so that none owns them. */
   complete(object: ApiObject): ApiObject;
 }
 
-/** Admitted but for the quotas. */
+/** An object that has passed all of admission except the quotas. */
 export interface Uncharged extends Admitted {
-  /** The last step: what others refuse must not be charged. Throws `ApiError` where a quota is exceeded. */
+  /** Charges the quotas last, so that refused objects are not charged. Throws `ApiError` if a quota is exceeded. */
   charge(): Promise<SideWrites>;
 }
 
@@ -40,18 +40,18 @@ export async function admit(
   check: (object: ApiObject) => void | Promise<void>,
 ): Promise<Admitted> {
   const admitted = await admitUncharged(context, request, check);
-  const { compares, mutations } = allWrites(admitted, await admitted.charge());
+  const { compares, mutations } = mergeSideWrites(admitted, await admitted.charge());
   return { object: admitted.object, complete: admitted.complete, compares, mutations };
 }
 
-/** As `admit`, but for the quotas, which the caller charges. */
+/** Like `admit`, but the caller charges the quotas. */
 export async function admitUncharged(
   context: AdmissionContext,
   request: ObjectAdmissionRequest,
   check: (object: ApiObject) => void | Promise<void>,
 ): Promise<Uncharged> {
   const withDefaults = (object: ApiObject) =>
-    decideSurely(context, request, () => runMutatingSteps(context, withObject(request, object)));
+    retryRefusalAfterBarrier(context, request, () => runMutatingSteps(context, withObject(request, object)));
   const submitted = withObject(request, await withDefaults(request.object));
   const changers: string[] = [];
   const onChangedBy = (webhook: string) => void changers.push(webhook);
@@ -60,24 +60,24 @@ export async function admitUncharged(
     ? submitted.object
     : await webhooks.mutate({ ...submitted, onChangedBy }, withDefaults);
   const mutated = withObject(submitted, object);
-  const { completed, complete, writes } = await decideSurely(context, request, async () => {
+  const { completed, complete, writes } = await retryRefusalAfterBarrier(context, request, async () => {
     try {
       await check(object);
     } catch (thrown) {
-      // The client may not know that it is not its own object that is invalid.
+      // The client may not know that a webhook made the object invalid.
       for (const webhook of changers)
         request.warn(`admission webhook "${webhook}" changed the object that was refused`);
       throw thrown;
     }
     const claims = await allocateToService(context, mutated);
     const completed = withObject(mutated, claims.complete(object));
-    const writes = allWrites(claims, await runValidatingSteps(context, completed));
+    const writes = mergeSideWrites(claims, await runValidatingSteps(context, completed));
     return { completed, complete: claims.complete, writes };
   });
   if (!webhooks.areNone) await webhooks.validate(completed);
   const charge = async () => (await chargeQuotas(context, inStoredVersion(completed))) ?? noSideWrites;
   const { compares, mutations } = writes;
-  return { object, complete, compares, mutations, charge: () => decideSurely(context, request, charge) };
+  return { object, complete, compares, mutations, charge: () => retryRefusalAfterBarrier(context, request, charge) };
 }
 
 function withObject(request: ObjectAdmissionRequest, object: ApiObject): ObjectAdmissionRequest {
@@ -88,7 +88,7 @@ function withObject(request: ObjectAdmissionRequest, object: ApiObject): ObjectA
  * Repeats a refusal of a new object behind a read barrier: it was checked against this voter's state, and a voter that
  * lags must not refuse an object that the fleet would accept. An update is decided again by its caller.
  */
-async function decideSurely<T>(
+async function retryRefusalAfterBarrier<T>(
   { fleet }: AdmissionContext,
   { oldObject }: ObjectAdmissionRequest,
   decide: () => Promise<T>,
@@ -112,7 +112,7 @@ async function runMutatingSteps(context: AdmissionContext, request: ObjectAdmiss
   return current.object;
 }
 
-/** For a deletion, which brings no object: the validating steps, then all webhooks. Throws `ApiError`. */
+/** Runs the validating steps, then all webhooks, for a deletion. Throws `ApiError`. */
 export async function admitDeletion(context: AdmissionContext, request: AdmissionRequest): Promise<SideWrites> {
   const writes = await runValidatingSteps(context, request);
   await context.webhooks.judge(request);
@@ -128,7 +128,7 @@ async function runValidatingSteps(
   for (const validate of context.steps.validating) {
     const judging = validate(context, judged);
     const more = judging instanceof Promise ? await judging : judging;
-    if (more !== undefined) writes = allWrites(writes, more);
+    if (more !== undefined) writes = mergeSideWrites(writes, more);
   }
   return writes;
 }

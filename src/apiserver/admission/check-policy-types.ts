@@ -1,4 +1,4 @@
-/** Writes into a new ValidatingAdmissionPolicy which of its expressions do not fit the kinds that it is about. */
+/** Type-checks the expressions of a ValidatingAdmissionPolicy, and writes the warnings to its status. */
 
 import type { KindTable } from "../../api/kind-table.ts";
 import type { ValidatingAdmissionPolicy } from "../../api/kinds/admissionregistration/validating-admission-policy.ts";
@@ -9,19 +9,19 @@ import type { MutatingStep } from "./admission.ts";
 
 type Spec = ValidatingAdmissionPolicy["spec"];
 
-/** As many as Kubernetes checks. */
+/** The most kinds that a policy is checked against, as in Kubernetes. */
 const kindsMax = 10;
 
 export const checkPolicyTypes: MutatingStep = async ({ builtInKinds }, { subresource, object, oldObject }) => {
   if (subresource !== undefined || !isValidatingPolicy(object)) return object;
   if (oldObject !== undefined && isValidatingPolicy(oldObject) && sameJson(oldObject.spec, object.spec)) return object;
-  const expressionWarnings = await warningsOf(object.spec, builtInKinds);
+  const expressionWarnings = await findTypeWarnings(object.spec, builtInKinds);
   const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings };
   return { ...object, status: { ...object.status, observedGeneration: object.metadata.generation, typeChecking } };
 };
 
-async function warningsOf({ matchConstraints, validations = [] }: Spec, builtInKinds: KindTable) {
-  const kinds = kindsOf(matchConstraints, builtInKinds);
+async function findTypeWarnings({ matchConstraints, validations = [] }: Spec, builtInKinds: KindTable) {
+  const kinds = findMatchedKinds(matchConstraints, builtInKinds);
   if (kinds.length === 0) return [];
   const { typeCheckFor } = await import("../../api-machinery/cel/type-check.ts");
   const { policyVariables } = await import("../../api-machinery/cel/request-expressions.ts");
@@ -37,7 +37,7 @@ async function warningsOf({ matchConstraints, validations = [] }: Spec, builtInK
 }
 
 /** Built-in kinds that the rules name; those of a wildcard are not checked. */
-function kindsOf(match: Spec["matchConstraints"], { resources }: KindTable): readonly AnyResource[] {
+function findMatchedKinds(match: Spec["matchConstraints"], { resources }: KindTable): readonly AnyResource[] {
   const rules = match?.resourceRules ?? [];
   const isNamed = ({ group, version, plural }: AnyResource) =>
     rules.some(

@@ -16,12 +16,12 @@ export class DefaultPriority {
     this.#index = new FollowedIndex({ objects, prefix, empty: () => new Defaults(), log });
   }
 
-  /** From memory. It may be slightly older than what this voter has applied, as with Kubernetes. */
+  /** Returns the default class from memory. It may lag slightly behind this voter's store, as in Kubernetes. */
   async current(): Promise<PriorityClass | undefined> {
     return (await this.#index.current()).lowest;
   }
 
-  /** Read from this voter's store. */
+  /** Reads the default class from this voter's store. */
   async fresh(): Promise<PriorityClass | undefined> {
     return (await this.#index.fresh()).lowest;
   }
@@ -41,7 +41,7 @@ class Defaults implements Index {
     this.#classes.delete(key);
   }
 
-  /** Of several, the least important. */
+  /** The default class with the lowest priority. */
   get lowest(): PriorityClass | undefined {
     return Array.from(this.#classes.values()).sort((one, other) => one.value - other.value)[0];
   }

@@ -11,12 +11,12 @@ export const defaultStorageClass: MutatingStep = ({ fleet }, { operation, subres
     ? withDefaultStorageClass(fleet, object)
     : object;
 
-/** Unchanged where there is no default. Of several the youngest counts, as in Kubernetes. */
+/** Sets the default StorageClass, if there is one. Of several defaults the newest wins, as in Kubernetes. */
 async function withDefaultStorageClass(
   objects: ObjectStore,
   claim: PersistentVolumeClaim,
 ): Promise<PersistentVolumeClaim> {
-  // An empty name asks for a volume without a class, which is not the same as not saying.
+  // An empty name requests a volume without a class, so only a missing name gets the default.
   if (claim.spec.storageClassName !== undefined) return claim;
   const defaults = (await readStorageClasses(objects))
     .filter(isDefaultStorageClass)

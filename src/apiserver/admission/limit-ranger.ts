@@ -15,7 +15,7 @@ import {
 } from "./admission.ts";
 
 export const limitDefaults: MutatingStep = ofNewPods(async ({ fleet }, { namespace }, pod) =>
-  withLimitDefaults(pod, await limitRangesOf(fleet, namespace)),
+  withLimitDefaults(pod, await readLimitRanges(fleet, namespace)),
 );
 
 /** A pod's requests change only through its subresource `resize`; a claim may grow. */
@@ -29,18 +29,18 @@ export const limitBounds: ValidatingStep = (context, request) => {
   return requireBounds(context, request, (items) => podLimitViolations(object, items));
 };
 
-/** Throws `ApiError` (403). */
+/** Throws `ApiError` (403) if the object violates a LimitRange of its namespace. */
 async function requireBounds(
   { fleet }: AdmissionContext,
   { namespace, resource, name }: AdmissionRequest,
   violationsOf: (items: LimitRange["spec"]["limits"]) => readonly string[],
 ): Promise<undefined> {
-  const violations = violationsOf((await limitRangesOf(fleet, namespace)).flatMap(({ spec }) => spec.limits));
+  const violations = violationsOf((await readLimitRanges(fleet, namespace)).flatMap(({ spec }) => spec.limits));
   if (violations.length === 0) return undefined;
   throw ApiError.forbidden(resource, name, violations.length > 1 ? `[${violations.join(", ")}]` : violations.join(""));
 }
 
-async function limitRangesOf(fleet: ObjectStore, namespace: string | undefined): Promise<LimitRange[]> {
+async function readLimitRanges(fleet: ObjectStore, namespace: string | undefined): Promise<LimitRange[]> {
   const found = await readCollection(fleet, limitRangeResource, namespace);
   return found.map(({ object }) => object).filter(isLimitRange);
 }

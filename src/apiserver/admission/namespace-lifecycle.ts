@@ -1,4 +1,4 @@
-/** Namespaces the fleet cannot do without, and those that stay until they are empty. */
+/** Protects the system namespaces from deletion, and keeps a deleted namespace until it is empty. */
 import { ApiError } from "../../api/api-error.ts";
 import { isNamespace } from "../../api/kinds/kind-guards.ts";
 import type { MutatingStep, ValidatingStep } from "./admission.ts";

@@ -20,11 +20,11 @@ export function checkOlderReleases(ofPlugins: readonly Feature[]): MutatingStep 
     const features = addedFeatures(all, object, oldObject);
     const former = formerTemplates.of(object, oldObject);
     if (features.length === 0 && former === undefined) return object;
-    return judge(context, request, features, former);
+    return requireFeatureSupport(context, request, features, former);
   };
 }
 
-async function judge(
+async function requireFeatureSupport(
   context: AdmissionContext,
   { resource, name, object, warn }: ObjectAdmissionRequest,
   features: readonly Feature[],
@@ -33,21 +33,21 @@ async function judge(
   const voters = await voterVersions(context);
   for (const { name: feature, since, onOlderBoards } of features) {
     const needs = `${feature} need release ${since} or newer`;
-    const older = olderThan(since, voters);
+    const older = listOlderMachines(since, voters);
     if (older !== undefined)
       throw ApiError.forbidden(resource, name, `${needs} on every voter: first upgrade ${older}`);
     if (onOlderBoards === undefined) continue;
-    const boards = olderThan(since, await boardVersions(context));
+    const boards = listOlderMachines(since, await boardVersions(context));
     if (boards !== undefined) warn(`${needs}: upgrade ${boards}; until then, ${onOlderBoards}`);
   }
-  return former !== undefined && olderThan(formerTemplates.before, voters) !== undefined ? former : object;
+  return former !== undefined && listOlderMachines(formerTemplates.before, voters) !== undefined ? former : object;
 }
 
 /** A machine that has not reported yet has no version, and blocks nothing. */
 type Versions = readonly (readonly [name: string, version: string | undefined])[];
 
 /** Lists the machines that run an older release, for a message; undefined if there are none. */
-function olderThan(release: string, versions: Versions): string | undefined {
+function listOlderMachines(release: string, versions: Versions): string | undefined {
   const names = versions.flatMap(([name, version]) =>
     version !== undefined && compareVersions(version, release) < 0 ? name : [],
   );
@@ -59,7 +59,7 @@ function voterVersions({ fleet, members }: AdmissionContext): Promise<Versions> 
   return Promise.all(
     members().map(async (member) => {
       const node = await fleet.get(objectKey(nodeResource, { name: member.node }));
-      const version = node ? versionOf(node.object) : (await readVoterOnly(fleet.reader, member))?.version;
+      const version = node ? nodeVersion(node.object) : (await readVoterOnly(fleet.reader, member))?.version;
       return [member.node, version] as const;
     }),
   );
@@ -67,9 +67,9 @@ function voterVersions({ fleet, members }: AdmissionContext): Promise<Versions> 
 
 async function boardVersions({ fleet }: AdmissionContext): Promise<Versions> {
   const nodes = await readCollection(fleet, nodeResource, undefined);
-  return nodes.map(({ object }) => [object.metadata.name, versionOf(object)]);
+  return nodes.map(({ object }) => [object.metadata.name, nodeVersion(object)]);
 }
 
-function versionOf(node: ApiObject): string | undefined {
+function nodeVersion(node: ApiObject): string | undefined {
   return isNode(node) ? versionOfKubelet(node.status.nodeInfo.kubeletVersion) : undefined;
 }

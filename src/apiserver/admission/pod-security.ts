@@ -29,14 +29,14 @@ import type { AdmissionContext, Submitted, ValidatingStep } from "./admission.ts
 export const podSecurity: ValidatingStep = (context, request) => {
   const { operation, subresource, object } = request;
   if (object === undefined || (operation !== "CREATE" && operation !== "UPDATE")) return undefined;
-  if (isPod(object)) return judgePod(context, request, object);
+  if (isPod(object)) return checkPod(context, request, object);
   if (subresource !== undefined) return undefined;
-  if (isNamespace(object)) return judgeNamespace(context, request, object);
+  if (isNamespace(object)) return checkNamespace(context, request, object);
   const template = templateOf(object);
-  return template === undefined ? undefined : judgeTemplate(context, request, template);
+  return template === undefined ? undefined : checkPodTemplate(context, request, template);
 };
 
-async function judgePod(
+async function checkPod(
   context: AdmissionContext,
   request: Submitted,
   pod: CheckedPod & ApiObject,
@@ -45,64 +45,64 @@ async function judgePod(
   if (subresource !== undefined && subresource !== "ephemeralcontainers") return;
   if (operation === "UPDATE" && oldObject !== undefined && isPod(oldObject) && sameJson(oldObject.spec, pod.spec))
     return;
-  const policy = await policiesOf(context, request);
+  const policy = await readNamespacePolicies(context, request);
   const level = policy("enforce");
   note("pod-security.kubernetes.io/enforce-policy", policyText(level));
-  audit(request, pod, policy("audit"));
-  const enforced = findings(pod, level);
+  auditViolations(request, pod, policy("audit"));
+  const enforced = describeViolations(pod, level);
   if (enforced !== undefined) throw ApiError.forbidden(resource, name, `violates PodSecurity ${enforced}`);
-  warn(request, pod, policy("warn"));
+  warnOfViolations(request, pod, policy("warn"));
 }
 
-function warn(request: Submitted, pod: CheckedPod, policy: PodSecurityPolicy): void {
-  const found = findings(pod, policy);
+function warnOfViolations(request: Submitted, pod: CheckedPod, policy: PodSecurityPolicy): void {
+  const found = describeViolations(pod, policy);
   if (found !== undefined) request.warn(`would violate PodSecurity ${found}`);
 }
 
-function audit(request: Submitted, pod: CheckedPod, policy: PodSecurityPolicy): void {
-  const found = findings(pod, policy);
+function auditViolations(request: Submitted, pod: CheckedPod, policy: PodSecurityPolicy): void {
+  const found = describeViolations(pod, policy);
   if (found === undefined) return;
   request.note("pod-security.kubernetes.io/audit-violations", `would violate PodSecurity ${found}`);
 }
 
-/** Nothing that makes pods is refused: the pods themselves are. */
-async function judgeTemplate(context: AdmissionContext, request: Submitted, template: unknown): Promise<undefined> {
-  const policy = await policiesOf(context, request);
+/** Only warns of and audits a workload's pod template; the level is enforced on the pods. */
+async function checkPodTemplate(context: AdmissionContext, request: Submitted, template: unknown): Promise<undefined> {
+  const policy = await readNamespacePolicies(context, request);
   if (policy("warn").level === "privileged" && policy("audit").level === "privileged") return;
   const parsed = podTemplateSpecSchema.safeParse(template);
   if (!parsed.success) return;
-  audit(request, parsed.data, policy("audit"));
-  warn(request, parsed.data, policy("warn"));
+  auditViolations(request, parsed.data, policy("audit"));
+  warnOfViolations(request, parsed.data, policy("warn"));
 }
 
-/** The place of the pod template in workload kinds, and in CronJobs. */
+/** Returns the pod template of a workload, a CronJob or a PodTemplate. */
 function templateOf(object: object): unknown {
-  const spec = memberOf(object, "spec");
+  const spec = getProperty(object, "spec");
   return (
-    memberOf(spec, "template") ??
-    memberOf(memberOf(memberOf(spec, "jobTemplate"), "spec"), "template") ??
-    memberOf(object, "template")
+    getProperty(spec, "template") ??
+    getProperty(getProperty(getProperty(spec, "jobTemplate"), "spec"), "template") ??
+    getProperty(object, "template")
   );
 }
 
-function memberOf(value: unknown, name: string): unknown {
+function getProperty(value: unknown, name: string): unknown {
   return isPlainObject(value) ? value[name] : undefined;
 }
 
-/** `"restricted:latest": privileged (…)` */
-function findings(pod: CheckedPod, policy: PodSecurityPolicy): string | undefined {
+/** Formats the pod's violations, such as `"restricted:latest": privileged (…)`; undefined if there are none. */
+function describeViolations(pod: CheckedPod, policy: PodSecurityPolicy): string | undefined {
   const found = podSecurityViolations(pod, policy);
   return found.length === 0 ? undefined : `"${policyText(policy)}": ${violationsText(found)}`;
 }
 
-async function policiesOf({ fleet }: AdmissionContext, { namespace = "" }: Submitted) {
+async function readNamespacePolicies({ fleet }: AdmissionContext, { namespace = "" }: Submitted) {
   const found = await fleet.get(objectKey(namespaceResource, { name: namespace }));
   const labels = found?.object.metadata.labels;
   return (mode: PodSecurityMode) => readPodSecurityPolicy(labels, mode);
 }
 
 /** Labels must be valid. A stricter level returns a warning for each existing pod that violates it. */
-async function judgeNamespace(context: AdmissionContext, request: Submitted, namespace: ApiObject): Promise<undefined> {
+async function checkNamespace(context: AdmissionContext, request: Submitted, namespace: ApiObject): Promise<undefined> {
   const { labels, name } = namespace.metadata;
   const before = request.oldObject?.metadata.labels;
   const causes = sameJson(labels, before) ? [] : validatePodSecurityLabels(labels);

@@ -14,7 +14,7 @@ export const priorityOfPod: MutatingStep = ofNewPods(async ({ defaultPriority, f
   // A pod with its own priority is refused if that differs from its class, so the class must be the current one.
   const hasOwn = priority !== undefined || preemptionPolicy !== undefined;
   const byDefault = () => (hasOwn ? defaultPriority.fresh() : defaultPriority.current());
-  const found = await (asked === "" ? byDefault() : classNamed(fleet, asked));
+  const found = await (asked === "" ? byDefault() : readPriorityClass(fleet, asked));
   if (asked !== "" && found === undefined) {
     throw ApiError.forbidden(resource, name, `no PriorityClass with name ${asked} was found`);
   }
@@ -47,7 +47,7 @@ export const oneDefaultPriority = ofKind(isPriorityClass, async ({ defaultPriori
   throw ApiError.forbidden(resource, name, why);
 });
 
-async function classNamed(fleet: ObjectStore, name: string): Promise<PriorityClass | undefined> {
+async function readPriorityClass(fleet: ObjectStore, name: string): Promise<PriorityClass | undefined> {
   const found = await fleet.get(objectKey(priorityClassResource, { name }));
   return found !== undefined && isPriorityClass(found.object) ? found.object : undefined;
 }

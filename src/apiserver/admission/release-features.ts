@@ -26,7 +26,7 @@ export const kubernetesFeatures: readonly Feature[] = [
   {
     name: "restartPolicyRules, fileKeyRef and podCertificate in templates",
     since: "0.5.0",
-    isUsedBy: (object) => hasFieldsOf134(templateSpecOf(object)),
+    isUsedBy: (object) => hasKubernetes134Fields(templateSpecOf(object)),
   },
 ];
 
@@ -37,10 +37,12 @@ export function addedFeatures(
   before: ApiObject | undefined,
 ): readonly Feature[] {
   if (isControlled(object)) return [];
-  return features.filter((feature) => uses(object, feature) && !(before !== undefined && uses(before, feature)));
+  return features.filter(
+    (feature) => usesFeature(object, feature) && !(before !== undefined && usesFeature(before, feature)),
+  );
 }
 
-function uses(object: ApiObject, { kinds = [], isUsedBy }: Feature): boolean {
+function usesFeature(object: ApiObject, { kinds = [], isUsedBy }: Feature): boolean {
   return isUsedBy?.(object) === true || kinds.some((kind) => isOfKind(kind, object));
 }
 
@@ -50,7 +52,7 @@ function uses(object: ApiObject, { kinds = [], isUsedBy }: Feature): boolean {
  */
 export const formerTemplates = {
   before: "0.5.0",
-  /** Undefined if `object` needs no change. */
+  /** Returns the object with `enableServiceLinks: true` in its template; undefined if it needs no change. */
   of(object: ApiObject, before: ApiObject | undefined): ApiObject | undefined {
     const spec = templateSpecOf(object);
     if (spec === undefined || spec.enableServiceLinks !== undefined) return undefined;
@@ -79,7 +81,7 @@ function templateSpecOf(object: ApiObject): PodSpec | undefined {
 }
 
 /** An older leader drops these fields when it copies a template, and then does not recognize its own ReplicaSets. */
-function hasFieldsOf134(spec: PodSpec | undefined): boolean {
+function hasKubernetes134Fields(spec: PodSpec | undefined): boolean {
   const { containers = [], initContainers = [], volumes = [] } = spec ?? {};
   return (
     [...containers, ...initContainers].some(

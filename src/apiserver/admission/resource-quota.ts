@@ -20,13 +20,13 @@ import {
   type ValidatingStep,
 } from "./admission.ts";
 
-/** The last step: what others refuse must not be charged. */
+/** Charges the object to the quotas. This step runs last, so that refused objects are not charged. */
 export const chargeQuotas: ValidatingStep = async ({ fleet }, request) => {
   const { operation, subresource, namespace, name, object, oldObject } = request;
   const isWrite = operation === "CREATE" || operation === "UPDATE";
   const isCounted = subresource === undefined || subresource === "resize";
   if (!isWrite || !isCounted || object === undefined || namespace === undefined) return undefined;
-  const resource = countedAs(request.resource);
+  const resource = storedResource(request.resource);
   if (resource.backing !== "store") return undefined;
   const compares: Compare[] = [];
   const mutations: Mutation[] = [];
@@ -43,9 +43,8 @@ export const chargeQuotas: ValidatingStep = async ({ fleet }, request) => {
 };
 
 /**
- * Runs `create` with the result of `charge`, which is called only where a quota counts the kind. What quotas count is
- * created one at a time, for each namespace and voter: each creation changes the quota, so that all but one of those that
- * decide at once would decide in vain.
+ * Runs `create` with the result of `charge`, which is called only if a quota counts the kind. Such objects are created
+ * one at a time per namespace and voter: each creation changes the quota, so concurrent ones would conflict.
  */
 export async function createCharged<T>(
   { fleet, turns }: AdmissionContext,
@@ -54,14 +53,14 @@ export async function createCharged<T>(
   create: (charges: SideWrites) => Promise<T>,
 ): Promise<T> {
   const { namespace } = request;
-  const resource = countedAs(request.resource);
+  const resource = storedResource(request.resource);
   if (namespace === undefined || resource.backing !== "store") return create(noSideWrites);
   const quotas = await readCollection(fleet, resourceQuotaResource, namespace);
   const isBounded = quotas.some(({ object }) => isQuota(object) && countedKinds(object, [resource]).length > 0);
   return isBounded ? turns.run(namespace, async () => create(await charge())) : create(noSideWrites);
 }
 
-/** Quotas name kinds as they are stored: a version in another group uses the same. */
-function countedAs(resource: AnyResource): AnyResource {
+/** Returns the stored version of a resource, because quotas count all versions under that name. */
+function storedResource(resource: AnyResource): AnyResource {
   return resource.conversion?.stored ?? resource;
 }

@@ -21,17 +21,17 @@ import {
 
 const defaultName = "default";
 const tokenPath = "/var/run/secrets/kubernetes.io/serviceaccount";
-/** An hour and a little: what Kubernetes asks for, so that clients that warn about odd lifetimes stay quiet. */
+/** The token lifetime that Kubernetes requests, so that clients do not warn about an unusual one. */
 const tokenSeconds = 3607;
 const rootCaName = "kube-root-ca.crt";
 const suffixLetters = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 
 export const serviceAccountOfPod: MutatingStep = ofNewPods(async (context, request, object) => {
-  // Its board runs the pod as it is. Its name must not give it an account, and the voter has checked that it has none.
+  // A mirror pod only shows a static pod, so it gets no account. The voter has checked that it names none.
   if (isMirrorPod(object)) return object;
   const name = object.spec.serviceAccountName || defaultName;
-  const account = await accountOf(context, request, name);
+  const account = await readServiceAccount(context, request, name);
   const { imagePullSecrets = [], automountServiceAccountToken: accountMounts = true } = account;
   const spec = {
     ...object.spec,
@@ -43,7 +43,7 @@ export const serviceAccountOfPod: MutatingStep = ofNewPods(async (context, reque
   return (spec.automountServiceAccountToken ?? accountMounts) ? withToken(pod) : pod;
 });
 
-async function accountOf(
+async function readServiceAccount(
   { fleet }: AdmissionContext,
   { resource, namespace, object: { metadata } }: ObjectAdmissionRequest,
   name: string,
@@ -54,7 +54,7 @@ async function accountOf(
   throw ApiError.forbidden(resource, metadata.name, why);
 }
 
-/** Containers that mount something of their own at the token's place keep it. */
+/** Mounts the token in every container that has no mount of its own at that path. */
 function withToken(pod: Pod): Pod {
   const { containers, initContainers, volumes = [] } = pod.spec;
   const all = [...containers, ...(initContainers ?? [])];
@@ -82,7 +82,7 @@ function hasTokenMount({ volumeMounts = [] }: Container): boolean {
   return volumeMounts.some(({ mountPath }) => mountPath.replace(/\/+$/, "") === tokenPath);
 }
 
-/** The same whenever the creation of the pod is decided again, so that webhooks need not be asked about another pod. */
+/** Derives the name from the pod's UID, so that a retry gives the same pod and webhooks are not called again. */
 function tokenVolumeName(volumes: readonly Volume[], uid = ""): string {
   const taken = new Set(volumes.map(({ name }) => name));
   for (let turn = 0; ; turn += 1) {
@@ -109,7 +109,7 @@ function tokenVolume(name: string): Volume {
   };
 }
 
-/** A namespace is born with its default account, so that there is no moment in which pods would be refused. */
+/** Creates the default account together with its namespace, so that pods are never refused for lack of it. */
 export const firstServiceAccount = ofKind(isNamespace, async ({ fleet, clock, newUid }, request, object) => {
   if (request.operation !== "CREATE" || request.subresource !== undefined) return undefined;
   const metadata = {

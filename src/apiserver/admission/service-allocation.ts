@@ -20,7 +20,7 @@ import { type AdmissionContext, noSideWrites, type ObjectAdmissionRequest, type 
 import type { ServiceHoldingsAtRevision } from "./service-holdings.ts";
 
 export interface AllocatedToService extends SideWrites {
-  /** Adds what was chosen. */
+  /** Adds the allocated addresses and ports to the Service. */
   complete(object: ApiObject): ApiObject;
 }
 
@@ -29,7 +29,7 @@ const nothing: AllocatedToService = { ...noSideWrites, complete: (object) => obj
 /** The number of lost races after which the client is told to try again. */
 const attemptsMax = 5;
 
-/** For a valid object that is to be written. Throws `ApiError`: 422 for what it may not have, 500 where none is left. */
+/** Allocates a valid Service's addresses and ports. Throws `ApiError`: 422 if not allowed, 500 if none is free. */
 export async function allocateToService(
   context: AdmissionContext,
   { object, oldObject, subresource, resource }: ObjectAdmissionRequest,
@@ -41,7 +41,7 @@ export async function allocateToService(
   let held = await context.holdings.current();
   for (let attempts = 0; attempts < attemptsMax; attempts += 1) {
     const { service, claimed } = await planOnLatest(context, next, current, held);
-    const compares = await claimsSince(context, claimed, held);
+    const compares = await buildAllocationCompares(context, claimed, held);
     if (compares !== undefined) {
       const mutations = compares.map(({ key }) => ({ type: "put", key, value: "{}" }) as const);
       const { spec } = service;
@@ -53,7 +53,7 @@ export async function allocateToService(
   throw ApiError.conflict(resource, next.metadata.name, why);
 }
 
-/** A requested number may have become free without this voter's knowledge: a voter that lags refuses nobody. */
+/** Plans the allocation. A refusal is retried after a read barrier, because this voter may lag behind. */
 async function planOnLatest(
   { holdings, fleet, random, serviceCidr }: AdmissionContext,
   next: Service,
@@ -70,7 +70,7 @@ async function planOnLatest(
 }
 
 /** The compares that keep the claimed numbers free; undefined if some may have been taken after `held`. */
-async function claimsSince(
+async function buildAllocationCompares(
   { fleet }: AdmissionContext,
   claimed: Numbers,
   held: ServiceHoldingsAtRevision,

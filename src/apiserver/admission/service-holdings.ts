@@ -11,7 +11,7 @@ import type { ObjectStore } from "../storage/object-store.ts";
 
 /** The numbers in use at a revision. */
 export interface ServiceHoldingsAtRevision extends NumbersInUse {
-  /** Every Service that was written up to here is counted. */
+  /** The store revision up to which all Services are included. */
   readonly revision: Revision;
 }
 
@@ -23,12 +23,12 @@ export class ServiceHoldings {
     this.#index = new FollowedIndex({ objects, prefix, empty: () => new Counted(), log });
   }
 
-  /** Without reading anything again; it may lag behind what this voter has applied, as its `revision` tells. */
+  /** Returns the numbers in use from memory. Their `revision` may lag behind this voter's store. */
   current(): Promise<ServiceHoldingsAtRevision> {
     return this.#index.current();
   }
 
-  /** As of now, from every Service there is. */
+  /** Reads the numbers in use from all Services in the store. */
   fresh(): Promise<ServiceHoldingsAtRevision> {
     return this.#index.fresh();
   }

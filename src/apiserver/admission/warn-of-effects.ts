@@ -1,6 +1,6 @@
 /**
- * Warns of fields without effect: of all in a new object, of those that a change adds. It runs early, so that it does
- * not warn of fields that the server adds.
+ * Warns of fields that have no effect: all such fields of a new object, or those that an update adds. This step runs
+ * early, so that it does not warn of fields that the server adds.
  */
 import { effectWarnings } from "../../api/effects/effect-warnings.ts";
 import type { ContainerWarnings } from "../../api/effects/pod-warnings.ts";

@@ -28,13 +28,13 @@ export const warnOfMissingNames: MutatingStep = ({ fleet }, { resource, subresou
   const labels = added(requiredMissingLabels);
   const classes = added(storageClasses);
   if (labels.length + classes.length === 0) return object;
-  return warningsOf(fleet, labels, classes).then((warnings) => {
+  return buildMissingNameWarnings(fleet, labels, classes).then((warnings) => {
     for (const text of warnings) warn(text);
     return object;
   });
 };
 
-async function warningsOf(
+async function buildMissingNameWarnings(
   fleet: ObjectStore,
   labels: readonly string[],
   classNames: readonly string[],

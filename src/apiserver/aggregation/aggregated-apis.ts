@@ -8,13 +8,13 @@ import type { ObjectStore } from "../storage/object-store.ts";
 
 /** An APIService with a Service. */
 export interface AggregatedApi {
-  /** `v1beta1.metrics.example.com` */
+  /** The APIService's name, such as `v1beta1.metrics.example.com`. */
   readonly name: string;
   readonly group: string;
   readonly version: string;
   readonly spec: ApiService["spec"] & { readonly service: NonNullable<ApiService["spec"]["service"]> };
   readonly status: ApiService["status"];
-  /** Changes with the APIService. */
+  /** The APIService's resourceVersion. */
   readonly resourceVersion: string;
 }
 
@@ -36,7 +36,7 @@ export class AggregatedApis {
     this.#own = new Set(groupVersions.map(({ group, version }) => `${version}.${group}`));
   }
 
-  /** Undefined for an API that this server serves itself. An APIService takes nothing from the server's own kinds. */
+  /** Finds the aggregated API for a path. An APIService cannot override an API that this server serves itself. */
   async at(path: string): Promise<AggregatedApi | undefined> {
     const name = apiNameOf(path);
     if (name === undefined || this.#own.has(name)) return undefined;
@@ -44,7 +44,7 @@ export class AggregatedApis {
     return found && aggregatedApi(found.object);
   }
 
-  /** By the priority of their groups and versions. */
+  /** Lists the aggregated APIs, sorted by group and version priority. */
   async all(): Promise<readonly AggregatedApi[]> {
     const { reader, shared } = this.#objects;
     const prefix = collectionPrefix(apiServiceResource, undefined);

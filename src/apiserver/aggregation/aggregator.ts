@@ -1,4 +1,4 @@
-/** Passes requests on to aggregated APIs in their callers' names, and their answers, watches and streams back. */
+/** Proxies requests, watches and streams to aggregated APIs on behalf of their callers. */
 import type { ClientRequest, IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { z } from "zod";
@@ -8,7 +8,7 @@ import { findCondition } from "../../api/meta/condition.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { jsonLines } from "../../protocol/json-lines.ts";
 import { type Extension, ExtensionError } from "../extensions/extension.ts";
-import { answerOf, type Extensions } from "../extensions/extensions.ts";
+import { awaitResponse, type Extensions } from "../extensions/extensions.ts";
 import { failureText } from "../extensions/failure-text.ts";
 import { forwardedHeaders, returnedHeaders } from "../streams/proxy/proxy-headers.ts";
 import { proxyUpgrade } from "../streams/proxy/proxy-upgrade.ts";
@@ -17,9 +17,9 @@ import type { AggregatedApi, AggregatedApis } from "./aggregated-apis.ts";
 import { callerHeaders } from "./caller-headers.ts";
 import type { FrontProxyPair } from "./front-proxy.ts";
 
-/** Until an answer begins; Kubernetes allows as much for a whole request. */
+/** The timeout for the start of a response. Kubernetes allows the same for a whole request. */
 const answerMsMax = 60_000;
-/** For a request of this process, which reads the whole answer. */
+/** The timeout for an in-process request, including its whole response. */
 const callMsMax = 15_000;
 const callBytesMax = 16 * 1024 * 1024;
 const retrySeconds = 1;
@@ -43,8 +43,8 @@ export class Aggregator {
   }
 
   /**
-   * `path` is the decoded one that was authorized. Returns what streams the answer, which the extension has begun by
-   * then. Throws `ApiError` (503).
+   * Proxies a request to `path`, which is decoded and authorized. Resolves when the response begins, with a function
+   * that streams it. Throws `ApiError` (503).
    */
   respond(
     api: AggregatedApi,
@@ -52,34 +52,34 @@ export class Aggregator {
     { request, response, signal }: PassedOnRequest,
     identity: Identity,
   ): Promise<() => Promise<void>> {
-    return this.#begin(api, path, request, identity, signal, async (outgoing) => {
+    return this.#startProxying(api, path, request, identity, signal, async (outgoing) => {
       request.pipe(outgoing);
-      const incoming = await answerOf(outgoing);
+      const incoming = await awaitResponse(outgoing);
       return async () => {
         response.writeHead(incoming.statusCode ?? 502, returnedHeaders(incoming, addressOf(api), ""));
-        // A watch may have nothing to say for a long time.
+        // Send the headers now, because a watch may have no events for a long time.
         response.flushHeaders();
         const ended = new Promise<void>((resolve) => response.once("close", resolve));
         response.once("close", () => outgoing.destroy());
-        // An error ends the response, cut short as the extension's was.
+        // If the extension's response breaks off, the client's does too.
         pipeline(incoming, response, () => {});
         await ended;
       };
     });
   }
 
-  /** Returns what serves the connection to its end. Throws `ApiError`. */
+  /** Proxies a protocol upgrade. Returns a function that serves the connection until it ends. Throws `ApiError`. */
   upgrade(api: AggregatedApi, path: string, upgrade: Upgrade, identity: Identity): Promise<() => Promise<void>> {
     const { request, signal } = upgrade;
-    return this.#begin(api, path, request, identity, signal, (outgoing) =>
+    return this.#startProxying(api, path, request, identity, signal, (outgoing) =>
       proxyUpgrade(outgoing, addressOf(api), "", upgrade),
     );
   }
 
-  /** A request of this process. Rejects with `ApiError`, or the signal's reason. */
+  /** Sends an in-process request. Rejects with `ApiError`, or the signal's reason. */
   async request(api: AggregatedApi, request: ApiRequest, identity: Identity, signal?: AbortSignal): Promise<ApiReply> {
     const { method, path, query, body, contentType = "application/json", accept = "application/json" } = request;
-    // Whether an API answers is found out by reading its list of kinds.
+    // The discovery path is exempt, because the availability check itself reads it.
     if (path !== `/apis/${api.group}/${api.version}`) requireAvailable(api);
     const search = new URLSearchParams(query).toString();
     const headers = { accept, ...(body !== undefined && { "content-type": contentType }), ...callerHeaders(identity) };
@@ -93,14 +93,14 @@ export class Aggregator {
     };
     try {
       const answer = await this.#extensions.call(await this.#extensionOf(api), call, signal);
-      return { status: answer.status, body: parsed(answer.body.toString()) };
+      return { status: answer.status, body: parseJsonResponse(answer.body.toString()) };
     } catch (thrown) {
       signal?.throwIfAborted();
-      throw unreachable(thrown);
+      throw toUnreachableError(thrown);
     }
   }
 
-  /** A watch of this process. Throws `ApiError` until it stands. */
+  /** Opens an in-process watch. Throws `ApiError` if it cannot be established. */
   async watch(
     api: AggregatedApi,
     { path, query }: Pick<ApiRequest, "path" | "query">,
@@ -116,9 +116,9 @@ export class Aggregator {
     };
     try {
       const incoming = await this.#extensions.stream(await this.#extensionOf(api), call, signal, (outgoing) =>
-        inTime(outgoing, () => {
+        withResponseTimeout(outgoing, () => {
           outgoing.end();
-          return answerOf(outgoing);
+          return awaitResponse(outgoing);
         }),
       );
       const { statusCode = 0 } = incoming;
@@ -128,11 +128,11 @@ export class Aggregator {
       throw ApiError.fromReply(statusCode, refusal);
     } catch (thrown) {
       signal.throwIfAborted();
-      throw unreachable(thrown);
+      throw toUnreachableError(thrown);
     }
   }
 
-  async #begin<T>(
+  async #startProxying<T>(
     api: AggregatedApi,
     path: string,
     request: IncomingMessage,
@@ -152,10 +152,10 @@ export class Aggregator {
     };
     try {
       return await this.#extensions.stream(await this.#extensionOf(api), call, signal, (outgoing) =>
-        inTime(outgoing, () => begin(outgoing)),
+        withResponseTimeout(outgoing, () => begin(outgoing)),
       );
     } catch (thrown) {
-      throw unreachable(thrown);
+      throw toUnreachableError(thrown);
     }
   }
 
@@ -168,7 +168,7 @@ export class Aggregator {
 }
 
 /** Ends a request whose answer has not begun in time. */
-function inTime<T>(outgoing: ClientRequest, begin: () => Promise<T>): Promise<T> {
+function withResponseTimeout<T>(outgoing: ClientRequest, begin: () => Promise<T>): Promise<T> {
   const late = setTimeout(() => outgoing.destroy(new Error("context deadline exceeded")), answerMsMax);
   return begin().finally(() => clearTimeout(late));
 }
@@ -178,13 +178,13 @@ const watchEventSchema = z.object({
   object: z.unknown(),
 });
 
-/** An answer may end without one, and would then seem to be cut off. */
+/** Appends a newline, because a response without a final one would look truncated. */
 async function* withLineBreak(incoming: IncomingMessage): AsyncIterable<Uint8Array> {
   yield* incoming;
   yield Buffer.from("\n");
 }
 
-/** A stream that breaks has ended: the watcher resumes from what it saw, as after any end. */
+/** Parses watch events. A broken stream counts as a normal end, after which the watcher resumes. */
 async function* watchEvents(incoming: IncomingMessage, signal: AbortSignal): AsyncIterable<ApiWatchEvent> {
   try {
     for await (const event of jsonLines(incoming, callBytesMax)) yield watchEventSchema.parse(event);
@@ -205,7 +205,7 @@ function requireAvailable({ name, status }: AggregatedApi): void {
   );
 }
 
-function unreachable(thrown: unknown): unknown {
+function toUnreachableError(thrown: unknown): unknown {
   if (thrown instanceof ApiError) return thrown;
   if (thrown instanceof ExtensionError && thrown.reason === "busy")
     return ApiError.tooManyRequests(thrown.message, retrySeconds);
@@ -213,17 +213,17 @@ function unreachable(thrown: unknown): unknown {
   return ApiError.serviceUnavailable(`error trying to reach service: ${why}`);
 }
 
-/** As links in answers name the extension. */
+/** The extension's host and port, as links in its responses have them. */
 function addressOf({ spec: { service } }: AggregatedApi) {
   return { address: `${service.name}.${service.namespace}.svc`, port: service.port };
 }
 
-/** The path that was authorized, and no other reading of what the client wrote. */
+/** Encodes the authorized path again, so that the extension cannot interpret it differently. */
 function encodedPath(path: string): string {
   return path.split("/").map(encodeURIComponent).join("/");
 }
 
-function parsed(text: string): unknown {
+function parseJsonResponse(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * The headers that tell an extension who asks. It believes them because the connection's certificate is the one that the
- * ConfigMap `kube-system/extension-apiserver-authentication` names.
+ * The headers that identify the caller to an extension. The extension trusts them because the connection's certificate
+ * matches the ConfigMap `kube-system/extension-apiserver-authentication`.
  */
 import type { OutgoingHttpHeaders } from "node:http";
 import type { Identity } from "../../api/exchange.ts";
@@ -16,7 +16,7 @@ export function callerHeaders({ user, groups, uid, extra = {} }: Identity): Outg
   };
 }
 
-/** UTF-8, as Go sends it: Node takes one character for each byte. Line breaks would end the header. */
+/** Encodes a header value as UTF-8, one character per byte as Node needs. Line breaks become spaces. */
 function headerValue(text: string): string {
   return Buffer.from(text.replaceAll(/[\r\n\0]/gu, " ")).toString("latin1");
 }

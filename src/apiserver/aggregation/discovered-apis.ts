@@ -10,13 +10,13 @@ import { KeptAnswers } from "./kept-answers.ts";
 export interface DiscoveredApi {
   readonly group: string;
   readonly version: string;
-  /** Undefined as long as the extension has not said. */
+  /** Undefined until the extension has answered discovery. */
   readonly resources: readonly ListedResource[] | undefined;
 }
 
 const identity = { user: "system:kube-aggregator", groups: ["system:masters"] };
 const kindsRenewMs = 30_000;
-/** A document may be megabytes long. It is also read anew when the APIService changes, as it does in an upgrade. */
+/** The refresh interval of OpenAPI documents, which may be megabytes long. A changed APIService also refreshes. */
 const openApiRenewMs = 10 * 60_000;
 
 export class DiscoveredApis {
@@ -42,7 +42,7 @@ export class DiscoveredApis {
     });
   }
 
-  /** The same list as before unless something has changed. */
+  /** Lists the aggregated APIs with their kinds. Returns the same array until something changes. */
   async current(): Promise<readonly DiscoveredApi[]> {
     const apis = await this.#aggregator.apis.all();
     const kinds = await this.#kinds.of(apis);
@@ -74,19 +74,19 @@ export class DiscoveredApis {
     return before !== undefined && sameJson(resources, before.resources) ? before : { group, version, resources };
   }
 
-  /** The last document counts until there is another. */
+  /** Fetches the OpenAPI document; keeps the previous one if that fails. */
   async #readOpenApi(api: AggregatedApi, before: KeptDocument | undefined): Promise<KeptDocument | undefined> {
     const document = await this.#read(api, "/openapi/v2");
     return document === undefined ? before : keepDocument("application/json", JSON.stringify(document));
   }
 
-  /** Undefined for anything but an answer. */
+  /** GETs a path from the extension; undefined on any failure. */
   async #read(api: AggregatedApi, path: string): Promise<unknown> {
     try {
       const reply = await this.#aggregator.request(api, { method: "GET", path }, identity);
       return reply.status === 200 ? reply.body : undefined;
     } catch {
-      // The APIService's condition says why.
+      // The APIService's condition already reports the reason.
       return undefined;
     }
   }

@@ -1,14 +1,14 @@
-/** The certificate with which this voter signs in at extensions: made at the first request, and kept in memory. */
+/** This voter's client certificate for extensions. It is created on first use and kept in memory. */
 import type { Clock } from "../../lib/clock.ts";
 import type { Extension } from "../extensions/extension.ts";
 
 export type FrontProxyPair = NonNullable<Extension["client"]>;
 
-/** Certificates are valid for a year. */
+/** The age at which the certificate is renewed; it is valid for a year. */
 const renewMs = 30 * 24 * 60 * 60 * 1000;
 
-/** Returns the current certificate. */
-export function keepFrontProxy(
+/** Returns a function that gives the current certificate, and renews it when due. */
+export function cacheFrontProxyCertificate(
   sign: () => Promise<FrontProxyPair>,
   clock: Pick<Clock, "nowMs">,
 ): () => Promise<FrontProxyPair> {

@@ -1,6 +1,6 @@
 /**
- * What extensions have answered to one question, kept by this voter. Answers are renewed in the background when somebody
- * asks for them: an extension that is down or slow delays nobody, but for the first answer, and that only a little.
+ * Caches the responses of extensions to one query, and refreshes them in the background on use. A slow or failed
+ * extension only delays callers until its first response, and only briefly.
  */
 import { isConditionTrue } from "../../api/meta/condition.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -11,7 +11,7 @@ export interface KeptAnswersOptions<Answer> {
   readonly renewMs: number;
   /** Asks the extension; `before` is the last answer. Returns undefined where there is none. Throws nothing. */
   read(api: AggregatedApi, before: Answer | undefined): Promise<Answer | undefined>;
-  /** Whether the answer of an extension that is not available any more counts. */
+  /** Whether the cached response is still used after the extension becomes unavailable. */
   readonly outlivesExtension: boolean;
 }
 
@@ -22,7 +22,7 @@ interface Known<Answer> {
   reading: Promise<void> | undefined;
 }
 
-/** For the first answer of an extension that is available. */
+/** The longest wait for the first response of an available extension. */
 const waitMsMax = 2_000;
 
 export class KeptAnswers<Answer> {
@@ -34,14 +34,14 @@ export class KeptAnswers<Answer> {
     this.#options = options;
   }
 
-  /** In the same order. Forgets all other APIs. */
+  /** Returns the responses in the order of `apis`, and drops all other APIs from the cache. */
   async of(apis: readonly AggregatedApi[]): Promise<readonly (Answer | undefined)[]> {
     const names = new Set(apis.map(({ name }) => name));
     for (const name of this.#known.keys()) if (!names.has(name)) this.#known.delete(name);
-    return Promise.all(apis.map((api) => this.#find(api)));
+    return Promise.all(apis.map((api) => this.#getAnswer(api)));
   }
 
-  async #find(api: AggregatedApi): Promise<Answer | undefined> {
+  async #getAnswer(api: AggregatedApi): Promise<Answer | undefined> {
     const { clock, renewMs, outlivesExtension } = this.#options;
     const { name, resourceVersion } = api;
     const before = this.#known.get(name);
@@ -53,7 +53,7 @@ export class KeptAnswers<Answer> {
       if (isAvailable(api)) known.reading = this.#renew(api, known);
     }
     const known = this.#known.get(name);
-    if (known?.answer === undefined && known?.reading !== undefined) await this.#atMost(waitMsMax, known.reading);
+    if (known?.answer === undefined && known?.reading !== undefined) await this.#waitAtMost(waitMsMax, known.reading);
     return this.#known.get(name)?.answer;
   }
 
@@ -62,7 +62,7 @@ export class KeptAnswers<Answer> {
     if (this.#known.get(api.name) === known) this.#known.set(api.name, { ...known, answer, reading: undefined });
   }
 
-  async #atMost(delayMs: number, work: Promise<void>): Promise<void> {
+  async #waitAtMost(delayMs: number, work: Promise<void>): Promise<void> {
     const late = Promise.withResolvers<void>();
     const cancel = this.#options.clock.after(delayMs, late.resolve);
     await Promise.race([work, late.promise]);

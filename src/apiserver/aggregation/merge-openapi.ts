@@ -18,7 +18,7 @@ export function mergeOpenApi(own: OpenApiDocument, further: readonly unknown[]):
     const paths = Object.entries(parsed.data.paths).filter(([path]) => /^\/apis\/[^/]+\/[^/]+\//u.test(path));
     Object.assign(merged, {
       paths: {
-        ...Object.fromEntries(paths.map(([path, item]) => [path, complete(item, parameters)])),
+        ...Object.fromEntries(paths.map(([path, item]) => [path, completePathItem(item, parameters)])),
         ...merged.paths,
       },
       definitions: { ...definitions, ...merged.definitions },
@@ -29,8 +29,8 @@ export function mergeOpenApi(own: OpenApiDocument, further: readonly unknown[]):
 
 type Named = Readonly<Record<string, object>>;
 
-/** With the lists that OpenAPI lets a document leave out, and with the document's common parameters in place. */
-function complete(item: Readonly<Record<string, unknown>>, common: Named): object {
+/** Adds the optional lists to a path item, and inlines the document's common parameters. */
+function completePathItem(item: Readonly<Record<string, unknown>>, common: Named): object {
   const lists = { consumes: [], produces: [], parameters: [], responses: {} };
   return Object.fromEntries(
     Object.entries(withParameters(item, common)).map(([key, value]) => [

@@ -8,7 +8,7 @@ import type { RequestAttributes, ResourceAttributes } from "../authorization/req
 export type AuditLevel = "Metadata" | "Request";
 export type AuditStage = "RequestReceived" | "ResponseComplete";
 
-/** All that is known of a request, which may be little of one that was refused at the door. */
+/** The known facts about a request; few if it was refused early. */
 export interface AuditFacts {
   readonly auditId: string;
   readonly requestUri: string;
@@ -16,7 +16,7 @@ export interface AuditFacts {
   readonly sourceIp: string | undefined;
   readonly receivedMs: number;
   readonly attributes?: RequestAttributes;
-  /** By his credential. */
+  /** The authenticated user, before impersonation. */
   readonly asker?: Identity;
   /** The impersonated user, if any. */
   readonly target?: Identity;
@@ -30,10 +30,10 @@ export interface AuditFacts {
 
 const submittedLengthMax = 64 * 1024;
 
-/** One JSON object, as the log's line. Pure. */
+/** Builds the JSON object for one line of the audit log. */
 export function auditEvent(facts: AuditFacts, level: AuditLevel, stage: AuditStage, nowMs: number): object {
   const { attributes, asker, target, decision, code } = facts;
-  const submitted = level === "Request" ? submission(facts) : {};
+  const submitted = level === "Request" ? loggableBody(facts) : {};
   return {
     kind: "Event",
     apiVersion: "audit.k8s.io/v1",
@@ -49,20 +49,20 @@ export function auditEvent(facts: AuditFacts, level: AuditLevel, stage: AuditSta
     ...(attributes?.type === "resource" && { objectRef: objectRef(attributes, facts.submitted) }),
     ...(code !== undefined && stage === "ResponseComplete" && { responseStatus: { metadata: {}, code } }),
     ...submitted.object,
-    requestReceivedTimestamp: microTime(facts.receivedMs),
-    stageTimestamp: microTime(nowMs),
+    requestReceivedTimestamp: formatMicroTime(facts.receivedMs),
+    stageTimestamp: formatMicroTime(nowMs),
     annotations: { ...decisionNotes(decision), ...submitted.notes, ...facts.notes },
   };
 }
 
 /** The submitted body, unless it is confidential or too large for a log. */
-function submission({ attributes, submitted }: AuditFacts): { readonly object?: object; readonly notes?: object } {
+function loggableBody({ attributes, submitted }: AuditFacts): { readonly object?: object; readonly notes?: object } {
   if (submitted === undefined || attributes?.type !== "resource" || isConfidential(attributes)) return {};
   const isTooLong = JSON.stringify(submitted).length > submittedLengthMax;
   return isTooLong ? { notes: { "audit.k8s.io/truncated": "true" } } : { object: { requestObject: submitted } };
 }
 
-/** Kinds whose bodies are Secrets or tokens: they are in no log, whatever its level. */
+/** Whether the body holds Secrets or tokens, which are never logged at any level. */
 function isConfidential({ group, resource, subresource }: ResourceAttributes): boolean {
   if (group === "authentication.k8s.io") return true;
   return group === "" && (resource === "secrets" || (resource === "serviceaccounts" && subresource === "token"));
@@ -72,7 +72,7 @@ function userInfo({ user, groups, uid, extra }: Identity): object {
   return { username: user, ...(uid !== undefined && { uid }), groups, ...(extra !== undefined && { extra }) };
 }
 
-/** A new object's name is in the body. */
+/** Builds the event's `objectRef`. For a create, the name comes from the body. */
 function objectRef(attributes: ResourceAttributes, submitted: unknown): object {
   const { group, version, resource, subresource, namespace } = attributes;
   const metadata = isPlainObject(submitted) && isPlainObject(submitted["metadata"]) ? submitted["metadata"] : {};
@@ -95,7 +95,7 @@ function decisionNotes(decision: Decision | undefined): object {
   };
 }
 
-/** `2026-01-02T03:04:05.678000Z` */
-function microTime(ms: number): string {
+/** Formats a time with microseconds, such as `2026-01-02T03:04:05.678000Z`. */
+function formatMicroTime(ms: number): string {
   return new Date(ms).toISOString().replace("Z", "000Z");
 }

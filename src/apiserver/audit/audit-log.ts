@@ -29,7 +29,7 @@ export class AuditLog {
     this.#clock = clock;
   }
 
-  /** The request's own trail, the same at every call. */
+  /** Returns the request's audit trail, creating it on first use. */
   trailOf(request: IncomingMessage): AuditTrail {
     const known = this.#trails.get(request);
     if (known !== undefined) return known;
@@ -62,12 +62,12 @@ export class AuditTrail {
     this.#facts = { ...this.#facts, attributes };
   }
 
-  /** `target` is whom the asker would act as; the asker himself, mostly. */
+  /** Records the user. `target` is the impersonated user, or the same as `asker`. */
   identified(asker: Identity, target: Identity): void {
     this.#facts = { ...this.#facts, asker, ...(target !== asker && { target }) };
   }
 
-  /** A request that may go on for hours is noted now, too. */
+  /** Records the authorization decision. An allowed long-running request is also logged at once. */
   decided(decision: Decision, isLong: boolean): void {
     this.#facts = { ...this.#facts, decision };
     if (isLong && decision.type === "allowed") this.#write("RequestReceived");
@@ -77,12 +77,12 @@ export class AuditTrail {
     this.#facts = { ...this.#facts, submitted: body };
   }
 
-  /** Notes of admission; each becomes an annotation. */
+  /** Records the audit annotations from admission. */
   noted(notes: Readonly<Record<string, string>>): void {
     this.#facts = { ...this.#facts, notes };
   }
 
-  /** The first call counts. `code` is absent where the client left before it was answered. */
+  /** Logs the request's end, only once. `code` is absent if the client disconnected before the response. */
   complete(code: number | undefined): void {
     if (this.#isComplete) return;
     this.#isComplete = true;

@@ -41,7 +41,7 @@ function webSocketToken({ headers }: IncomingMessage): string | undefined {
   return encoded === undefined || encoded === "" ? undefined : Buffer.from(encoded, "base64url").toString();
 }
 
-/** A connection's certificate stays the same, and reading it took a tenth of a request's time. */
+/** Caches each connection's identity, because parsing the certificate took a tenth of a request's time. */
 const identities = new WeakMap<TLSSocket, Identity>();
 
 const distrusted = new WeakMap<TLSSocket, string>();

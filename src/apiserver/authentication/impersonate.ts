@@ -20,8 +20,8 @@ const extraPrefix = `${prefix}extra-`;
  * The user that the headers name, one value for each header line. Undefined without such headers. Throws `ApiError`
  * (400).
  */
-export function impersonated(request: IncomingMessage): Identity | undefined {
-  // Nearly no request does, and taking the lines apart costs more than looking for one.
+export function readImpersonatedUser(request: IncomingMessage): Identity | undefined {
+  // Few requests impersonate, and this test is cheaper than parsing the header lines.
   if (!Object.keys(request.headers).some((name) => name.startsWith(prefix))) return undefined;
   const headers = request.headersDistinct;
   const user = headers["impersonate-user"]?.[0] ?? "";
@@ -42,14 +42,14 @@ export function impersonated(request: IncomingMessage): Identity | undefined {
   };
 }
 
-/** Throws `ApiError` (403) unless `identity` may be everything that `target` is. */
+/** Throws `ApiError` (403) unless `identity` may impersonate the user, groups, UID and extras of `target`. */
 export async function requireImpersonation(
   identity: Identity,
   target: Identity,
   headers: IncomingMessage["headersDistinct"],
   authorizer: Authorizer,
 ): Promise<void> {
-  // The groups that come by themselves need no right of their own.
+  // Groups that are added automatically need no permission.
   for (const asked of neededRights(target, headers["impersonate-group"] ?? [])) {
     const decision = await authorizer.authorize(identity, asked);
     if (decision.type !== "allowed") throw forbidden(identity, asked, decision.reason);
@@ -60,25 +60,29 @@ function neededRights(target: Identity, groups: readonly string[]): ResourceAttr
   const account = serviceAccountOf(target.user);
   const user =
     account === undefined
-      ? right({ resource: "users", name: target.user })
-      : right({ resource: "serviceaccounts", ...account });
+      ? impersonationRight({ resource: "users", name: target.user })
+      : impersonationRight({ resource: "serviceaccounts", ...account });
   const authentication = "authentication.k8s.io";
   return [
     user,
-    ...groups.map((name) => right({ resource: "groups", name })),
-    ...(target.uid === undefined ? [] : [right({ group: authentication, resource: "uids", name: target.uid })]),
+    ...groups.map((name) => impersonationRight({ resource: "groups", name })),
+    ...(target.uid === undefined
+      ? []
+      : [impersonationRight({ group: authentication, resource: "uids", name: target.uid })]),
     ...Object.entries(target.extra ?? {}).flatMap(([subresource, values]) =>
-      values.map((name) => right({ group: authentication, resource: "userextras", subresource, name })),
+      values.map((name) => impersonationRight({ group: authentication, resource: "userextras", subresource, name })),
     ),
   ];
 }
 
-function right(asked: Partial<ResourceAttributes> & Pick<ResourceAttributes, "resource" | "name">): ResourceAttributes {
+function impersonationRight(
+  asked: Partial<ResourceAttributes> & Pick<ResourceAttributes, "resource" | "name">,
+): ResourceAttributes {
   const core = { group: "", version: "v1", subresource: "", namespace: "", fields: new Map<string, string>() };
   return { type: "resource", verb: "impersonate", ...core, ...asked };
 }
 
-/** Groups that are named are all there are, but for the one that everybody is in. */
+/** The impersonated groups: the named ones (else a ServiceAccount's own), plus the (un)authenticated group. */
 function groupsOf(user: string, named: readonly string[]): readonly string[] {
   const account = serviceAccountOf(user);
   const groups = named.length === 0 && account !== undefined ? serviceAccountGroups(account.namespace) : named;

@@ -38,7 +38,7 @@ const apiVersion = "authentication.k8s.io/v1";
 type Kind = Pick<Resource, "group" | "plural" | "namespaced">;
 type BoundClaims = Pick<TokenClaims["kubernetes.io"], "pod" | "secret" | "node">;
 
-/** The request with its answer in `status`. Throws `ApiError`: 400, 404, 409, 422 or 503. */
+/** Issues a token and returns the request with it in `status`. Throws `ApiError`: 400, 404, 409, 422 or 503. */
 export async function requestToken(
   context: TokenContext,
   account: ServiceAccountRef,
@@ -47,7 +47,7 @@ export async function requestToken(
   const { objects, tokens, clock } = context;
   const request = parseTokenRequest(body, account);
   const { namespace, name } = account;
-  const { metadata } = await existing(objects, serviceAccountResource, { namespace, name });
+  const { metadata } = await requireObject(objects, serviceAccountResource, { namespace, name });
   const bound = await boundClaims(objects, account, request);
   requireOwnPod(context.identity, account, bound);
   const { audiences, expirationSeconds } = request.spec;
@@ -98,7 +98,7 @@ async function boundClaims(
   const { kind = "", apiVersion: version = "", name: boundName = "", uid } = ref;
   const find = async (resource: Kind) => {
     const place = resource.namespaced ? { namespace, name: boundName } : { name: boundName };
-    const found = await existing(objects, resource, place);
+    const found = await requireObject(objects, resource, place);
     if (uid !== undefined && uid !== found.metadata.uid) {
       throw ApiError.conflict(
         resource,
@@ -147,8 +147,8 @@ async function nodeClaim(objects: ObjectStore, nodeName: string | undefined): Pr
   return found === undefined ? {} : { node: claimOf(found.object.metadata) };
 }
 
-/** Reads behind a barrier if this voter does not have it. Throws `ApiError` (404), and what `barrier` throws. */
-async function existing(
+/** Reads an object, retrying after a read barrier if it is missing. Throws `ApiError` (404) or barrier errors. */
+async function requireObject(
   objects: ObjectStore,
   resource: Kind,
   place: { readonly namespace?: string; readonly name: string },

@@ -15,11 +15,11 @@ export interface ServiceAccountKey {
   readonly publicKey: KeyObject;
   /** Names the key in the tokens that it has signed (RFC 7638). */
   readonly keyId: string;
-  /** The public half, as `/openid/v1/jwks` shows it. */
+  /** The public key, as `/openid/v1/jwks` serves it. */
   readonly jwk: JWK;
 }
 
-/** Creates the key of a new fleet; the leader calls it. Throws what the store throws. */
+/** Creates the signing key if the fleet has none. The leader calls this. Store errors propagate. */
 export async function ensureServiceAccountKey(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "transact">,
 ): Promise<void> {
@@ -27,7 +27,7 @@ export async function ensureServiceAccountKey(
   if ((await store.reader.get(serviceAccountKeyKey)) !== undefined) return;
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const value = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
-  // A conflict is another leader's key, which is as good.
+  // A conflict means that another leader created a key, which works equally well.
   await store.transact({
     compares: [{ key: serviceAccountKeyKey, modRevision: revision(0) }],
     mutations: [{ type: "put", key: serviceAccountKeyKey, value }],

@@ -1,4 +1,4 @@
-/** Tokens of ServiceAccounts, as every voter gives them out and takes them, with or without a leader. */
+/** Issues and verifies ServiceAccount tokens on every voter, even without a leader. */
 import type { Identity } from "../../api/exchange.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { NoLeaderError } from "../../replication/ports.ts";
@@ -7,16 +7,16 @@ import { DeadlineError } from "../storage/with-deadline.ts";
 import type { ServiceAccountKeys } from "./service-account-key.ts";
 import { signToken } from "./sign-token.ts";
 import { issuer, type TokenClaims } from "./token-claims.ts";
-import { subjectOf } from "./token-subject.ts";
+import { resolveTokenUser } from "./token-subject.ts";
 import { VerifiedTokens } from "./verified-tokens.ts";
 
-/** Whose a token is, and which of the audiences asked about it is for. */
+/** A token's user, and the requested audiences for which it is valid. */
 export interface TokenReviewResult {
   readonly identity: Identity;
   readonly audiences: readonly string[];
 }
 
-/** Longer than any token of the fleet; what is longer is not worth a signature's check. */
+/** Longer tokens are refused without a signature check; the fleet never issues any so long. */
 const tokenLengthMax = 8 * 1024;
 
 export interface ServiceAccountTokensOptions {
@@ -49,16 +49,13 @@ export class ServiceAccountTokens {
     if (claims === undefined) return undefined;
     const accepted = claims.aud.filter((audience) => audiences.includes(audience));
     if (accepted.length === 0) return undefined;
-    const identity = await this.#subject(token, claims);
+    const identity = await this.#findTokenUser(token, claims);
     return identity === undefined ? undefined : { identity, audiences: accepted };
   }
 
-  /**
-   * An object missing here may only be missing on this voter: before a token is refused, the fleet is asked if
-   * possible.
-   */
-  async #subject(token: string, claims: TokenClaims): Promise<Identity | undefined> {
-    const known = await subjectOf(claims, this.#objects, this.#clock.nowMs());
+  /** Finds the token's user. This voter may lag, so a missing object is read again after a barrier, if possible. */
+  async #findTokenUser(token: string, claims: TokenClaims): Promise<Identity | undefined> {
+    const known = await resolveTokenUser(claims, this.#objects, this.#clock.nowMs());
     if (known !== undefined) return known;
     try {
       await this.#objects.barrier(undefined);
@@ -66,7 +63,7 @@ export class ServiceAccountTokens {
       if (thrown instanceof NoLeaderError || thrown instanceof DeadlineError) return undefined;
       throw thrown;
     }
-    const found = await subjectOf(claims, this.#objects, this.#clock.nowMs());
+    const found = await resolveTokenUser(claims, this.#objects, this.#clock.nowMs());
     if (found === undefined) this.#verified.end(token);
     return found;
   }

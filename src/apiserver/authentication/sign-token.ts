@@ -4,12 +4,12 @@ import type { ServiceAccountKey } from "./service-account-key.ts";
 import { issuer, type TokenClaims, tokenClaimsSchema } from "./token-claims.ts";
 
 const algorithm = "ES256";
-/** Voters' clocks differ a little. */
+/** The allowed clock skew between voters. */
 const toleranceSeconds = 60;
 
 /**
- * There is no "not before": a voter whose clock was never set would take every token for one of the future, and so lock
- * out what it would otherwise judge by the objects that the token is bound to.
+ * Signs a token without a "not before" claim: a voter whose clock was never set would otherwise refuse every token,
+ * although it can still check the objects that the token is bound to.
  */
 export function signToken(claims: TokenClaims, key: ServiceAccountKey, nowMs: number): Promise<string> {
   const { sub, aud, exp, jti, ...own } = claims;
@@ -44,7 +44,7 @@ export async function readSignedToken(
   }
 }
 
-/** Whether the time of a token that was good once has passed. */
+/** Whether a token that was verified earlier has expired since. */
 export function isExpired({ exp }: TokenClaims, nowMs: number): boolean {
   return exp + toleranceSeconds <= Math.floor(nowMs / 1000);
 }

@@ -11,20 +11,24 @@ import type { ObjectStore } from "../storage/object-store.ts";
 import type { ObjectClaim, TokenClaims } from "./token-claims.ts";
 import { authenticatedGroup, serviceAccountGroups, serviceAccountUser } from "./well-known-groups.ts";
 
-/** An account or a pod that is being deleted may finish what it does, for so long after its grace period. */
+/** How long a token stays valid after the deletion grace period of its account or pod. */
 const deletionGraceMs = 60_000;
 const extraPrefix = "authentication.kubernetes.io";
 
 type Kind = Pick<Resource, "group" | "plural" | "namespaced">;
 type Objects = Pick<ObjectStore, "get">;
 
-/** Undefined where an object of the token is gone, or is another one of the same name. */
-export async function subjectOf(claims: TokenClaims, objects: Objects, nowMs: number): Promise<Identity | undefined> {
+/** Returns the token's user; undefined if a bound object was deleted or replaced. */
+export async function resolveTokenUser(
+  claims: TokenClaims,
+  objects: Objects,
+  nowMs: number,
+): Promise<Identity | undefined> {
   const { namespace, serviceaccount, pod, secret, node } = claims["kubernetes.io"];
   const user = serviceAccountUser({ namespace, name: serviceaccount.name });
   if (claims.sub !== user) return undefined;
   const isThere = (kind: Kind, claim: ObjectClaim | undefined) =>
-    claim === undefined || isObjectThere(objects, kind, { namespace, claim }, nowMs);
+    claim === undefined || boundObjectExists(objects, kind, { namespace, claim }, nowMs);
   const standing = await Promise.all([
     isThere(serviceAccountResource, serviceaccount),
     isThere(podResource, pod),
@@ -41,7 +45,7 @@ export async function subjectOf(claims: TokenClaims, objects: Objects, nowMs: nu
   };
 }
 
-async function isObjectThere(
+async function boundObjectExists(
   objects: Objects,
   kind: Kind,
   { namespace, claim }: { readonly namespace: string; readonly claim: ObjectClaim },

@@ -9,7 +9,7 @@ import { isExpired, readSignedToken } from "./sign-token.ts";
 import type { TokenClaims } from "./token-claims.ts";
 
 const knownMax = 1000;
-/** A deleted object never returns: no other object has its uid, so that the token stays invalid. */
+/** Marks a token whose bound object was deleted. UIDs are never reused, so the token stays invalid. */
 const ended = "ended";
 
 /** A cache of one voter; evicted tokens are verified again. */
@@ -33,7 +33,7 @@ export class VerifiedTokens {
     return known === ended ? undefined : known;
   }
 
-  /** Ends the token on this voter, without further questions to the fleet. */
+  /** Marks the token as invalid on this voter, so that later requests need no read barrier. */
   end(token: string): void {
     this.#keep(hashOf(token), ended);
   }

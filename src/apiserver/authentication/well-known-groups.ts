@@ -15,7 +15,7 @@ export interface ServiceAccountRef {
   readonly name: string;
 }
 
-/** `system:serviceaccount:default:builder` */
+/** The account's user name, such as `system:serviceaccount:default:builder`. */
 export function serviceAccountUser({ namespace, name }: ServiceAccountRef): string {
   return `${serviceAccountPrefix}${namespace}:${name}`;
 }
@@ -25,7 +25,7 @@ export function serviceAccountGroups(namespace: string): readonly string[] {
   return [serviceAccountsGroup, `${serviceAccountsGroup}:${namespace}`];
 }
 
-/** The ServiceAccount that a user's name names; undefined where it names none. */
+/** Parses a ServiceAccount's user name; undefined for other users. */
 export function serviceAccountOf(user: string): ServiceAccountRef | undefined {
   const [namespace, name, ...more] = user.startsWith(serviceAccountPrefix)
     ? user.slice(serviceAccountPrefix.length).split(":")

@@ -22,7 +22,7 @@ export const mastersAuthorizer: Authorizer = {
   },
 };
 
-/** The first that has an opinion decides. */
+/** Combines authorizers; the first one that allows or denies decides. */
 export function unionAuthorizer(authorizers: readonly Authorizer[]): Authorizer {
   return {
     async authorize(identity, attributes) {

@@ -21,7 +21,6 @@ import { rbacAuthorizer } from "./rbac/rbac-authorizer.ts";
 export interface Access {
   readonly readToken: TokenReader;
   readonly authorizer: Authorizer;
-  /** The granted rights. */
   readonly policy: () => Promise<Policy>;
   readonly tokens: ServiceAccountTokens;
   /** Tokens that people get from an OpenID Connect provider. */
@@ -29,7 +28,7 @@ export interface Access {
   readonly keys: ServiceAccountKeys;
   /** Each stream declares the rights that its paths need. */
   readonly streams: readonly PluginStream[];
-  /** Absent where nothing is noted. */
+  /** Absent if auditing is off. */
   readonly audit?: AuditLog;
 }
 
@@ -45,7 +44,7 @@ export interface AccessOptions extends Pick<Access, "streams"> {
   readonly log: Logger;
 }
 
-/** Clients within the process are part of the fleet and do not pass here. */
+/** Sets up authentication and authorization. In-process clients skip both. */
 export function createAccess({
   store,
   objects,

@@ -5,13 +5,13 @@ import type { RequestAttributes } from "./request-attributes.ts";
 
 /** `pods is forbidden: User "jane" cannot list resource "pods" in API group "" in the namespace "default"` (403). */
 export function forbidden({ user }: Identity, attributes: RequestAttributes, reason: string): ApiError {
-  const why = `User ${JSON.stringify(user)} cannot ${actionOf(attributes)}${reason === "" ? "" : `: ${reason}`}`;
+  const why = `User ${JSON.stringify(user)} cannot ${describeAction(attributes)}${reason === "" ? "" : `: ${reason}`}`;
   if (attributes.type === "path") return ApiError.forbidden({ group: "", plural: "" }, "", why);
   const { group, resource, name } = attributes;
   return ApiError.forbidden({ group, plural: resource }, name, why);
 }
 
-function actionOf(attributes: RequestAttributes): string {
+function describeAction(attributes: RequestAttributes): string {
   const { verb } = attributes;
   if (attributes.type === "path") return `${verb} path "${attributes.path}"`;
   const { group, resource, subresource, namespace } = attributes;

@@ -11,11 +11,11 @@ export interface ResourceAttributes {
   /** Empty for the core group. */
   readonly group: string;
   readonly version: string;
-  /** As in paths: `daemonsets`. */
+  /** The plural name from the path, such as `daemonsets`. */
   readonly resource: string;
   /** Empty for the object itself. */
   readonly subresource: string;
-  /** Empty for cluster-scoped kinds, and for all namespaces. A Namespace is in itself. */
+  /** Empty for cluster-scoped kinds and for all namespaces. For a Namespace, its own name. */
   readonly namespace: string;
   /** Empty for a collection, unless a field selector narrows it to one name. */
   readonly name: string;
@@ -39,7 +39,7 @@ const noFields: ReadonlyMap<string, string> = new Map();
 /** Segments before and up to a subresource: `/api/v1/nodes/b1/proxy` has 6, `/apis/…/namespaces/…` has three more. */
 const subresourceSegments = [9, 8, 7, 6];
 
-/** `path` is decoded, without a trailing slash. Whether the resource exists is checked elsewhere. */
+/** Derives a request's attributes. `path` is decoded, without a trailing slash; the resource need not exist. */
 export function attributesOf(request: Pick<ApiRequest, "method" | "path" | "query">): RequestAttributes {
   const { method, path, query = {} } = request;
   const place = resourcePath(path);
@@ -91,7 +91,7 @@ function verbOf(method: ApiRequest["method"], isNamed: boolean, isWatch: boolean
 /** A malformed selector requires nothing: it is refused later, when the kind is known. */
 function requiredFields(selector: string | undefined): ReadonlyMap<string, string> {
   if (selector === undefined || selector === "") return noFields;
-  // Which fields the kind has does not matter here, so each one that is named will do.
+  // The kind's fields do not matter here, so accept every field that the selector names.
   const parsed = parseFieldSelector(
     selector,
     selector.split(/[,=!]/u).map((part) => part.trim()),

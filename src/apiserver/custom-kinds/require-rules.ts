@@ -19,23 +19,28 @@ import type { ResultType } from "../../api-machinery/cel/expression.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { VerbRequest } from "../verbs/verb-context.ts";
 
-/** `before` is the object that an update changes. Throws `ApiError` (422). */
+/** Checks the CEL in, and the CEL rules for, an object; `before` is its old state. Throws `ApiError` (422). */
 export async function requireRules(
   { resource, warn }: Pick<VerbRequest, "resource" | "warn">,
   object: ApiObject,
   before?: ApiObject,
 ): Promise<void> {
   if (isDefinition(object)) {
-    const causes = await definitionCauses(object, before !== undefined && isDefinition(before) ? before : undefined);
+    const causes = await validateDefinitionRules(
+      object,
+      before !== undefined && isDefinition(before) ? before : undefined,
+    );
     if (causes.length > 0)
       throw ApiError.invalid(resource, object.metadata.name, withReportedFields(resource, object, causes));
   }
   if (isMutatingConfiguration(object) || isValidatingConfiguration(object)) {
-    const causes = await conditionCauses(object.webhooks ?? []);
+    const causes = await validateMatchConditions(object.webhooks ?? []);
     if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
   }
   if (isValidatingPolicy(object) || isMutatingPolicy(object)) {
-    const causes = await (isMutatingPolicy(object) ? mutationCauses(object) : policyCauses(object));
+    const causes = await (isMutatingPolicy(object)
+      ? validateMutationExpressions(object)
+      : validatePolicyExpressions(object));
     if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
   }
   if (resource.rules === undefined) return;
@@ -45,8 +50,8 @@ export async function requireRules(
   if (causes.length > 0) throw ApiError.invalid(resource, object.metadata.name, causes);
 }
 
-/** Rules that are stored already stay valid, whatever later releases think of them. */
-async function definitionCauses(
+/** Validates the CEL rules of a CRD. Unchanged schemas are skipped, so that stored rules stay valid after upgrades. */
+async function validateDefinitionRules(
   { spec: { versions } }: CustomResourceDefinition,
   before: CustomResourceDefinition | undefined,
 ): Promise<Cause[]> {
@@ -65,7 +70,7 @@ async function definitionCauses(
   return causes;
 }
 
-async function conditionCauses(webhooks: readonly Pick<AnyWebhook, "matchConditions">[]): Promise<Cause[]> {
+async function validateMatchConditions(webhooks: readonly Pick<AnyWebhook, "matchConditions">[]): Promise<Cause[]> {
   if (webhooks.every(({ matchConditions = [] }) => matchConditions.length === 0)) return [];
   const { requestVariables } = await import("../../api-machinery/cel/request-expressions.ts");
   const { expressionFault } = await import("../../api-machinery/cel/expression.ts");
@@ -79,11 +84,11 @@ async function conditionCauses(webhooks: readonly Pick<AnyWebhook, "matchConditi
   );
 }
 
-async function policyCauses({ spec }: ValidatingAdmissionPolicy): Promise<Cause[]> {
-  const check = await expressionCheck();
+async function validatePolicyExpressions({ spec }: ValidatingAdmissionPolicy): Promise<Cause[]> {
+  const check = await loadExpressionChecker();
   const { validations = [], auditAnnotations = [] } = spec;
   return [
-    ...scopeCauses(spec, check),
+    ...validateVariablesAndConditions(spec, check),
     ...validations.flatMap(({ expression, messageExpression }, at) => [
       ...check(expression, "bool", `validations[${at}].expression`),
       ...check(messageExpression, "string", `validations[${at}].messageExpression`),
@@ -94,10 +99,10 @@ async function policyCauses({ spec }: ValidatingAdmissionPolicy): Promise<Cause[
   ];
 }
 
-async function mutationCauses({ spec }: MutatingAdmissionPolicy): Promise<Cause[]> {
-  const check = await expressionCheck();
+async function validateMutationExpressions({ spec }: MutatingAdmissionPolicy): Promise<Cause[]> {
+  const check = await loadExpressionChecker();
   return [
-    ...scopeCauses(spec, check),
+    ...validateVariablesAndConditions(spec, check),
     ...(spec.mutations ?? []).flatMap(({ applyConfiguration, jsonPatch }, at) => [
       ...check(applyConfiguration?.expression, "object", `mutations[${at}].applyConfiguration.expression`),
       ...check(jsonPatch?.expression, "patch", `mutations[${at}].jsonPatch.expression`),
@@ -107,7 +112,7 @@ async function mutationCauses({ spec }: MutatingAdmissionPolicy): Promise<Cause[
 
 type Check = (text: string | undefined, result: ResultType, path: string) => Cause[];
 
-async function expressionCheck(): Promise<Check> {
+async function loadExpressionChecker(): Promise<Check> {
   const { policyVariables } = await import("../../api-machinery/cel/request-expressions.ts");
   const { expressionFault } = await import("../../api-machinery/cel/expression.ts");
   return (text, result, path) => {
@@ -116,7 +121,7 @@ async function expressionCheck(): Promise<Check> {
   };
 }
 
-function scopeCauses(
+function validateVariablesAndConditions(
   { variables = [], matchConditions = [] }: Pick<ValidatingAdmissionPolicy["spec"], "variables" | "matchConditions">,
   check: Check,
 ): Cause[] {

@@ -52,9 +52,9 @@ export class ServedKinds {
     return found && this.#resourcesOf(found).find((resource) => resource.version === version);
   }
 
-  /** The same list as before unless a definition has changed. */
+  /** Lists all served kinds. Returns the same array until a definition changes. */
   async all(): Promise<readonly AnyResource[]> {
-    const custom = await this.#custom();
+    const custom = await this.#listCustomKinds();
     const { resources } = this.builtIn;
     const known = this.#all.slice(resources.length);
     const isSame = custom.length === known.length && custom.every((resource, index) => resource === known[index]);
@@ -62,7 +62,7 @@ export class ServedKinds {
     return this.#all;
   }
 
-  async #custom(): Promise<AnyResource[]> {
+  async #listCustomKinds(): Promise<AnyResource[]> {
     const { reader } = this.#objects;
     const prefix = collectionPrefix(customResourceDefinitionResource, undefined);
     const custom: AnyResource[] = [];
@@ -79,7 +79,7 @@ export class ServedKinds {
     return custom;
   }
 
-  /** Definitions are long: one is decoded only when it is new. */
+  /** Returns the resources of a definition. They are cached, because definitions are large. */
   #resourcesOf({ key, modRevision, value }: KeyValue): readonly AnyResource[] {
     const known = this.#made.get(key);
     if (known?.modRevision === modRevision) return known.resources;

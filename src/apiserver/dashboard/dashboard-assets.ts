@@ -1,12 +1,12 @@
-/** The dashboard's files as this room sees them: what there is, and the bytes of one. Where they lie is the daemon's. */
+/** The interface for reading the dashboard's files; the daemon implements it. */
 
 export type AssetEncoding = "identity" | "gzip" | "br";
 
 export interface DashboardAsset {
-  /** `app-5DQ3VN7K.js` */
+  /** The file name, such as `app-5DQ3VN7K.js`. */
   readonly name: string;
   readonly contentType: string;
-  /** Of its content, for ETags. */
+  /** A hash of the content, for ETags. */
   readonly hash: string;
   /** Whether its name changes with its content. */
   readonly isImmutable: boolean;

@@ -17,7 +17,7 @@ export interface Dashboard {
   readonly facts: {
     readonly fleet: string;
     readonly version: string;
-    /** By which boards know the fleet that they join, 64 hex digits. */
+    /** The SHA-256 fingerprint of the fleet's CA in hex, which joining boards verify. */
     readonly caSha256: string;
   };
 }
@@ -31,7 +31,7 @@ export function wantsPage(path: string, { accept, authorization }: IncomingHttpH
   return path === "/" && authorization === undefined && accept?.startsWith("text/html") === true;
 }
 
-export function toDashboard(): HttpReply {
+export function redirectToDashboard(): HttpReply {
   const headers = { ...pageHeaders, location: `${dashboardPath}/` };
   return { status: 307, contentType: "text/plain; charset=utf-8", body: new Uint8Array(), headers };
 }
@@ -76,14 +76,14 @@ function bestEncoding(accepted: string): AssetEncoding {
 const directives = {
   "default-src": "'none'",
   "script-src": "'self'",
-  // Styles that the terminal makes are adopted as objects, which needs no exception here.
+  // The terminal uses adopted style sheets, so inline styles need not be allowed.
   "style-src": "'self'",
   "img-src": "'self' data:",
   "connect-src": "'self'",
   "base-uri": "'none'",
   "form-action": "'none'",
   "frame-ancestors": "'none'",
-  // No text becomes markup or code, not even by mistake.
+  // Trusted Types keep strings from becoming markup or code by mistake.
   "require-trusted-types-for": "'script'",
   "trusted-types": "'none'",
 };

@@ -31,11 +31,11 @@ function isConfidential(key: StoreKey): boolean {
 }
 
 /** Whether keys below `prefix` may be confidential. */
-function mayHold(prefix: StoreKey): boolean {
+function mayContainConfidential(prefix: StoreKey): boolean {
   return confidentialPrefixes.some((known) => known.startsWith(prefix) || prefix.startsWith(known));
 }
 
-/** Stands for `store` wherever values are read and written. */
+/** Wraps a store: encrypts confidential values on write and decrypts them on read. */
 export class EncryptedStore implements ReplicatedStore {
   readonly reader: StoreReader;
   readonly #store: ReplicatedStore;
@@ -81,8 +81,9 @@ export class EncryptedStore implements ReplicatedStore {
   }
 
   async #transactEncrypted(txn: Txn, signal: AbortSignal | undefined): Promise<TxnResult> {
-    const key = await writingKey(this.#store, this.#keyring, signal);
-    const mutations = key === undefined ? txn.mutations : txn.mutations.map((mutation) => encrypted(mutation, key));
+    const key = await findKeyForWriting(this.#store, this.#keyring, signal);
+    const mutations =
+      key === undefined ? txn.mutations : txn.mutations.map((mutation) => encryptMutation(mutation, key));
     return this.#store.transact({ ...txn, mutations }, signal);
   }
 
@@ -95,8 +96,8 @@ export class EncryptedStore implements ReplicatedStore {
   }
 }
 
-/** The one that the fleet has agreed on. A voter that lacks it must not write in the clear what others encrypt. */
-async function writingKey(
+/** Returns the fleet's current key. Throws if this voter lacks it, so that it never writes secrets in plain text. */
+async function findKeyForWriting(
   store: Pick<ReplicatedStore, "reader" | "readBarrier">,
   keyring: Keyring,
   signal: AbortSignal | undefined,
@@ -113,7 +114,7 @@ async function writingKey(
   throw new OperationalError(`this voter lacks the encryption key ${id}: copy encryption.keys from another voter`);
 }
 
-function encrypted(mutation: Mutation, key: EncryptionKey): Mutation {
+function encryptMutation(mutation: Mutation, key: EncryptionKey): Mutation {
   if (mutation.type !== "put" || !isConfidential(mutation.key)) return mutation;
   return { ...mutation, value: encryptValue(mutation.key, mutation.value, key) };
 }
@@ -136,17 +137,17 @@ function decryptingReader(store: Pick<ReplicatedStore, "reader">, keyring: Keyri
     },
     range(request) {
       const reading = store.reader.range(request);
-      if (request.keysOnly === true || !mayHold(request.prefix)) return reading;
+      if (request.keysOnly === true || !mayContainConfidential(request.prefix)) return reading;
       return reading.then((found) => ({ ...found, items: found.items.map(openItem) }));
     },
     watch: (request) => {
       const batches = store.reader.watch(request);
-      return mayHold(request.prefix) ? openedBatches(batches, openEvent) : batches;
+      return mayContainConfidential(request.prefix) ? decryptBatches(batches, openEvent) : batches;
     },
   };
 }
 
-async function* openedBatches(
+async function* decryptBatches(
   batches: ReturnType<(request: WatchRequest) => AsyncIterable<WatchBatch>>,
   open: (event: StoreEvent) => StoreEvent,
 ): AsyncGenerator<WatchBatch, void, undefined> {

@@ -8,7 +8,7 @@ import { keyIdOf } from "./value-cipher.ts";
 
 const pageSize = 100;
 
-/** Of the store as it is, not as it is decrypted. */
+/** Reports the state of encryption. `store` must be the raw store, which does not decrypt. */
 export async function encryptionStatus(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "members">,
 ): Promise<EncryptionStatus> {

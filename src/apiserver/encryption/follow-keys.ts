@@ -15,26 +15,26 @@ import { decryptValue, keyIdOf } from "./value-cipher.ts";
 const retryMs = 1_000;
 
 export interface FollowKeysOptions {
-  /** As it is, not as it is decrypted. */
+  /** The raw store, which does not decrypt. */
   readonly store: Pick<ReplicatedStore, "reader" | "transact">;
   readonly self: VoterId;
   readonly keyring: Keyring;
-  /** This voter lacks the key of that id, and so can read no Secret for its boards. */
+  /** Called when this voter lacks the fleet's key, and so cannot read Secrets for its boards. */
   readonly onMissing: (keyId: string) => void;
   readonly clock: Clock;
   readonly log: Logger;
 }
 
-/** Until the signal aborts. Never rejects. */
+/** Receives new encryption keys until the signal aborts. Never rejects. */
 export async function followKeys(options: FollowKeysOptions, signal: AbortSignal): Promise<void> {
   const { store, clock, log } = options;
   while (!signal.aborted) {
     try {
       const after = store.reader.revision;
-      await takeOver(options, signal);
+      await receiveNextKey(options, signal);
       await requirePrimary(options);
       for await (const { events } of store.reader.watch({ prefix: encryptionPrefix, after, signal })) {
-        if (events.some(({ key }) => key === nextKey)) await takeOver(options, signal);
+        if (events.some(({ key }) => key === nextKey)) await receiveNextKey(options, signal);
         if (events.some(({ key }) => key === primaryKey)) await requirePrimary(options);
       }
     } catch (error) {
@@ -50,7 +50,7 @@ async function requirePrimary({ store, keyring, onMissing }: FollowKeysOptions):
   if (id !== undefined && keyring.find(id) === undefined) onMissing(id);
 }
 
-async function takeOver({ store, self, keyring, log }: FollowKeysOptions, signal: AbortSignal): Promise<void> {
+async function receiveNextKey({ store, self, keyring, log }: FollowKeysOptions, signal: AbortSignal): Promise<void> {
   const next = await store.reader.get(nextKey);
   if (next === undefined) return;
   const key = parseEncryptionKey(decryptValue(nextKey, next.value, keyring));
@@ -62,7 +62,7 @@ async function takeOver({ store, self, keyring, log }: FollowKeysOptions, signal
   log.info("received the fleet's next encryption key", { key: key.id });
 }
 
-/** Of the keys before this one: the primary one, and any that something is still encrypted with. */
+/** The IDs of the keys still needed: the primary key, and each key that encrypts a stored value. */
 async function idsInUse(reader: StoreReader): Promise<ReadonlySet<string>> {
   const ids = new Set<string>();
   const primary = await readPrimary(reader);

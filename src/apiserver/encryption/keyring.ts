@@ -21,17 +21,17 @@ export function newEncryptionKey(): EncryptionKey {
   return { id: randomBytes(4).toString("hex"), key: randomBytes(keyBytes).toString("base64") };
 }
 
-/** A key alone, as it is handed over. Throws where `text` is none. */
+/** Parses a single key, as sent during a rotation. Throws if `text` is invalid. */
 export function parseEncryptionKey(text: string): EncryptionKey {
   return keySchema.parse(JSON.parse(text));
 }
 
-/** The file's text. */
+/** Formats the keys as the text of the keyring file. */
 export function keyringText(keys: readonly EncryptionKey[]): string {
   return `${JSON.stringify({ format: "bramble-keys-1", keys }, undefined, 2)}\n`;
 }
 
-/** Throws `TerminalError` where the text is no keyring's. */
+/** Parses the keyring file. Throws `TerminalError` if it is damaged. */
 export function parseKeyring(text: string): readonly EncryptionKey[] {
   try {
     return keyringSchema.parse(JSON.parse(text)).keys;
@@ -40,7 +40,7 @@ export function parseKeyring(text: string): readonly EncryptionKey[] {
   }
 }
 
-/** Whole or not at all, power loss included. */
+/** Writes the keyring file atomically, even if the power fails. */
 export type WriteKeyring = (text: string) => Promise<void>;
 
 export class Keyring {
@@ -61,12 +61,11 @@ export class Keyring {
     return this.#keys.find((key) => key.id === id);
   }
 
-  /** The youngest. */
   get newest(): EncryptionKey | undefined {
     return this.#keys.at(-1);
   }
 
-  /** On disk before it is used. */
+  /** Adds a key, writing it to disk before it can be used. */
   async add(key: EncryptionKey): Promise<void> {
     if (this.find(key.id) === undefined) await this.#replace([...this.#keys, key]);
   }

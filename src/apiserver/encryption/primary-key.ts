@@ -1,4 +1,4 @@
-/** Which key the fleet encrypts with, and which one it is about to: in the state, where all voters see the same. */
+/** The fleet's current and next encryption key, recorded in the store so that all voters agree. */
 import { z } from "zod";
 import type { ReplicatedStore } from "../../replication/ports.ts";
 import { revision, type StoreKey, type StoreReader } from "../../store/types.ts";
@@ -8,7 +8,7 @@ export const encryptionPrefix = "/bramble/encryption/";
 export const primaryKey: StoreKey = `${encryptionPrefix}primary`;
 /** The next key, encrypted with the primary one, while it is handed to all voters. */
 export const nextKey: StoreKey = `${encryptionPrefix}next`;
-/** Which key a voter has taken over last. */
+/** The store key that records the last encryption key that a voter received. */
 export const holderKey = (voter: string): StoreKey => `${encryptionPrefix}holders/${voter}`;
 
 const primarySchema = z.object({ id: z.string() });
@@ -23,7 +23,7 @@ export function primaryText(id: string): string {
   return JSON.stringify({ id } satisfies z.infer<typeof primarySchema>);
 }
 
-/** Run by the leader: a fleet with a key encrypts its first secret already. */
+/** Records the newest key as primary if there is none. The leader runs this, so that even the first secret is encrypted. */
 export async function ensurePrimary(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "transact">,
   keyring: Keyring,

@@ -14,19 +14,19 @@ import { type EncryptionKey, type Keyring, newEncryptionKey, parseEncryptionKey 
 import { holderKey, nextKey, primaryKey, primaryText, readPrimary } from "./primary-key.ts";
 import { decryptValue, encryptValue, keyIdOf } from "./value-cipher.ts";
 
-/** Less than a client waits for its answer. */
+/** How long to wait for all voters to receive the key; shorter than a client's timeout. */
 const handOverMsMax = 20_000;
 const checkEveryMs = 100;
 const pageSize = 100;
 
 export interface RotateKeyOptions {
-  /** As it is, not as it is decrypted. */
+  /** The raw store, which does not decrypt. */
   readonly store: Pick<ReplicatedStore, "reader" | "readBarrier" | "transact" | "members">;
   readonly keyring: Keyring;
   readonly clock: Clock;
 }
 
-/** Throws `ApiError`: 409 while a voter is away. */
+/** Rotates the encryption key. Throws `ApiError` (409) if a voter does not receive the new one. */
 export async function rotateKey(options: RotateKeyOptions): Promise<Rotation> {
   const { store, keyring } = options;
   await store.readBarrier();
@@ -34,19 +34,19 @@ export async function rotateKey(options: RotateKeyOptions): Promise<Rotation> {
   const primary = id === undefined ? undefined : keyring.find(id);
   if (primary === undefined)
     throw ApiError.serviceUnavailable("this fleet has no encryption key: create a new fleet with `bramble init`");
-  const next = await handOver(options, primary);
+  const next = await publishNextKey(options, primary);
   await waitForHolders(options, next.id);
   const mutations = [
     { type: "put", key: primaryKey, value: primaryText(next.id) },
     { type: "delete", key: nextKey },
   ] as const;
   await store.transact({ compares: [], mutations });
-  const rewritten = await rewriteAll(options, next);
+  const rewritten = await reencryptAll(options, next);
   return { keyId: next.id, rewritten };
 }
 
-/** Goes on with a key whose handing over was interrupted. */
-async function handOver({ store, keyring }: RotateKeyOptions, primary: EncryptionKey): Promise<EncryptionKey> {
+/** Publishes a new key to the voters, or resumes with the key of an interrupted rotation. */
+async function publishNextKey({ store, keyring }: RotateKeyOptions, primary: EncryptionKey): Promise<EncryptionKey> {
   const pending = await store.reader.get(nextKey);
   if (pending !== undefined) return parseEncryptionKey(decryptValue(nextKey, pending.value, keyring));
   const next = newEncryptionKey();
@@ -74,21 +74,21 @@ async function waitForHolders({ store, clock }: RotateKeyOptions, keyId: string)
   }
 }
 
-async function rewriteAll({ store, keyring }: RotateKeyOptions, key: EncryptionKey): Promise<number> {
+async function reencryptAll({ store, keyring }: RotateKeyOptions, key: EncryptionKey): Promise<number> {
   let rewritten = 0;
   for (const prefix of confidentialPrefixes) {
     let after: StoreKey | undefined;
     for (;;) {
       const page = await store.reader.range({ prefix, limit: pageSize, ...(after !== undefined && { after }) });
-      for (const item of page.items) if (await rewrite(item.key)) rewritten += 1;
+      for (const item of page.items) if (await reencryptValue(item.key)) rewritten += 1;
       after = page.items.at(-1)?.key;
       if (!page.more || after === undefined) break;
     }
   }
   return rewritten;
 
-  /** A concurrent change writes the value with the new key itself. */
-  async function rewrite(place: StoreKey): Promise<boolean> {
+  /** Re-encrypts one value. A concurrent write already uses the new key. */
+  async function reencryptValue(place: StoreKey): Promise<boolean> {
     for (;;) {
       const found = await store.reader.get(place);
       if (found === undefined || keyIdOf(found.value) === key.id) return false;

@@ -9,7 +9,7 @@ const idLength = 8;
 const nonceBytes = 12;
 const tagBytes = 16;
 
-/** Bound to its place: a ciphertext that is moved to another store key does not open. */
+/** Encrypts a value, bound to its store key: the ciphertext cannot be decrypted under another one. */
 export function encryptValue(storeKey: string, value: string, { id, key }: EncryptionKey): string {
   const nonce = randomBytes(nonceBytes);
   const cipher = createCipheriv(algorithm, Buffer.from(key, "base64"), nonce);
@@ -18,7 +18,7 @@ export function encryptValue(storeKey: string, value: string, { id, key }: Encry
   return `${prefix}${id}:${Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString("base64")}`;
 }
 
-/** The key that the value is encrypted with; undefined where it lies in the clear. */
+/** The ID of the key that encrypts the value; undefined for plain text. */
 export function keyIdOf(value: string): string | undefined {
   return value.startsWith(prefix) ? value.slice(prefix.length, prefix.length + idLength) : undefined;
 }

@@ -3,22 +3,22 @@ import { z } from "zod";
 import { type Event, eventResource } from "../../api/kinds/event.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import type { StoreKey } from "../../store/types.ts";
-import { divideStored } from "../storage/object-codec.ts";
+import { splitStoredLines } from "../storage/object-codec.ts";
 import { collectionPrefix, objectKey } from "../storage/object-key.ts";
 
 export const eventsPrefix = collectionPrefix(eventResource, undefined);
 
 export interface EventCopy {
   readonly key: StoreKey;
-  /** As it is stored. */
+  /** The event's stored text. */
   readonly value: string;
-  /** Since it was last touched: voters' clocks may differ. */
+  /** The time since the last change. An age is sent instead of a time, because voters' clocks may differ. */
   readonly ageMs: number;
 }
 
 const copySchema = z.object({ key: z.string(), value: z.string(), ageMs: z.number().nonnegative() });
 
-/** Undefined for anything that is no copy of an event under its own key. */
+/** Parses an event from another voter; undefined if it is invalid or does not match its key. */
 export function parseEventCopy(value: unknown): EventCopy | undefined {
   const copy = copySchema.safeParse(value).data;
   const event = copy && parseEvent(copy.value);
@@ -26,7 +26,7 @@ export function parseEventCopy(value: unknown): EventCopy | undefined {
   return copy.key === objectKey(eventResource, event.metadata) ? copy : undefined;
 }
 
-/** Whether `candidate` tells more than `present`. Of two different copies one is newer, on every voter the same one. */
+/** Whether `candidate` is newer than `present`. The order is total, so all voters choose the same one. */
 export function isNewerEvent(candidate: string, present: string): boolean {
   const a = rankOf(candidate);
   const b = rankOf(present);
@@ -44,7 +44,7 @@ function rankOf(value: string): { readonly count: number; readonly seenMs: numbe
 
 function parseEvent(text: string): Event | undefined {
   try {
-    return eventResource.schema.safeParse(JSON.parse(divideStored(text).text)).data;
+    return eventResource.schema.safeParse(JSON.parse(splitStoredLines(text).text)).data;
   } catch {
     return undefined;
   }

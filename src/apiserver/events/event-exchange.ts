@@ -9,7 +9,7 @@ import { fnv1a } from "../../lib/fnv.ts";
 import type { Random } from "../../lib/random.ts";
 import type { ReplicatedStore, VoterId, VoterTransport } from "../../replication/ports.ts";
 import type { StoreKey } from "../../store/types.ts";
-import { decodeEventMessage, type EventMessage, encodeEventMessage, inParts } from "./event-message.ts";
+import { decodeEventMessage, type EventMessage, encodeEventMessage, splitIntoMessages } from "./event-message.ts";
 import type { EventStore } from "./event-store.ts";
 
 export interface ExchangeOptions {
@@ -23,16 +23,16 @@ export interface ExchangeOptions {
 
 /** Changes within this time are sent in one message. */
 const gatherMs = 100;
-/** A link may not stand yet when a leader is found. */
+/** The backoff of comparisons, because a link may not be up yet when a leader is found. */
 const retry = { delayMsMin: 1_000, delayMsMax: 16_000 };
 const attemptsMax = 6;
 
 export class EventExchange {
   readonly #options: ExchangeOptions;
   readonly #changed = new Set<StoreKey>();
-  /** Those that have not answered yet. */
+  /** The voters that have not answered the comparison yet. */
   readonly #asked = new Set<VoterId>();
-  /** A state that is being sent in parts. */
+  /** The events received so far from each voter that is sending all of its events in parts. */
   readonly #heard = new Map<VoterId, Map<StoreKey, string>>();
   readonly #unsubscribe: () => void;
   #cancelTelling: (() => void) | undefined;
@@ -42,7 +42,7 @@ export class EventExchange {
     this.#options = options;
     options.events.onChange((keys) => this.#noteChange(keys));
     options.transport.onMessage((from, channel, payload) => {
-      if (channel !== "events" || !this.#others().includes(from)) return;
+      if (channel !== "events" || !this.#otherVoters().includes(from)) return;
       const message = decodeEventMessage(payload);
       if (message !== undefined) this.#receive(from, message);
     });
@@ -58,7 +58,7 @@ export class EventExchange {
     this.#cancelAsking?.();
   }
 
-  #others(): VoterId[] {
+  #otherVoters(): VoterId[] {
     return this.#options.fleet.members.map(({ id }) => id).filter((id) => id !== this.#options.self);
   }
 
@@ -70,20 +70,20 @@ export class EventExchange {
     for (const key of keys) this.#changed.add(key);
     this.#cancelTelling ??= this.#options.clock.after(gatherMs, () => {
       this.#cancelTelling = undefined;
-      this.#tell();
+      this.#broadcastChanges();
     });
   }
 
-  #tell(): void {
+  #broadcastChanges(): void {
     const keys = Array.from(this.#changed);
     this.#changed.clear();
-    for (const to of this.#others()) this.#tellTo(to, keys);
+    for (const to of this.#otherVoters()) this.#sendChanges(to, keys);
   }
 
-  #tellTo(to: VoterId, keys: readonly StoreKey[]): void {
+  #sendChanges(to: VoterId, keys: readonly StoreKey[]): void {
     const copies = keys.map((key) => ({ key, copy: this.#options.events.copyOf(key) }));
     const gone = copies.filter(({ copy }) => copy === undefined).map(({ key }) => key);
-    const parts = inParts(copies.flatMap(({ copy }) => copy ?? []));
+    const parts = splitIntoMessages(copies.flatMap(({ copy }) => copy ?? []));
     for (const [place, events] of parts.entries()) {
       this.#send(to, { type: "changed", events, gone: place === 0 ? gone : [] });
     }
@@ -92,31 +92,31 @@ export class EventExchange {
   #compareWithAll(): void {
     this.#asked.clear();
     this.#heard.clear();
-    for (const id of this.#others()) this.#asked.add(id);
+    for (const id of this.#otherVoters()) this.#asked.add(id);
     this.#cancelAsking?.();
-    this.#ask(0);
+    this.#requestComparison(0);
   }
 
-  #ask(attempts: number): void {
+  #requestComparison(attempts: number): void {
     this.#cancelAsking = undefined;
     if (this.#asked.size === 0 || attempts === attemptsMax) return;
     const digest = this.#digest();
     for (const id of this.#asked) this.#send(id, { type: "compare", digest });
     const delayMs = backoffMs(retry, attempts, this.#options.random);
-    this.#cancelAsking = this.#options.clock.after(delayMs, () => this.#ask(attempts + 1));
+    this.#cancelAsking = this.#options.clock.after(delayMs, () => this.#requestComparison(attempts + 1));
   }
 
   #receive(from: VoterId, message: EventMessage): void {
     const { events } = this.#options;
     switch (message.type) {
       case "compare":
-        this.#answer(from, message.digest);
+        this.#answerComparison(from, message.digest);
         break;
       case "same":
         this.#asked.delete(from);
         break;
       case "all":
-        this.#noteAll(from, message);
+        this.#receiveAllEvents(from, message);
         break;
       case "changed":
         events.merge(message.events);
@@ -127,18 +127,18 @@ export class EventExchange {
     }
   }
 
-  #answer(to: VoterId, digest: string): void {
+  #answerComparison(to: VoterId, digest: string): void {
     if (digest === this.#digest()) {
       this.#send(to, { type: "same" });
       return;
     }
-    const parts = inParts(this.#options.events.copies());
+    const parts = splitIntoMessages(this.#options.events.copies());
     for (const [place, events] of parts.entries()) {
       this.#send(to, { type: "all", events, isLast: place === parts.length - 1 });
     }
   }
 
-  #noteAll(from: VoterId, { events, isLast }: Extract<EventMessage, { readonly type: "all" }>): void {
+  #receiveAllEvents(from: VoterId, { events, isLast }: Extract<EventMessage, { readonly type: "all" }>): void {
     const theirs = this.#heard.get(from) ?? new Map<StoreKey, string>();
     this.#heard.set(from, theirs);
     for (const { key, value } of events) theirs.set(key, value);
@@ -148,13 +148,13 @@ export class EventExchange {
     this.#asked.delete(from);
     const better = this.#options.events.copies().filter(({ key, value }) => theirs.get(key) !== value);
     if (better.length > 0)
-      this.#tellTo(
+      this.#sendChanges(
         from,
         better.map(({ key }) => key),
       );
   }
 
-  /** The same for the same events, in whatever order they came. */
+  /** A digest of all events that does not depend on their order. */
   #digest(): string {
     const copies = this.#options.events.copies();
     const sum = copies.reduce((total, { key, value }) => (total + fnv1a(`${key} ${value}`)) >>> 0, 0);

@@ -26,16 +26,16 @@ export function encodeEventMessage(message: EventMessage): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message));
 }
 
-/** Undefined for what is no such message; copies that are none are left out. */
+/** Decodes a message; undefined if it is invalid. Invalid events in it are dropped. */
 export function decodeEventMessage(bytes: Uint8Array): EventMessage | undefined {
   return jsonAs(messageSchema, bytes);
 }
 
-/** Of a message, in UTF-16 units, unless one event is larger. */
+/** The size limit of a message in UTF-16 units; a single event may exceed it. */
 const partSizeMax = 64_000;
 
-/** At least one part, though it may be empty. */
-export function inParts(copies: readonly EventCopy[]): EventCopy[][] {
+/** Splits events into parts that each fit a message. Returns at least one part, possibly empty. */
+export function splitIntoMessages(copies: readonly EventCopy[]): EventCopy[][] {
   let part: EventCopy[] = [];
   const parts = [part];
   let size = 0;

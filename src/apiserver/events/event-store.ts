@@ -21,7 +21,7 @@ import { type EventCopy, isNewerEvent } from "./event-copy.ts";
 export interface EventLimits {
   readonly ageMsMax: number;
   readonly countMax: number;
-  /** Of all events together, in UTF-16 units. */
+  /** The total size of all events, in UTF-16 units. */
   readonly sizeMax: number;
   /** Revisions of history that a watch can resume from. */
   readonly historyRevisions: number;
@@ -39,7 +39,7 @@ const sweepMsMin = 60_000;
 /** 2^19 places to begin at, 2^30 revisions apart: resource versions of at most 15 digits. */
 const starts = 0x8_0000 - 1;
 const revisionsAStart = 0x4000_0000;
-/** Nothing is fenced here: what a leader that is deposed has seen has happened all the same. */
+/** A constant term, because events are not fenced: those of a deposed leader are still true. */
 const term = 0;
 
 interface Kept {
@@ -51,7 +51,7 @@ export class EventStore {
   readonly #machine: StateMachine;
   readonly #clock: Clock;
   readonly #limits: EventLimits;
-  /** In the order in which this voter heard of them. */
+  /** The events, in the order in which this voter received them. */
   readonly #kept = new Map<StoreKey, Kept>();
   readonly #listeners = new Set<(keys: readonly StoreKey[]) => void>();
   #size = 0;
@@ -82,12 +82,12 @@ export class EventStore {
     return result;
   }
 
-  /** Told the keys of what clients of this voter changed; not of what was taken over or forgotten. */
+  /** Registers a listener for changes by this voter's clients; merged and expired events do not trigger it. */
   onChange(listener: (keys: readonly StoreKey[]) => void): void {
     this.#listeners.add(listener);
   }
 
-  /** Undefined for an event that is not there. */
+  /** Returns an event in the form sent to other voters; undefined if it does not exist. */
   copyOf(key: StoreKey): EventCopy | undefined {
     const kept = this.#kept.get(key);
     return kept && { key, value: kept.value, ageMs: this.#clock.monotonicMs() - kept.touchedMs };
@@ -97,14 +97,14 @@ export class EventStore {
     return Array.from(this.#kept.keys()).flatMap((key) => this.copyOf(key) ?? []);
   }
 
-  /** Whether `copy` tells more than what is known here. */
+  /** Whether the event is newer than this store's version, or is unknown and not expired. */
   lacks({ key, value, ageMs }: EventCopy): boolean {
     const known = this.#kept.get(key)?.value;
     if (known !== undefined) return known !== value && isNewerEvent(value, known);
     return ageMs < this.#limits.ageMsMax;
   }
 
-  /** Takes over what another voter knows better. */
+  /** Stores those events from another voter that are missing or newer. */
   merge(copies: readonly EventCopy[]): void {
     for (const copy of copies) {
       const { key, value, ageMs } = copy;
@@ -130,14 +130,14 @@ export class EventStore {
   #apply(txn: Txn, ageMs: number): TxnResult {
     const result = this.#machine.apply(this.#machine.appliedIndex + 1, term, { type: "txn", txn });
     if (result.kind !== "committed") return result;
-    for (const mutation of txn.mutations) this.#note(mutation, ageMs);
-    this.#forget(this.#surplus());
+    for (const mutation of txn.mutations) this.#trackMutation(mutation, ageMs);
+    this.#forget(this.#findExcessKeys());
     this.#compactIfDue();
     this.#scheduleSweep();
     return result;
   }
 
-  #note(mutation: Mutation, ageMs: number): void {
+  #trackMutation(mutation: Mutation, ageMs: number): void {
     const { key } = mutation;
     this.#size -= this.#kept.get(key)?.value.length ?? 0;
     this.#kept.delete(key);
@@ -146,8 +146,8 @@ export class EventStore {
     this.#kept.set(key, { value: mutation.value, touchedMs: this.#clock.monotonicMs() - ageMs });
   }
 
-  /** The oldest events that are too many. */
-  #surplus(): StoreKey[] {
+  /** The keys of the oldest events that exceed the count or size limit. */
+  #findExcessKeys(): StoreKey[] {
     const { countMax, sizeMax } = this.#limits;
     const keys: StoreKey[] = [];
     let size = this.#size;
@@ -167,7 +167,7 @@ export class EventStore {
     const { historyRevisions, sizeMax } = this.#limits;
     const { revision: current, overlaySize } = this.#machine;
     const isLong = current - this.#compacted >= 2 * historyRevisions;
-    // Values of the past are in memory as well: where they are large, history is short.
+    // Old values also take memory, so drop all history when they are large.
     const isLarge = overlaySize >= 4 * sizeMax;
     if (!isLong && !isLarge) return;
     this.#compacted = isLarge ? current : current - historyRevisions;
@@ -175,7 +175,7 @@ export class EventStore {
     this.#machine.apply(this.#machine.appliedIndex + 1, term, command);
   }
 
-  /** A timer runs only while there is an event. */
+  /** Schedules the removal of expired events. No timer runs while the store is empty. */
   #scheduleSweep(): void {
     if (this.#kept.size === 0 || this.#cancelSweep !== undefined) return;
     const oldestMs = Math.min(...this.#kept.values().map(({ touchedMs }) => touchedMs));

@@ -10,17 +10,17 @@ export interface Extension {
   /** PEM in Base64, as in `caBundle` of the API's objects. Without it, the system's authorities are trusted. */
   readonly caBundle?: string | undefined;
   readonly insecureSkipTLSVerify?: boolean | undefined;
-  /** Also loopback, link-local and metadata addresses: only for a URL from somebody who could act as any user. */
+  /** Allows loopback, link-local and metadata addresses. Set it only if the URL's author may impersonate any user. */
   readonly isAnywhere?: boolean | undefined;
   /** The certificate with which the API server signs in. */
   readonly client?: { readonly certificatePem: string; readonly keyPem: string } | undefined;
 }
 
-/** Why an extension has not answered. The message is Go's where it has one, since people search for it. */
+/** A failed call to an extension. It uses Go's message where one exists, because people search for that. */
 export class ExtensionError extends Error {
   override readonly name = "ExtensionError";
   readonly reason: "busy" | "timeout" | "tooLarge" | "unavailable";
-  /** As Kubernetes begins its messages: `Post "https://hook.default.svc:443/check?timeout=10s"`. */
+  /** The request as Kubernetes' messages show it: `Post "https://hook.default.svc:443/check?timeout=10s"`. */
   readonly request: string;
 
   constructor(reason: ExtensionError["reason"], request: string, message: string, options?: ErrorOptions) {
@@ -31,7 +31,7 @@ export class ExtensionError extends Error {
 }
 
 /** The root of the extension's paths, which also names it in the `Host` header. Throws for a URL that is not HTTPS. */
-export function rootOf(place: ExtensionPlace): URL {
+export function extensionBaseUrl(place: ExtensionPlace): URL {
   if (place.type === "service") return new URL(`https://${place.name}.${place.namespace}.svc:${place.port}`);
   const url = URL.canParse(place.url) ? new URL(place.url) : undefined;
   if (url?.protocol === "https:") return url;

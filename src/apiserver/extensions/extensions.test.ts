@@ -8,7 +8,7 @@ import { allowedLookup, HttpsExtensionTransport } from "../../platform/host/clie
 import { createObjectStore } from "../storage/object-store.ts";
 import { TestApi } from "../testing/test-api.ts";
 import type { Extension } from "./extension.ts";
-import { answerOf, type ExtensionCall, Extensions } from "./extensions.ts";
+import { awaitResponse, type ExtensionCall, Extensions } from "./extensions.ts";
 import { failureText } from "./failure-text.ts";
 import { AgentTo } from "./testing/agent-to.ts";
 import { selfSigned, TestExtension } from "./testing/test-extension.ts";
@@ -73,7 +73,7 @@ describe("a call to an extension", () => {
     for (let turn = 0; turn < 6; turn += 1) await extensions.call(web, call("/", { body: "again" }));
     const read = (outgoing: ClientRequest) => {
       outgoing.end();
-      return answerOf(outgoing);
+      return awaitResponse(outgoing);
     };
     for (let turn = 0; turn < 6; turn += 1) {
       const answer = await extensions.stream(web, { method: "GET", path: "/" }, new AbortController().signal, read);

@@ -1,22 +1,22 @@
 /**
- * Asks extensions, whichever voter serves the request. A slow or dead extension costs its own requests only: each may
- * have a limited number under way, more are refused at once, and nothing queues.
+ * Calls extensions from any voter. A slow or dead extension delays only its own requests: each has a limit of
+ * concurrent calls, further calls are refused at once, and nothing queues.
  */
 import type { ClientRequest, IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { messageOf } from "../../lib/errors.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { type Extension, ExtensionError, type ExtensionPlace, rootOf } from "./extension.ts";
+import { type Extension, ExtensionError, type ExtensionPlace, extensionBaseUrl } from "./extension.ts";
 import { failureText } from "./failure-text.ts";
 import type { ExtensionTransport } from "./ports.ts";
 import { serviceAddress } from "./service-address.ts";
 
 export interface ExtensionCall {
   readonly method: string;
-  /** Follows the path of a URL; `/check?timeout=10s`. */
+  /** The path and query to append to the extension's URL, such as `/check?timeout=10s`. */
   readonly path: string;
   readonly headers?: OutgoingHttpHeaders;
   readonly body?: string | Uint8Array;
-  /** For the whole answer. */
+  /** The timeout for the whole response. */
   readonly timeoutMs: number;
   /** The largest answer that is read; 3 MiB unless given. */
   readonly answerBytesMax?: number;
@@ -28,11 +28,11 @@ export interface ExtensionAnswer {
   readonly body: Buffer;
 }
 
-/** For one extension. A voter serves 200 requests at a time. */
+/** The default limit of concurrent calls to one extension. A voter serves 200 requests at a time. */
 const callsMaxDefault = 50;
 const httpsPort = 443;
 const answerBytesMaxDefault = 3 * 1024 * 1024;
-/** Connections that an extension may have closed while nobody used them. */
+/** How often to retry on an idle connection that the extension has closed. */
 const staleConnectionsMax = 3;
 
 export class Extensions {
@@ -59,13 +59,13 @@ export class Extensions {
     const late = AbortSignal.timeout(timeoutMs);
     const limits = signal === undefined ? late : AbortSignal.any([late, signal]);
     try {
-      return await this.#counted(extension.place, call, async () => {
+      return await this.#withCallLimit(extension.place, call, async () => {
         const send = (outgoing: ClientRequest) => {
           outgoing.end(call.body);
-          return answerOf(outgoing);
+          return awaitResponse(outgoing);
         };
-        const response = await this.#begin(extension, call, limits, send, true);
-        const body = await bodyOf(response, answerBytesMax);
+        const response = await this.#sendWithRetry(extension, call, limits, send, true);
+        const body = await readResponseBody(response, answerBytesMax);
         const { statusCode: status = 0, headers } = response;
         if (body !== undefined) return { status, headers, body };
         const message = `the answer is larger than ${answerBytesMax} bytes`;
@@ -96,10 +96,12 @@ export class Extensions {
     const readOnce = ["content-length", "transfer-encoding", "upgrade"];
     const isRepeatable =
       /^(GET|HEAD)$/u.test(call.method) && readOnce.every((name) => call.headers?.[name] === undefined);
-    return this.#counted(extension.place, call, () => this.#begin(extension, call, signal, begin, isRepeatable));
+    return this.#withCallLimit(extension.place, call, () =>
+      this.#sendWithRetry(extension, call, signal, begin, isRepeatable),
+    );
   }
 
-  async #begin<T>(
+  async #sendWithRetry<T>(
     extension: Extension,
     call: Pick<ExtensionCall, "method" | "path" | "headers">,
     signal: AbortSignal,
@@ -126,7 +128,7 @@ export class Extensions {
   ): Promise<ClientRequest> {
     try {
       if (this.#transport === undefined) throw new Error("this server cannot connect to webhooks or aggregated APIs");
-      const root = rootOf(place);
+      const root = extensionBaseUrl(place);
       this.#turns += 1;
       const target =
         place.type === "service"
@@ -148,8 +150,8 @@ export class Extensions {
     }
   }
 
-  /** Throws `ExtensionError` where too many requests to the extension are under way. */
-  async #counted<T>(place: ExtensionPlace, call: RequestLine, action: () => Promise<T>): Promise<T> {
+  /** Runs `action` within the extension's concurrency limit. Throws `ExtensionError` at the limit. */
+  async #withCallLimit<T>(place: ExtensionPlace, call: RequestLine, action: () => Promise<T>): Promise<T> {
     const key = place.type === "service" ? `${place.namespace}/${place.name}:${place.port}` : place.url;
     const underWay = this.#underWay.get(key) ?? 0;
     if (underWay >= this.#callsMax) {
@@ -170,16 +172,16 @@ export class Extensions {
 type RequestLine = Pick<ExtensionCall, "method" | "path">;
 
 /** Resolves when the answer begins. Throws `ExtensionError` for a failed connection. */
-export async function answerOf(outgoing: ClientRequest): Promise<IncomingMessage> {
+export async function awaitResponse(outgoing: ClientRequest): Promise<IncomingMessage> {
   const answered = Promise.withResolvers<IncomingMessage>();
   outgoing.once("response", answered.resolve);
-  // Stays: a connection may fail after its answer has begun, too.
+  // Keep this listener, because the connection may also fail after the response has begun.
   outgoing.on("error", answered.reject);
   return answered.promise;
 }
 
-/** Undefined if it is too large. */
-async function bodyOf(response: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
+/** Reads the response body; undefined if it exceeds `bytesMax`. */
+async function readResponseBody(response: IncomingMessage, bytesMax: number): Promise<Buffer | undefined> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of response) {
@@ -200,7 +202,7 @@ function pathWithin({ pathname }: URL, path: string): string {
   return `${pathname.replace(/\/$/u, "")}${path}`;
 }
 
-/** As Go's HTTP client begins its errors. */
+/** Formats a request as Go's HTTP client does at the start of its errors. */
 function requestText(place: ExtensionPlace, { method, path }: RequestLine): string {
   const verb = `${method.slice(0, 1)}${method.slice(1).toLowerCase()}`;
   const root = place.type === "service" ? `https://${place.name}.${place.namespace}.svc:${place.port}` : place.url;

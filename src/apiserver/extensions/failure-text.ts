@@ -17,17 +17,19 @@ const unknownAuthority = new Set([
 ]);
 
 export function failureText(error: unknown): string {
-  const code = textIn(error, "code");
+  const code = getStringProperty(error, "code");
   const refusal = connectFailures[code];
-  if (refusal !== undefined) return `dial tcp ${addressIn(error)}: connect: ${refusal}`;
-  if (code === "ENOTFOUND") return `dial tcp: lookup ${textIn(error, "hostname")}: no such host`;
+  if (refusal !== undefined) return `dial tcp ${failedAddress(error)}: connect: ${refusal}`;
+  if (code === "ENOTFOUND") return `dial tcp: lookup ${getStringProperty(error, "hostname")}: no such host`;
   if (unknownAuthority.has(code)) return certificateText("certificate signed by unknown authority");
   switch (code) {
     case "CERT_HAS_EXPIRED":
     case "CERT_NOT_YET_VALID":
       return certificateText("certificate has expired or is not yet valid");
     case "ERR_TLS_CERT_ALTNAME_INVALID":
-      return certificateText(`certificate is valid for ${namesIn(error)}, not ${textIn(error, "host")}`);
+      return certificateText(
+        `certificate is valid for ${certificateNames(error)}, not ${getStringProperty(error, "host")}`,
+      );
     case "ECONNRESET":
       return "EOF";
     default:
@@ -41,20 +43,20 @@ function certificateText(text: string): string {
   return `tls: failed to verify certificate: x509: ${text}`;
 }
 
-function namesIn(error: unknown): string {
+function certificateNames(error: unknown): string {
   const certificate = error instanceof Error && "cert" in error ? error.cert : undefined;
-  const names = textIn(certificate, "subjectaltname").replaceAll(/(DNS|IP Address):/gu, "");
+  const names = getStringProperty(certificate, "subjectaltname").replaceAll(/(DNS|IP Address):/gu, "");
   return names === "" ? "no names" : names;
 }
 
-/** `10.42.1.7:8443`; of several attempts, the first. */
-function addressIn(error: unknown): string {
+/** The address of the first failed attempt, such as `10.42.1.7:8443`. */
+function failedAddress(error: unknown): string {
   const [failed] = error instanceof AggregateError ? error.errors : [error];
   const port = failed instanceof Error && "port" in failed ? failed.port : "";
-  return `${textIn(failed, "address")}:${port}`;
+  return `${getStringProperty(failed, "address")}:${port}`;
 }
 
-function textIn(value: unknown, key: string): string {
+function getStringProperty(value: unknown, key: string): string {
   const found = typeof value === "object" && value !== null ? Reflect.get(value, key) : undefined;
   return typeof found === "string" ? found : "";
 }

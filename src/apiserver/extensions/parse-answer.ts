@@ -1,4 +1,4 @@
-/** The start of an answer that a message shows. */
+/** How many characters of an invalid response an error message shows. */
 const shownMax = 60;
 
 /** The JSON that a webhook has answered. Throws an error that shows what it answered instead, such as a web page. */

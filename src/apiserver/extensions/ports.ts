@@ -22,7 +22,7 @@ export interface ExtensionRequest {
   /** Sent if the extension asks for a certificate. */
   readonly client?: { readonly certificatePem: string; readonly keyPem: string };
   readonly method: string;
-  /** With the query. */
+  /** The path, including the query. */
   readonly path: string;
   readonly headers: OutgoingHttpHeaders;
   readonly signal: AbortSignal;
@@ -30,8 +30,8 @@ export interface ExtensionRequest {
 
 export interface ExtensionTransport {
   /**
-   * A request without its body yet. Whatever prevents the answer is its `error` event. Throws where the request cannot
-   * be made: for a forbidden address, or an unreadable certificate.
+   * Starts a request; the caller writes the body. Failures come as its `error` event. Throws if the request cannot be
+   * made at all: for a forbidden address, or an unreadable certificate.
    */
   request(request: ExtensionRequest): ClientRequest;
 }

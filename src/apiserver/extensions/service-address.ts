@@ -14,7 +14,7 @@ export interface ServiceName {
   readonly port: number;
 }
 
-/** `turn` grows with each request. Throws an error that says why there is none, in Kubernetes' words. */
+/** Picks an endpoint of the Service, rotating by `turn`. Throws Kubernetes' error if there is none. */
 export async function serviceAddress(
   objects: Pick<ObjectStore, "get">,
   { namespace, name, port }: ServiceName,

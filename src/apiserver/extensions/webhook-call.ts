@@ -4,14 +4,14 @@ import { type Extension, ExtensionError } from "./extension.ts";
 import type { Extensions } from "./extensions.ts";
 
 export interface WebhookCall {
-  /** JSON. */
+  /** The review as JSON text. */
   readonly review: string;
   readonly timeoutSeconds: number;
-  /** Whether the webhook is told how much time it has, in its query. */
+  /** Whether to send the timeout as a query parameter. */
   readonly tellsTimeout?: boolean;
-  /** As Kubernetes calls itself there. */
+  /** The User-Agent that Kubernetes sends to this type of webhook. */
   readonly userAgent: string;
-  /** The largest answer that is read, unless that of other extensions. */
+  /** The size limit of the response; by default that of other extensions. */
   readonly answerBytesMax?: number;
 }
 
@@ -65,7 +65,7 @@ function targetOf({ url, service, caBundle }: WebhookClientConfig): {
 
 const shownMax = 200;
 
-/** As Go's client for the API describes an answer that is none of its own. */
+/** Describes an HTTP error status with the words of Kubernetes' Go client. */
 function statusText(status: number, body: string): string {
   if (status === 404) return "the server could not find the requested resource";
   const shown = JSON.stringify(body.trim().slice(0, shownMax));

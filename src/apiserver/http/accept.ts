@@ -47,7 +47,7 @@ export function acceptsGzip(acceptEncoding = ""): boolean {
 }
 
 interface MediaType {
-  /** In lower case. */
+  /** The media type, in lower case. */
   readonly type: string;
   readonly parameters: ReadonlyMap<string, string>;
 }

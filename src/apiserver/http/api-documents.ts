@@ -10,7 +10,7 @@ import type { RequestTarget } from "./request-target.ts";
 import type { HttpReply } from "./send-reply.ts";
 
 export interface ApiDocuments {
-  /** Undefined where there is none, or where the client wants something else of the path. Throws `ApiError` (406). */
+  /** Serves a discovery or OpenAPI document; undefined if the request is for neither. Throws `ApiError` (406). */
   reply(target: RequestTarget, headers: IncomingHttpHeaders): Promise<HttpReply | undefined>;
 }
 
@@ -61,7 +61,7 @@ export function createApiDocuments(
   };
 }
 
-/** The first form that the server has decides: older documents, too, are JSON. */
+/** The aggregated discovery version that the client prefers; undefined if it prefers plain JSON. */
 function wantedDiscovery(accept: string | undefined): AggregatedVersion | undefined {
   for (const clause of accept?.split(",") ?? []) {
     const { type, parameters } = parseMediaType(clause);

@@ -43,23 +43,23 @@ export interface OwnNames {
  * Returns a function that checks whether a Host header names this voter. A foreign page can give its own name this
  * voter's address, but cannot use a literal address or a name in the voter's certificate.
  */
-export function ownHost({ certPem, serverNames = [] }: OwnNames): (host: string) => boolean {
+export function createHostCheck({ certPem, serverNames = [] }: OwnNames): (host: string) => boolean {
   const certificate = new X509Certificate(certPem);
   const names = new Set(serverNames.map((name) => name.toLowerCase()));
   return (host) => {
-    const name = nameOf(host);
+    const name = parseHostName(host);
     if (name === undefined) return false;
     if (isIP(name) !== 0) return true;
     return names.has(name) || certificate.checkHost(stripDomain(name)) !== undefined;
   };
 }
 
-/** Multicast DNS answers for a board's own name on its own network only. */
+/** Removes `.local` from a one-label name. This is safe because mDNS resolves it only on the local network. */
 function stripDomain(name: string): string {
   return name.endsWith(".local") && name.indexOf(".") === name.length - ".local".length ? name.slice(0, -6) : name;
 }
 
-function nameOf(host: string): string | undefined {
+function parseHostName(host: string): string | undefined {
   const [, address, name] = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9.-]+))(?::\d{1,5})?$/.exec(host.toLowerCase()) ?? [];
   return address ?? name;
 }

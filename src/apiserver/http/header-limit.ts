@@ -38,12 +38,12 @@ export function limitHeaders(server: Server): void {
     // The parser reports an error again for each further chunk of the request.
     if (socket.writableEnded) return;
     if (bytesMax === undefined || !socket.writable || isAnswering) return void socket.destroy();
-    socket.end(replyTo(code, bytesMax));
+    socket.end(formatParserErrorReply(code, bytesMax));
     setTimeout(() => socket.destroy(), lingerMs).unref();
   });
 }
 
-function replyTo(fault: string | undefined, bytesMax: number): string {
+function formatParserErrorReply(fault: string | undefined, bytesMax: number): string {
   const tooLong = `the URL and the headers have more than ${bytesMax >> 10} kB: send a long script on the standard input, as with kubectl exec -i`;
   const [code, message] =
     fault === "HPE_HEADER_OVERFLOW"

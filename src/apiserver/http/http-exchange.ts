@@ -17,11 +17,11 @@ export interface HttpExchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
   readonly target: RequestTarget;
-  /** GET for HEAD. */
+  /** The HTTP method; HEAD is mapped to GET. */
   readonly method: ApiRequest["method"];
   /** Aborts when the client is gone. */
   readonly signal: AbortSignal;
-  /** Gives up the request's place among those that are served, and among lists: it only waits for another program. */
+  /** Releases the request's slots in the request and list limits while it only waits for another program. */
   readonly stepAside: () => void;
   readonly largeBodies: LargeBodies;
   readonly budgets: ResponseBudgets;
@@ -38,7 +38,6 @@ export interface HttpServices {
   readonly operations: Operations;
   /** Logs, commands, forwarded ports and proxies. */
   readonly streams: StreamServer;
-  /** The metrics that `/metrics` shows. */
   readonly metrics: MetricRegistry;
   /** Undefined in a build without the dashboard's files. */
   readonly dashboard?: Dashboard;

@@ -18,10 +18,10 @@ import { limitHeaders } from "./header-limit.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
 
 export interface TlsFiles {
-  /** The board's own. */
+  /** The board's own certificate. */
   readonly certPem: string;
   readonly keyPem: string;
-  /** The fleet's: whom clients must be certified by, and what a joining board checks before it sends its token. */
+  /** The fleet's CA. It signs client certificates, and a joining board checks it before sending its token. */
   readonly caPem: string;
 }
 
@@ -31,9 +31,9 @@ export interface HttpListenerOptions {
   readonly address: string;
   /** 0 for any free one. */
   readonly port: number;
-  /** May know better than the machine's own clock which certificates have ended. */
+  /** The clock for certificate expiry, which may be more accurate than the system clock. */
   readonly clock?: Clock;
-  /** Whose certificates are refused. */
+  /** The removed boards, whose certificates are refused. */
   readonly removed?: RemovedBoards;
   readonly log: Logger;
 }
@@ -41,33 +41,32 @@ export interface HttpListenerOptions {
 /** The handlers of requests. Neither throws. */
 export interface HttpHandlers {
   handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
-  /** Without it no connection is handed over to another protocol. */
+  /** Handles protocol upgrades; without it, none is accepted. */
   readonly upgrade?: (request: IncomingMessage, socket: Socket, head: Buffer) => Promise<void>;
 }
 
 export interface HttpListener {
-  /** Throws `UsageError` where the port cannot be had. */
+  /** Opens the port. Throws `UsageError` if it cannot be bound. */
   listen(): Promise<void>;
-  /** From now on these answer. */
+  /** Installs the handlers for all further requests. */
   serve(handlers: HttpHandlers): void;
   /** Stops listening, and ends open connections, including watches. */
   close(): Promise<void>;
-  /** New connections get the renewed certificate; open ones are left alone. Throws with all as it was before. */
+  /** Uses a renewed certificate for new connections only. If it is unusable, throws and keeps the old one. */
   setTls(tls: TlsFiles): void;
-  /** The port listened on. */
   readonly port: number;
 }
 
 const connectionsMax = 2000;
 const headersMsMax = 10_000;
-/** For the whole request to arrive, its body included. */
+/** The timeout for receiving a whole request, including its body. */
 const requestMsMax = 60_000;
 const idleMsMax = 120_000;
 const handshakeMsMax = 10_000;
 /** A watch may be silent for hours: the kernel probes whether its client is still there. */
 const keepAliveProbeMs = 30_000;
 
-/** Until a removed board's open connections end. */
+/** The delay before a removed board's open connections are closed. */
 const leavingMs = 3_000;
 
 const retrySeconds = 1;
@@ -96,7 +95,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     const refuse = () => distrust(socket, removedReason);
     const onRemoved = () => {
       refuse();
-      // Later, as the board may be waiting for the answer to its own request to leave.
+      // Close after a delay, because the board may be waiting for the reply to its own request to leave.
       clock?.after(leavingMs, () => socket.destroy());
     };
     if (removed?.admits(socket, onRemoved) === false) refuse();
@@ -125,7 +124,7 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
     async close() {
       const closed = new Promise<void>((resolve) => server.close(() => resolve()));
       server.closeAllConnections();
-      // These are the server's no longer, but it waits for them.
+      // The server no longer manages upgraded sockets, but `close` still waits for them.
       for (const socket of upgraded) socket.destroy();
       await closed;
     },
@@ -153,7 +152,7 @@ const serverOptions: ServerOptions = {
   keepAliveInitialDelay: keepAliveProbeMs,
 };
 
-/** The CA goes along in the chain, although clients that know it need it not: a joining board learns it from there. */
+/** Builds the TLS options. The chain includes the CA, because a joining board learns it from there. */
 function secureContext({ certPem, keyPem, caPem }: TlsFiles) {
   return {
     minVersion: "TLSv1.2" as const,
@@ -163,7 +162,7 @@ function secureContext({ certPem, keyPem, caPem }: TlsFiles) {
   };
 }
 
-/** TLS takes an empty CA for all the world's authorities. */
+/** Validates the files first, because TLS would trust all public authorities if the CA were empty. */
 function requireUsable({ certPem, keyPem, caPem }: TlsFiles): void {
   new X509Certificate(caPem);
   if (new X509Certificate(certPem).checkPrivateKey(createPrivateKey(keyPem))) return;

@@ -13,7 +13,7 @@ import {
   type Dashboard,
   dashboardReply,
   isDashboardPath,
-  toDashboard,
+  redirectToDashboard,
   wantsPage,
 } from "../dashboard/serve-dashboard.ts";
 import { streamPlace } from "../streams/stream-place.ts";
@@ -30,7 +30,7 @@ export type Answer = HttpReply | (() => Promise<void>) | undefined;
 
 export interface Route<Access extends keyof Callers = keyof Callers> {
   match(exchange: HttpExchange): boolean;
-  /** Also what the audit log holds of the request. */
+  /** The authentication that the route needs; it also determines what the audit log records. */
   readonly access: Access;
   /** `joins` is a small limit of its own; with `none` a busy server still answers. */
   readonly limit: "joins" | "none" | "requests";
@@ -41,14 +41,14 @@ type SomeRoute = { [Access in keyof Callers]: Route<Access> }[keyof Callers];
 
 const healthPaths = ["/healthz", "/livez", "/readyz"].flatMap((path) => [path, `${path}/ping`]);
 const operationsPrefix = "/bramble/v1/";
-/** A certificate request and a few names. */
+/** The size limit of a join request, which holds a certificate request and a few names. */
 const joinBytesMax = 16 * 1024;
 
 export function httpRoutes(services: HttpServices): readonly Route[] {
   const { apiServer, dashboard, join, metrics, operations, streams, version } = services;
   const routes: readonly SomeRoute[] = [
     {
-      match: at(joinPath),
+      match: matchPaths(joinPath),
       access: "anybody",
       limit: "joins",
       async serve({ request, method }) {
@@ -57,14 +57,14 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       },
     },
     {
-      // A supervisor that gets no answer here ends this process.
-      match: at(...healthPaths),
+      // Health checks have no limit, because a supervisor kills this process if they go unanswered.
+      match: matchPaths(...healthPaths),
       access: "anybody",
       limit: "none",
       serve: getOnly(() => textReply(200, "ok")),
     },
     {
-      match: at("/version"),
+      match: matchPaths("/version"),
       access: "anybody",
       limit: "none",
       serve: getOnly(() => apiReply(200, version)),
@@ -135,7 +135,7 @@ function dashboardRoutes(dashboard: Dashboard, services: HttpServices): readonly
       match: ({ method, target, request }) => method === "GET" && wantsPage(target.path, request.headers),
       access: "anybody",
       limit: "requests",
-      serve: toDashboard,
+      serve: redirectToDashboard,
     },
     {
       match: ({ method, target }) => method === "GET" && isDashboardPath(target.path),
@@ -146,7 +146,7 @@ function dashboardRoutes(dashboard: Dashboard, services: HttpServices): readonly
   ];
 }
 
-function at(...paths: readonly string[]): Route["match"] {
+function matchPaths(...paths: readonly string[]): Route["match"] {
   return ({ target }) => paths.includes(target.path);
 }
 

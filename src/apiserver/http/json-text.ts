@@ -5,9 +5,9 @@
 import type { DuplicateField } from "../../api/exchange.ts";
 
 const depthMax = 100;
-/** Until it is stored, a value costs 25 µs and a kilobyte, however short it is; the largest definitions known have 22,000. */
+/** Each JSON value costs 25 µs and a kilobyte until it is stored; the largest known definitions have 22,000. */
 const objectValuesMax = 32_000;
-/** The 10,000 operations that a JSON patch may have, which become no object by themselves. */
+/** Enough values for the 10,000 operations that a JSON patch may have; these are not stored themselves. */
 export const patchValuesMax = 50_000;
 /** Errors in larger bodies are reported without their position. */
 const searchedCharactersMax = 256 * 1024;
@@ -28,7 +28,7 @@ export function parseJsonBody(text: string, valuesMax = objectValuesMax): JsonBo
   const names = checkShape(text, valuesMax);
   const body = parseChecked(text);
   // Parsing keeps each name of an object once, so that most texts need not be searched.
-  return { body, duplicateFields: namesIn(body) === names ? [] : duplicateFields(text) };
+  return { body, duplicateFields: countFields(body) === names ? [] : duplicateFields(text) };
 }
 
 /** As `parseJsonBody`, for a text without duplicate fields. */
@@ -91,11 +91,11 @@ function checkShape(text: string, valuesMax: number): number {
 }
 
 /** The number of fields of all objects within a parsed value. */
-function namesIn(value: unknown): number {
+function countFields(value: unknown): number {
   if (typeof value !== "object" || value === null) return 0;
   const members: unknown[] = Object.values(value);
   let names = Array.isArray(value) ? 0 : members.length;
-  for (const member of members) names += namesIn(member);
+  for (const member of members) names += countFields(member);
   return names;
 }
 
@@ -130,21 +130,21 @@ function describeOffset(text: string, offset: number): string {
   return `line ${line} column ${offset - lineStart + 1}`;
 }
 
-/** Where the string of a JSON text ends that begins at `start`: at its closing quote, or with the text where it has none. */
+/** Returns the index of the closing quote of the string at `start`, or the text's length if there is none. */
 function endOfString(text: string, start: number): number {
   let end = text.indexOf('"', start + 1);
   while (end !== -1 && isEscaped(text, start, end)) end = text.indexOf('"', end + 1);
   return end === -1 ? text.length : end;
 }
 
-/** Each backslash is looked at once, with the first quote behind it. */
+/** Whether a quote is escaped. Each backslash is scanned only once, for the quote that follows it. */
 function isEscaped(text: string, start: number, quote: number): boolean {
   let at = quote - 1;
   while (at > start && text[at] === "\\") at -= 1;
   return (quote - at) % 2 === 0;
 }
 
-/** As many as Kubernetes names. */
+/** The most duplicate fields to report, as in Kubernetes. */
 const faultsMax = 100;
 
 /** The scanner's current container: an object with the names seen so far, or a list with its position. */
@@ -152,7 +152,7 @@ interface Frame {
   readonly path: string;
   readonly names: Set<string> | undefined;
   index: number;
-  /** Of the member whose value comes next. */
+  /** The name of the member whose value comes next. */
   name: string;
   expectsName: boolean;
 }

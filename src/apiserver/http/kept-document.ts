@@ -1,4 +1,4 @@
-/** A document that many clients fetch and that seldom changes: kept compressed, and not sent to who has it already. */
+/** Caches a popular, rarely changing document in compressed form, and serves it with an ETag. */
 import { createHash } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
 import { constants, gunzip } from "node:zlib";
@@ -6,7 +6,7 @@ import { acceptsGzip } from "./accept.ts";
 import { compress, type HttpReply } from "./send-reply.ts";
 
 export interface KeptDocument {
-  /** Names the content: 64 hexadecimal digits. */
+  /** The content's SHA-256, as 64 hexadecimal digits. */
   readonly hash: string;
   readonly contentType: string;
   readonly packed: Uint8Array;
@@ -14,7 +14,7 @@ export interface KeptDocument {
 
 export type CachingHeaders = Pick<IncomingHttpHeaders, "accept-encoding" | "if-none-match">;
 
-/** As small as it gets, once and for all. */
+/** Hashes a document and compresses it at the best level, since this is done only once. */
 export async function keepDocument(contentType: string, body: Uint8Array | string): Promise<KeptDocument> {
   const bytes = Buffer.from(body);
   const hash = createHash("sha256").update(bytes).digest("hex").toUpperCase();

@@ -1,4 +1,4 @@
-/** A request's body within its size limit, and what its content type makes of it. */
+/** Reads a request's body within a size limit, and parses it by content type. */
 import type { IncomingMessage } from "node:http";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest } from "../../api/exchange.ts";
@@ -18,11 +18,11 @@ export type Submission = Pick<ApiRequest, "body" | "duplicateFields">;
 
 /** The parsed body, undefined for an empty one. Throws `ApiError`: 400, 413 or 415. */
 export async function readBody(request: IncomingMessage, bytesMax: number): Promise<unknown> {
-  return (await understandBody(request, await readBytes(request, bytesMax))).body;
+  return (await parseRequestBody(request, await readBytes(request, bytesMax))).body;
 }
 
-/** The body's bytes, with what parsing does not show. Throws `ApiError`: 400 or 415. */
-export async function understandBody(request: IncomingMessage, bytes: Buffer): Promise<Submission> {
+/** Parses a body, and reports its duplicate fields. Throws `ApiError`: 400 or 415. */
+export async function parseRequestBody(request: IncomingMessage, bytes: Buffer): Promise<Submission> {
   if (bytes.length === 0) return {};
   const coding = request.headers["content-encoding"] ?? "identity";
   if (coding !== "identity") throw ApiError.unsupportedMediaType(`content coding ${coding}`, supportedTypes);
@@ -63,7 +63,7 @@ export async function readBytes(request: IncomingMessage, bytesMax: number): Pro
 }
 
 function parseText(type: string, text: string): Submission | Promise<Submission> {
-  if (isYaml(type)) return startsObject(text) ? parseEither(text) : parseYamlText(text);
+  if (isYaml(type)) return startsObject(text) ? parseJsonOrYaml(text) : parseYamlText(text);
   // kubectl sends some bodies without a content type; they are JSON, a person's may be YAML.
   if (type === "") return /^\s*[[{]/u.test(text) ? parseJsonBody(text) : parseYamlText(text);
   if (type === "application/json-patch+json") return parseJsonBody(text, patchValuesMax);
@@ -76,7 +76,7 @@ function startsObject(text: string): boolean {
 }
 
 /** A body declared as YAML is usually JSON, which is far cheaper to parse; errors are reported as YAML's. */
-async function parseEither(text: string): Promise<Submission> {
+async function parseJsonOrYaml(text: string): Promise<Submission> {
   try {
     const submission = parseJsonBody(text);
     if (submission.duplicateFields.length === 0) return submission;

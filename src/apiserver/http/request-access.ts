@@ -5,24 +5,24 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
-import { impersonated, requireImpersonation } from "../authentication/impersonate.ts";
+import { readImpersonatedUser, requireImpersonation } from "../authentication/impersonate.ts";
 import { anonymous } from "../authentication/well-known-groups.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
 import type { Access } from "../authorization/create-access.ts";
 import { forbidden } from "../authorization/forbidden.ts";
 import { attributesOf, type RequestAttributes, type Rights } from "../authorization/request-attributes.ts";
 import type { BoardCaller } from "../joining/rejoin-service.ts";
-import { currentWatch } from "../routing/watch-path.ts";
+import { rewriteLegacyWatch } from "../routing/watch-path.ts";
 import { parseRequestTarget, type RequestTarget } from "./request-target.ts";
 
 export interface RequestLine {
   readonly target: RequestTarget;
-  /** GET for HEAD. */
+  /** The HTTP method; HEAD is mapped to GET. */
   readonly method: ApiRequest["method"];
 }
 
 export interface AdmittedRequest extends RequestLine {
-  /** In whose name the request is carried out. */
+  /** The user that the request runs as, after impersonation. */
   readonly identity: Identity;
   readonly attributes: RequestAttributes;
 }
@@ -37,9 +37,9 @@ export interface OperationsCaller {
 export interface Callers {
   /** No credentials are read. */
   readonly anybody: undefined;
-  /** By certificate or token; others get 404. */
+  /** Boards and administrators, by certificate or token; others get 404. */
   readonly boardOrAdministrator: OperationsCaller;
-  /** As the roles allow. */
+  /** Any user whose roles allow the request. */
   readonly authorized: AdmittedRequest;
 }
 
@@ -60,14 +60,14 @@ export function requestLine(request: IncomingMessage): RequestLine {
   if (target === undefined) throw ApiError.badRequest("the path is malformed");
   const method = methods.get(request.method);
   if (method === undefined) throw ApiError.badRequest(`the method ${request.method} is not supported`);
-  const watch = currentWatch(method, target);
+  const watch = rewriteLegacyWatch(method, target);
   return { target: watch === undefined ? target : { ...watch, sentPath: target.path }, method };
 }
 
-/** In whose name a request is to be carried out. Throws `ApiError`: 400, 401, or 403 where that is not for the asker. */
-async function identify(request: IncomingMessage, access: Access): Promise<Identity> {
+/** Returns the user that the request runs as. Throws `ApiError`: 400, 401, or 403 for forbidden impersonation. */
+async function resolveIdentity(request: IncomingMessage, access: Access): Promise<Identity> {
   const asker = await authenticate(request, access.readToken);
-  const target = impersonated(request);
+  const target = readImpersonatedUser(request);
   access.audit?.trailOf(request).identified(asker, target ?? asker);
   if (target === undefined) return asker;
   await requireImpersonation(asker, target, request.headersDistinct, access.authorizer);
@@ -75,8 +75,8 @@ async function identify(request: IncomingMessage, access: Access): Promise<Ident
 }
 
 /**
- * Authenticates, impersonates and authorizes. The one way in for whatever a client may send: nothing of the body is
- * read, so that a request to be upgraded passes here too. Throws `ApiError`: 400, 401 or 403.
+ * Authenticates, impersonates and authorizes a client's request. The body is not read, so upgrade requests use this
+ * too. Throws `ApiError`: 400, 401 or 403.
  */
 export async function admitRequest(request: IncomingMessage, access: Access): Promise<AdmittedRequest> {
   const line = requestLine(request);
@@ -87,8 +87,8 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
   try {
-    const identity = await identify(request, access);
-    const { needed, decision } = await decide(identity, rights, access.authorizer);
+    const identity = await resolveIdentity(request, access);
+    const { needed, decision } = await authorizeAll(identity, rights, access.authorizer);
     trail?.decided(decision, isUpgrade || attributes.verb === "watch");
     if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
     // A plain answer has completed its audit entry before the connection closes.
@@ -114,7 +114,7 @@ function logRunsRight({ target, method }: RequestLine): RequestAttributes | unde
   return { type: "resource", verb: "get", ...place, name: target.query["pod"] ?? "", fields: new Map() };
 }
 
-/** Lets a request in, and notes it in the audit log. Each throws `ApiError`. */
+/** The access check of each kind of route, which also fills the audit log. Each throws `ApiError`. */
 export const admissions: {
   readonly [Kind in keyof Callers]: (request: IncomingMessage, access: Access) => Promise<Callers[Kind]>;
 } = {
@@ -130,7 +130,7 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
   const attributes = attributesOfRequest(request);
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
-  const identity = await identify(request, access);
+  const identity = await resolveIdentity(request, access);
   const board = request.socket instanceof TLSSocket ? boardCaller(request.socket) : undefined;
   const decision = await access.authorizer.authorize(identity, attributes);
   trail?.decided(decision, false);
@@ -152,7 +152,7 @@ function attributesOfRequest(request: IncomingMessage): RequestAttributes {
 }
 
 /** The decision on the last right that is needed, or on the first one that is missing. */
-async function decide(identity: Identity, [first, ...more]: Rights, authorizer: Authorizer) {
+async function authorizeAll(identity: Identity, [first, ...more]: Rights, authorizer: Authorizer) {
   let needed = first;
   let decision = await authorizer.authorize(identity, needed);
   for (const another of more) {

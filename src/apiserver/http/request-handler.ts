@@ -1,4 +1,4 @@
-/** Serves one HTTPS request: finds its route, holds it to the limits, lets its sender in, and sends the answer. */
+/** Serves one HTTPS request: finds its route, applies the limits, checks access, and sends the response. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { assert } from "../../lib/assert.ts";
 import { refusalOf } from "../error-reply.ts";
@@ -8,7 +8,7 @@ import type { HttpExchange, HttpServices } from "./http-exchange.ts";
 import { type Answer, httpRoutes, type Route } from "./http-routes.ts";
 import { refuseUpload } from "./refuse-upload.ts";
 import { admissions, requestLine } from "./request-access.ts";
-import { boundInFlight, type InFlight, LargeBodies, releasable, within } from "./request-limits.ts";
+import { createInFlightLimit, type InFlight, LargeBodies, releasable, runWithinLimits } from "./request-limits.ts";
 import { ResponseBudgets } from "./send-pieces.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
 import { asksForList } from "./serve-api.ts";
@@ -25,17 +25,17 @@ const clientGone = new Error("the client is gone");
 
 /** The handler never rejects: an error becomes the client's answer, or ends the connection. */
 export function createRequestHandler(options: HttpServices) {
-  const requests = boundInFlight(requestsMax);
-  const streams = boundInFlight(streamsMax);
-  const joins = boundInFlight(joinsMax);
-  const lists = boundInFlight(listsMax);
+  const requests = createInFlightLimit(requestsMax);
+  const streams = createInFlightLimit(streamsMax);
+  const joins = createInFlightLimit(joinsMax);
+  const lists = createInFlightLimit(listsMax);
   const largeBodies = new LargeBodies();
   const budgets = new ResponseBudgets();
 
   const meters = new RequestMeters(options.metrics, options.clock);
   const routes = httpRoutes(options);
 
-  /** `place` and `listPlace` are the request's own, among all requests and among lists. */
+  /** Returns the limits for a request. `place` and `listPlace` are its slots among all requests and among lists. */
   function limitsOf(
     { limit }: Route,
     { request, target, method }: HttpExchange,
@@ -76,9 +76,11 @@ export function createRequestHandler(options: HttpServices) {
       const exchange = { request, response, target, method, signal: gone.signal, stepAside, largeBodies, budgets };
       const route = routes.find(({ match }) => match(exchange));
       assert(route !== undefined, "the last route matches every request");
-      const given = await within(limitsOf(route, exchange, place, listPlace), () => answer(route, exchange, options));
+      const given = await runWithinLimits(limitsOf(route, exchange, place, listPlace), () =>
+        serveRoute(route, exchange, options),
+      );
       isAnswered = given === undefined;
-      if (typeof given === "function") await within([streams], given);
+      if (typeof given === "function") await runWithinLimits([streams], given);
     } catch (thrown) {
       if (gone.signal.aborted) return;
       await sendRefusal(request, response, thrown, options);
@@ -87,7 +89,11 @@ export function createRequestHandler(options: HttpServices) {
 }
 
 /** Returns the route's result. A reply is sent here; a function is returned to the caller, and counts as a stream. */
-async function answer(route: Route, exchange: HttpExchange, { apiServer, isOwnHost }: HttpServices): Promise<Answer> {
+async function serveRoute(
+  route: Route,
+  exchange: HttpExchange,
+  { apiServer, isOwnHost }: HttpServices,
+): Promise<Answer> {
   const { request, response } = exchange;
   refuseForeignPages(request, isOwnHost);
   const caller = await admissions[route.access](request, apiServer.access);
@@ -96,7 +102,7 @@ async function answer(route: Route, exchange: HttpExchange, { apiServer, isOwnHo
   return given;
 }
 
-/** A response that has begun can only be cut off. */
+/** Sends an error as a `Status`, or closes the connection if the response has already begun. */
 async function sendRefusal(
   request: IncomingMessage,
   response: ServerResponse,

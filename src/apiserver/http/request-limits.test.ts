@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { boundInFlight, releasable } from "./request-limits.ts";
+import { createInFlightLimit, releasable } from "./request-limits.ts";
 
 it("lets in as many as have left, each of whom leaves once", () => {
-  const bound = boundInFlight(2);
+  const bound = createInFlightLimit(2);
   const first = bound.enter();
   expect(bound.enter()).toBeDefined();
   expect(bound.enter()).toBeUndefined();
@@ -13,7 +13,7 @@ it("lets in as many as have left, each of whom leaves once", () => {
 });
 
 it("lets another in where a request has given up its place, and only one", () => {
-  const bound = boundInFlight(1);
+  const bound = createInFlightLimit(1);
   const place = releasable(bound);
   const leave = place.enter();
   place.leave();

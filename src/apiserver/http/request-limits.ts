@@ -10,7 +10,7 @@ export interface InFlight {
   enter(): (() => void) | undefined;
 }
 
-export function boundInFlight(inFlightMax: number): InFlight {
+export function createInFlightLimit(inFlightMax: number): InFlight {
   let current = 0;
   return {
     enter() {
@@ -25,7 +25,7 @@ export function boundInFlight(inFlightMax: number): InFlight {
   };
 }
 
-/** A place within `bound` that a request may give up before it has been answered. */
+/** Wraps a limit so that a request can release its slot before it has been answered. */
 export function releasable(bound: InFlight): InFlight & { leave(): void } {
   let leave: (() => void) | undefined;
   return {
@@ -38,7 +38,7 @@ export function releasable(bound: InFlight): InFlight & { leave(): void } {
 }
 
 /** Runs `action` while it counts towards all `bounds`. Throws `ApiError` (429) at the limit of any. */
-export async function within<T>(bounds: readonly InFlight[], action: () => Promise<T>): Promise<T> {
+export async function runWithinLimits<T>(bounds: readonly InFlight[], action: () => Promise<T>): Promise<T> {
   const leaving: (() => void)[] = [];
   try {
     for (const bound of bounds) {
@@ -56,7 +56,7 @@ export async function within<T>(bounds: readonly InFlight[], action: () => Promi
 export const bodyBytesMax = 3 * 1024 * 1024;
 /** Bodies of this size and more are limited together. */
 export const largeBytesMin = 64 * 1024;
-/** For all large bodies together. Until a body is parsed, it takes ten times its size. */
+/** The limit for all large bodies together. Until a body is parsed, it takes ten times its size. */
 const largeBytesMax = 4 * bodyBytesMax;
 
 /** Limits the bytes of all large bodies together, and parses one of them at a time. */
@@ -88,7 +88,7 @@ export class LargeBodies {
   async workOn<T>(action: (endTurn: () => void) => Promise<T>): Promise<T> {
     const work = Promise.withResolvers<T>();
     await this.#turns.run("", async () => {
-      // Between two of them the event loop runs everything else, heartbeats first of all.
+      // Yield to the event loop between two bodies, above all for heartbeats.
       await new Promise<void>((resolve) => setImmediate(resolve));
       const turn = Promise.withResolvers<void>();
       action(turn.resolve).then(work.resolve, work.reject).finally(turn.resolve);
@@ -99,6 +99,6 @@ export class LargeBodies {
 }
 
 /** Frees a large body's memory at once. V8 lets garbage outside its heap grow to 64 MB before it collects any. */
-export function release({ buffer, length }: Buffer): void {
+export function freeBuffer({ buffer, length }: Buffer): void {
   if (length >= largeBytesMin && buffer.byteLength === length && buffer instanceof ArrayBuffer) buffer.transfer(0);
 }

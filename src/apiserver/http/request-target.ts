@@ -1,4 +1,4 @@
-/** The path and query of a request line, decoded once and refused where they are not plain. */
+/** Decodes the path and query of a request line once, and refuses unsafe paths. */
 import { remembered } from "../../lib/remembered.ts";
 
 export interface RequestTarget {
@@ -6,22 +6,22 @@ export interface RequestTarget {
   readonly path: string;
   /** The first value of each parameter. */
   readonly query: Readonly<Record<string, string>>;
-  /** The path of an older form, decoded, where `path` and `query` are its current form. */
+  /** The decoded path as sent, if it had a legacy form that `path` and `query` replace. */
   readonly sentPath?: string;
 }
 
-/** Undefined where a segment hides a slash, a NUL, a dot segment, or is no UTF-8. */
+/** Parses a URL; undefined for a dot segment, an encoded slash, a control character or invalid UTF-8. */
 export const parseRequestTarget = remembered((url): RequestTarget | undefined => {
   const [rawPath = "", ...rawQuery] = url.split("?");
   if (!rawPath.startsWith("/")) return undefined;
   const segments = rawPath.slice(1).replace(/\/$/u, "").split("/").map(decodeSegment);
-  if (segments.some((segment) => segment === undefined || !isPlain(segment))) return undefined;
+  if (segments.some((segment) => segment === undefined || !isSafeSegment(segment))) return undefined;
   const query = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(rawQuery.join("?"))) if (!query.has(name)) query.set(name, value);
   return { path: `/${segments.join("/")}`, query: Object.fromEntries(query) };
 });
 
-function isPlain(segment: string): boolean {
+function isSafeSegment(segment: string): boolean {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what is looked for
   return segment !== "." && segment !== ".." && !/[/\\\u0000-\u001f\u007f]/u.test(segment);
 }

@@ -6,7 +6,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { Semaphore } from "../../lib/semaphore.ts";
 import type { Piece, WrittenJson } from "../rendering/written-json.ts";
 import { gzipBytesMin, gzipLevel, type HttpReply, replyHeaders, sendReply, takesGzip } from "./send-reply.ts";
-import { movesWithin, writeBytesMax, writeParts } from "./write-parts.ts";
+import { drainsWithin, writeBytesMax, writeParts } from "./write-parts.ts";
 
 /**
  * A client that takes nothing for this long is disconnected if others wait, and otherwise after three times as long.
@@ -14,7 +14,7 @@ import { movesWithin, writeBytesMax, writeParts } from "./write-parts.ts";
 const timeoutMs = 10_000;
 const timeoutTimes = 3;
 
-/** About forty pieces of lists, or one of the largest objects. */
+/** The limit of unsent bytes: about forty list pieces, or one of the largest objects. */
 const heldBytesMax = 2 * 1024 * 1024;
 
 interface Held {
@@ -31,7 +31,7 @@ export class ResponseBudget {
   #heldBytes = 0;
   readonly #waiting: (() => void)[] = [];
 
-  /** The size of an answer is known only after it is read: so many reads may exceed the limit at once. */
+  /** `readsAtOnce` reads may overshoot the limit together, because a size is known only after the read. */
   constructor(readsAtOnce: number) {
     this.#reads = new Semaphore(readsAtOnce);
   }
@@ -45,7 +45,7 @@ export class ResponseBudget {
   async hold<Part extends Held>(read: () => Promise<Part>): Promise<Part> {
     const hasToWait = this.#reads.isFull;
     return this.#reads.run(async () => {
-      // In between, the event loop runs everything else, heartbeats first of all.
+      // Yield to the event loop between reads, above all for heartbeats.
       if (hasToWait) await new Promise<void>((resolve) => setImmediate(resolve));
       while (this.#heldBytes >= heldBytesMax) await new Promise<void>((resolve) => this.#waiting.push(resolve));
       const part = await read();
@@ -55,7 +55,7 @@ export class ResponseBudget {
     });
   }
 
-  /** Nothing happens where it was called before. */
+  /** Frees the space that `part` takes. A second call does nothing. */
   release(part: Held): void {
     if (!this.#held.delete(part)) return;
     this.#heldBytes -= part.bytes.length;
@@ -78,11 +78,11 @@ export interface Outgoing {
   readonly clock: Clock;
 }
 
-/** Sends a short answer, or returns what sends a long one. Throws what reading its first piece throws. */
+/** Sends a short response, or returns a function that streams a long one. Throws if the first read fails. */
 export async function sendPieces(to: Outgoing, { pieces }: WrittenJson): Promise<(() => Promise<void>) | undefined> {
   const { request, response, head, budget } = to;
   const reading = pieces[Symbol.asyncIterator]();
-  const first = await budget.hold(() => next(reading, response));
+  const first = await budget.hold(() => readNextPiece(reading, response));
   const { bytes, isLast } = first;
   // The budget is released if the client leaves, or is refused because too many streams are open.
   response.once("close", () => budget.release(first));
@@ -96,7 +96,7 @@ export async function sendPieces(to: Outgoing, { pieces }: WrittenJson): Promise
   return undefined;
 }
 
-async function next(reading: AsyncIterator<Piece>, sink: Writable): Promise<Piece> {
+async function readNextPiece(reading: AsyncIterator<Piece>, sink: Writable): Promise<Piece> {
   if (sink.destroyed) return { bytes: new Uint8Array(), isLast: true };
   const { done, value } = await reading.next();
   if (done === true) throw new Error("an answer ends with its last piece");
@@ -107,12 +107,12 @@ async function sendLong(first: Piece, reading: AsyncIterator<Piece>, isPacked: b
   const { response, head, budget } = to;
   if (!response.destroyed)
     response.writeHead(head.status, { ...replyHeaders(head), ...(isPacked && { "content-encoding": "gzip" }) });
-  const sink = isPacked ? packInto(response) : response;
-  for (let part = first; ; part = await budget.hold(() => next(reading, response))) {
+  const sink = isPacked ? gzipInto(response) : response;
+  for (let part = first; ; part = await budget.hold(() => readNextPiece(reading, response))) {
     try {
-      await writeParts(sink, part.bytes, () => taken(sink, to));
+      await writeParts(sink, part.bytes, () => waitForClient(sink, to));
       if (part.isLast) sink.end();
-      await taken(sink, to);
+      await waitForClient(sink, to);
     } finally {
       budget.release(part);
     }
@@ -121,16 +121,16 @@ async function sendLong(first: Piece, reading: AsyncIterator<Piece>, isPacked: b
   await reading.return?.();
 }
 
-/** Waits until the client has most of what was written. One that takes nothing is cut off; it may ask again. */
-async function taken(sink: Writable, { budget, clock }: Outgoing): Promise<void> {
+/** Waits until the client has read most of the written data. A stalled client is disconnected, and may retry. */
+async function waitForClient(sink: Writable, { budget, clock }: Outgoing): Promise<void> {
   for (let times = 1; sink.writableLength > writeBytesMax && !sink.destroyed; times += 1) {
-    const isMoving = await movesWithin(sink, timeoutMs, clock);
+    const isMoving = await drainsWithin(sink, timeoutMs, clock);
     if (!isMoving && (budget.hasWaitingReads || times === timeoutTimes)) sink.destroy();
   }
 }
 
-/** Each ends with the other, however that is. */
-function packInto(response: ServerResponse): Writable {
+/** Returns a gzip stream into the response. If either stream fails or closes early, the other is destroyed. */
+function gzipInto(response: ServerResponse): Writable {
   const gzip = createGzip({ level: gzipLevel });
   response.once("close", () => gzip.destroy());
   gzip.once("close", () => {

@@ -1,4 +1,4 @@
-/** Answers one request: JSON with its length, compressed where that is worth the client's and the board's while. */
+/** Sends a JSON response with its length, compressed if it is large. */
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { constants, gzip } from "node:zlib";
 import { isPlainObject } from "../../api/meta/schema.ts";
@@ -10,7 +10,7 @@ import { moves, writeBytesMax, writeParts } from "./write-parts.ts";
 export const gzipBytesMin = 128 * 1024;
 export const gzipLevel = constants.Z_BEST_SPEED;
 
-/** A client that takes nothing of a long reply for so long is gone or stuck. */
+/** A client that reads nothing of a long reply for this long is disconnected. */
 const stallMsMax = 30_000;
 
 export const jsonType = "application/json";
@@ -46,24 +46,24 @@ function retryAfterSeconds(body: unknown): unknown {
   return body["details"]["retryAfterSeconds"];
 }
 
-/** Clients print them and go on (RFC 7234, section 5.5; code 299). */
+/** Adds Warning headers, which clients print without failing (RFC 7234, section 5.5; code 299). */
 export function withWarnings<Reply extends Omit<HttpReply, "body">>(
   reply: Reply,
   warnings: readonly string[] = [],
 ): Reply {
   if (warnings.length === 0) return reply;
-  const warning = bounded(warnings).map((text) => `299 - "${headerText(text)}"`);
+  const warning = truncateWarnings(warnings).map((text) => `299 - "${headerText(text)}"`);
   return { ...reply, headers: { ...reply.headers, warning } };
 }
 
-/** All of them where they are short; else the beginnings of as many as fit, as Kubernetes does. */
-function bounded(texts: readonly string[]): readonly string[] {
+/** Shortens and drops warnings if together they are too long, as Kubernetes does. */
+function truncateWarnings(texts: readonly string[]): readonly string[] {
   const total = texts.reduce((sum, { length }) => sum + length, 0);
   if (total <= warningsLengthMax) return texts;
   return texts.map((text) => text.slice(0, warningLengthMax)).slice(0, warningsLengthMax / warningLengthMax);
 }
 
-/** As the inside of a quoted string of a header, which has no line breaks. */
+/** Escapes text for a quoted header value, which cannot contain line breaks. */
 function headerText(text: string): string {
   return text.replace(/[^\x20-\x7e]+/g, " ").replace(/["\\]/g, "\\$&");
 }
@@ -72,7 +72,7 @@ export function textReply(status: number, text: string): HttpReply {
   return { status, contentType: "text/plain; charset=utf-8", body: Buffer.from(text) };
 }
 
-/** A client that is gone is not answered. */
+/** Sends the reply, unless the client has disconnected. */
 export async function sendReply(request: IncomingMessage, response: ServerResponse, reply: HttpReply): Promise<void> {
   const isPacked = reply.headers?.["content-encoding"] !== undefined;
   const isWorthIt = !isPacked && reply.body.length >= gzipBytesMin && takesGzip(request);

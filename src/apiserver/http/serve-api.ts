@@ -14,15 +14,15 @@ import { parseRoute } from "../routing/route.ts";
 import { negotiateForm, parseMediaType, prefersYaml, yamlType } from "./accept.ts";
 import { endOfRound } from "./end-of-round.ts";
 import type { HttpExchange, HttpServices } from "./http-exchange.ts";
-import { readBytes, type Submission, understandBody } from "./read-body.ts";
-import { bodyBytesMax, largeBytesMin, release } from "./request-limits.ts";
+import { parseRequestBody, readBytes, type Submission } from "./read-body.ts";
+import { bodyBytesMax, freeBuffer, largeBytesMin } from "./request-limits.ts";
 import type { RequestTarget } from "./request-target.ts";
 import { sendPieces } from "./send-pieces.ts";
 import { apiReply, type HttpReply, jsonType, sendReply, withWarnings } from "./send-reply.ts";
 import { writeWatchStream } from "./watch-stream.ts";
 import { writeBytesMax } from "./write-parts.ts";
 
-/** Answers, or returns what streams a watch that stands or a list that is long. Throws `ApiError`, and what the API server throws. */
+/** Serves a request, or returns a function that streams its watch or long list. Throws `ApiError` and API server errors. */
 export async function serveApi(
   exchange: HttpExchange,
   identity: Identity,
@@ -33,10 +33,10 @@ export async function serveApi(
   const bytes = await readBytes(request, bodyBytesMax);
   if (bytes.length < largeBytesMin) {
     await endOfRound();
-    return serveRequest(exchange, identity, services, await understandBody(request, bytes));
+    return serveRequest(exchange, identity, services, await parseRequestBody(request, bytes));
   }
   return largeBodies.workOn(async (endTurn) => {
-    const submission = await understandBody(request, bytes).finally(() => release(bytes));
+    const submission = await parseRequestBody(request, bytes).finally(() => freeBuffer(bytes));
     const stepAside = () => {
       endTurn();
       exchange.stepAside();

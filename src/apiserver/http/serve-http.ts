@@ -17,7 +17,6 @@ export interface ApiServices
   readonly boardStreams: BoardStreams;
   /** The public topics, at `/mqtt`. */
   readonly telemetry: TelemetryService;
-  /** The version of this release. */
   readonly build: BuildInfo;
 }
 

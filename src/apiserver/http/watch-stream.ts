@@ -2,15 +2,15 @@
 import type { ServerResponse } from "node:http";
 import type { ApiWatchEvent } from "../../api/exchange.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { drained, writeParts } from "./write-parts.ts";
+import { drainOrDestroy, writeParts } from "./write-parts.ts";
 
-/** Some of the largest objects, or hundreds of usual ones. */
+/** The cache's size limit: a few of the largest objects, or hundreds of usual ones. */
 const keptBytesMax = 2 * 1024 * 1024;
 
 /** A watch event as a line of JSON. */
 export interface EventLine {
   readonly text: Buffer;
-  /** The same as a chunk of a response (RFC 9112, section 7.1). */
+  /** The same line framed as an HTTP chunk (RFC 9112, section 7.1). */
   readonly chunk: Buffer;
 }
 
@@ -69,7 +69,7 @@ export async function writeWatchStream(
   for await (const event of events) {
     if (response.destroyed) return;
     const { text, chunk } = lines.lineOf(event);
-    await writeParts(response, chunkedEncoding ? chunk : text, () => drained(response, clock));
+    await writeParts(response, chunkedEncoding ? chunk : text, () => drainOrDestroy(response, clock));
   }
   response.end(chunkedEncoding ? lastChunk : undefined);
 }

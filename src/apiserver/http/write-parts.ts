@@ -1,7 +1,7 @@
 import type { Writable } from "node:stream";
 import type { Clock } from "../../lib/clock.ts";
 
-/** Node's TLS keeps for each connection as much memory as its largest write took, so no write is a large one. */
+/** The largest single write. Node's TLS keeps as much memory per connection as its largest write took. */
 export const writeBytesMax = 64 * 1024;
 
 /** Resolves when all is written, or `sink` is closed. `moves` resolves when it takes more. */
@@ -11,16 +11,16 @@ export async function writeParts(sink: Writable, bytes: Uint8Array, moves: () =>
   }
 }
 
-/** A client that takes longer over one buffer is gone or stuck; it may ask again. */
+/** A client that takes longer to read one buffer is disconnected, and may retry. */
 const drainMsMax = 30_000;
 
-/** Resolves when `sink` takes more, or is closed; one whose reader is stuck is destroyed. */
-export async function drained(sink: Writable, clock: Clock): Promise<void> {
-  if (!(await movesWithin(sink, drainMsMax, clock))) sink.destroy();
+/** Waits until `sink` drains or closes; destroys it if its reader is stuck. */
+export async function drainOrDestroy(sink: Writable, clock: Clock): Promise<void> {
+  if (!(await drainsWithin(sink, drainMsMax, clock))) sink.destroy();
 }
 
-/** Resolves with true once `sink` takes more, has sent all or is closed, with false should none of it happen in time. */
-export function movesWithin(sink: Writable, ms: number, clock: Clock): Promise<boolean> {
+/** Resolves with true once `sink` drains, finishes or closes, or with false after `ms`. */
+export function drainsWithin(sink: Writable, ms: number, clock: Clock): Promise<boolean> {
   const { promise: late, resolve } = Promise.withResolvers<false>();
   const cancel = clock.after(ms, () => resolve(false));
   const moving = moves(sink).then(() => {
@@ -30,7 +30,7 @@ export function movesWithin(sink: Writable, ms: number, clock: Clock): Promise<b
   return Promise.race([moving, late]);
 }
 
-/** Resolves once `sink` takes more, has sent all or is closed. */
+/** Resolves once `sink` drains, finishes or closes. */
 export function moves(sink: Writable): Promise<void> {
   if (sink.destroyed) return Promise.resolve();
   return new Promise((resolve) => {

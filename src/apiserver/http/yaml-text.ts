@@ -4,12 +4,12 @@ import type { YamlDocument } from "../../api-machinery/yaml/yaml-document.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { MalformedTextError, parseJsonText } from "./json-text.ts";
 
-/** Some thousand fields. Each costs kilobytes and dozens of microseconds; larger objects can be sent as JSON. */
+/** Allows a few thousand fields. Each costs kilobytes and dozens of microseconds; larger objects can use JSON. */
 const tokensMax = 25_000;
 /** As many repeated keys as Kubernetes names. */
 const faultsMax = 100;
 
-/** Of a key that is there twice the last counts, as in JSON. */
+/** A parsed YAML body. If a key is repeated, the last value wins, as in JSON. */
 export interface YamlBody {
   readonly body: unknown;
   readonly duplicateFields: readonly DuplicateField[];
@@ -32,7 +32,7 @@ export async function parseYamlText(text: string): Promise<YamlBody> {
     const [document, second] = parseYaml(text, { keepsLast: true });
     if (document === undefined) throw new MalformedTextError("the body is empty");
     if (second !== undefined) throw new MalformedTextError("more than one document: send them one by one");
-    // Through JSON, so that nothing but JSON's values and JSON's bounds get past here.
+    // Convert through JSON, so that only JSON values within the JSON limits are accepted.
     const body = parseJsonText(JSON.stringify(yamlValue(document)));
     return { body, duplicateFields: repeatedKeys(yaml, document) };
   } catch (thrown) {

@@ -1,4 +1,4 @@
-/** Which key a board's name was certified for, kept at `/bramble/boards/<node>`: a name is not taken over by a token alone. */
+/** Records a board's public key at `/bramble/boards/<node>`, so that a join token alone cannot take over its name. */
 import { createHash, X509Certificate } from "node:crypto";
 import { z } from "zod";
 import type { StoreKey } from "../../store/types.ts";

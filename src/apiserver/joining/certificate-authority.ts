@@ -18,7 +18,7 @@ export interface CertificateAuthority {
   }): Promise<string>;
 }
 
-/** Throws `ApiError` (400) where what was to be signed is no request that its own key has signed. */
+/** Runs `sign`, and reports an invalid certificate request as `ApiError` (400). */
 export async function signOrRefuse(sign: () => Promise<string>): Promise<string> {
   try {
     return await sign();

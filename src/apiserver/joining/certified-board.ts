@@ -1,10 +1,10 @@
-/** Whose certificate it is, judged apart from TLS: for the one request that may be made with one that has ended. */
+/** Verifies a board's certificate outside TLS, for renewal: the only request that accepts an expired one. */
 import { X509Certificate } from "node:crypto";
 import type { VoterId } from "../../replication/ports.ts";
 
 export interface CertifiedBoard {
   readonly node: string;
-  /** Which voter it was certified as, where it was one. */
+  /** The voter ID in the certificate, if it has one. */
   readonly voterId?: VoterId;
   readonly certificate: X509Certificate;
 }

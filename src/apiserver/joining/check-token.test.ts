@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { secretResource } from "../../api/kinds/secret.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
-import { checkToken, credentialOf } from "./check-token.ts";
+import { checkToken, parseJoinTokenOrRefuse } from "./check-token.ts";
 
 const type = "bootstrap.kubernetes.io/token";
 const encoded = (texts: Readonly<Record<string, string>>) =>
@@ -10,7 +10,7 @@ const encoded = (texts: Readonly<Record<string, string>>) =>
 it.each(["", ".", "aaaaaa.", ".0123456789abcdef", "aaaaaa.                "])(
   "4: the empty token %j is none, before anything is looked up",
   (token) => {
-    expect(() => credentialOf(token)).toThrow(expect.objectContaining({ code: 401 }));
+    expect(() => parseJoinTokenOrRefuse(token)).toThrow(expect.objectContaining({ code: 401 }));
   },
 );
 
@@ -21,6 +21,6 @@ it.each([
 ])("4: a Secret that holds %s as its token admits nobody", (_, texts) => {
   const data = encoded({ ...texts, "usage-bramble-board": "true" });
   const secret = parseOrRefuse(secretResource, { metadata: { name: "bootstrap-token-aaaaaa" }, type, data });
-  const credential = credentialOf("aaaaaa.0123456789abcdef");
+  const credential = parseJoinTokenOrRefuse("aaaaaa.0123456789abcdef");
   expect(() => checkToken(credential, "board", secret, 0)).toThrow(expect.objectContaining({ code: 401 }));
 });

@@ -10,13 +10,13 @@ import { ownValue } from "../../lib/own-value.ts";
 const tokenSecretType = "bootstrap.kubernetes.io/token";
 export const tokenNamespace = "kube-system";
 
-/** Which of the fleet's parts a token admits to. */
+/** The role in which a token lets a machine join. */
 export type JoinRole = "board" | "voter";
 
-/** Throws `ApiError` (401) for text that is no token. */
-export function credentialOf(token: string): TokenCredential {
+/** Parses a join token. Throws `ApiError` (401) if it is malformed. */
+export function parseJoinTokenOrRefuse(token: string): TokenCredential {
   const credential = parseTokenCredential(token);
-  if (credential === undefined) throw refusal();
+  if (credential === undefined) throw invalidTokenError();
   return credential;
 }
 
@@ -31,10 +31,10 @@ export function checkToken(
   nowMs: number,
 ): void {
   const value = (key: string) => Buffer.from(ownValue(secret?.data, key) ?? "", "base64").toString();
-  const isRight = sameText(credential.secret, value("token-secret")) && credential.id === value("token-id");
+  const isRight = equalInConstantTime(credential.secret, value("token-secret")) && credential.id === value("token-id");
   const expiration = value("expiration");
   const isLive = expiration === "" || (parseTime(expiration) ?? 0) > nowMs;
-  if (secret?.type !== tokenSecretType || !isRight || !isLive) throw refusal();
+  if (secret?.type !== tokenSecretType || !isRight || !isLive) throw invalidTokenError();
   if (value(`usage-bramble-${role}`) === "true") return;
   throw ApiError.forbidden(
     { group: "", plural: "secrets" },
@@ -43,14 +43,14 @@ export function checkToken(
   );
 }
 
-function refusal(): ApiError {
+function invalidTokenError(): ApiError {
   return ApiError.unauthorized(
     "the join token is wrong, expired or deleted: make a new one with `bramble token create` on a voter",
   );
 }
 
-/** In a time that does not depend on where the texts differ. */
-function sameText(a: string, b: string): boolean {
+/** Compares two strings in constant time. */
+function equalInConstantTime(a: string, b: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
   return timingSafeEqual(digest(a), digest(b));
 }

@@ -1,4 +1,4 @@
-/** Takes a board into the fleet: a token in, a certificate and the voters' addresses out. */
+/** Joins a board to the fleet: checks its token, and returns a certificate and the voters' addresses. */
 import { ApiError } from "../../api/api-error.ts";
 import { tokenSecretName } from "../../api/board-token.ts";
 import { isSecret } from "../../api/kinds/kind-guards.ts";
@@ -22,7 +22,7 @@ import { objectKey } from "../storage/object-key.ts";
 import { createObjectStore, type ObjectStore } from "../storage/object-store.ts";
 import { boardRecordKey, parseBoardRecord, recordOf } from "./board-record.ts";
 import type { CertificateAuthority } from "./certificate-authority.ts";
-import { checkToken, credentialOf, tokenNamespace } from "./check-token.ts";
+import { checkToken, parseJoinTokenOrRefuse, tokenNamespace } from "./check-token.ts";
 import { readVoterOnly } from "./read-voter-only.ts";
 
 export interface JoinServiceOptions {
@@ -30,12 +30,12 @@ export interface JoinServiceOptions {
   /** Called at each join; the key is only in memory while it is needed. */
   readonly openAuthority: () => Promise<CertificateAuthority>;
   readonly fleet: string;
-  /** `10.42.0.0/16` */
+  /** The address range of pods, such as `10.42.0.0/16`. */
   readonly podCidr: string;
-  /** If it is not the default. */
+  /** The address range of Services, if it is not the default. */
   readonly serviceCidr?: string;
   readonly apiPort: number;
-  /** Of control brokers. */
+  /** The port of the control brokers. */
   readonly brokerPort: number;
   readonly sharedBroker?: SharedBroker;
   /** The keys that encrypt the fleet's secrets; sent to voters only. */
@@ -47,7 +47,7 @@ export interface JoinServiceOptions {
 }
 
 export interface JoinService {
-  /** `body` is the request's. Throws `ApiError` with advice in its message. Joining again is harmless. */
+  /** Handles a join request's body; repeating it is harmless. Throws `ApiError` with advice in its message. */
   join(body: unknown): Promise<JoinAnswer>;
 }
 
@@ -97,13 +97,13 @@ function parseJoinRequest(body: unknown): JoinRequest {
 
 /** Throws `ApiError`, see `checkToken`. */
 async function requireToken(objects: ObjectStore, { token, role }: JoinRequest, nowMs: number): Promise<void> {
-  const credential = credentialOf(token);
+  const credential = parseJoinTokenOrRefuse(token);
   const name = tokenSecretName(credential.id);
   const found = await objects.get(objectKey(secretResource, { namespace: tokenNamespace, name }));
   checkToken(credential, role, found !== undefined && isSecret(found.object) ? found.object : undefined, nowMs);
 }
 
-/** Throws `ApiError` (400) where the request's CSR is none. */
+/** Signs the board's certificate. Throws `ApiError` (400) if the CSR is invalid. */
 async function certify(authority: CertificateAuthority, fleet: string, request: JoinRequest): Promise<string> {
   const { csrPem, node, address } = request;
   const voter = request.role === "voter" ? { voter: voterIdOf(request) } : {};
@@ -163,7 +163,7 @@ async function claimName(objects: ObjectStore, node: string, certificatePem: str
   }
 }
 
-/** A voter that has lost its disk comes back under a new id: its old self will never vote again. */
+/** Adds the voter. One that lost its disk returns with a new ID, so its old membership is removed. */
 async function becomeMember(store: ReplicatedStore, request: JoinRequest & { role: "voter" }, address: string) {
   const id = voterIdOf(request);
   if (store.members.some((member) => member.id === id)) return;
@@ -171,7 +171,7 @@ async function becomeMember(store: ReplicatedStore, request: JoinRequest & { rol
   await store.addMember({ id, node: request.node, address });
 }
 
-/** Its form has been checked by the request's schema. */
+/** Casts the ID, which the request's schema has already validated. */
 function voterIdOf({ voterId }: { readonly voterId: string }): VoterId {
   return voterId as VoterId;
 }

@@ -8,7 +8,7 @@ import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fle
 import { formerMembership } from "../../protocol/operations-exchange.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
-import { rejoin, standing } from "./rejoin-service.ts";
+import { rejoin, reportMembership } from "./rejoin-service.ts";
 import { invitationKey } from "./voter-invitation.ts";
 
 const authority = openFleetAuthority(await createFleetAuthority("test"));
@@ -54,7 +54,7 @@ describe("a voter that lost its disk", () => {
     expect(recordOf(answer.certificatePem)).toEqual(recordOf(certificatePem));
     // Whoever did not hear the answer asks again.
     expect((await rejoin(options, caller, request)).members).toEqual(answer.members);
-    expect(await standing(options, caller, { voterId: former.id })).toMatchObject({
+    expect(await reportMembership(options, caller, { voterId: former.id })).toMatchObject({
       isMember: false,
       hasMembership: true,
       [formerMembership]: true,
@@ -66,7 +66,7 @@ describe("a board that is no voter", () => {
   it("becomes a voter once it was invited, and the invitation is used up", async () => {
     const { store, told, options, put } = await fleet();
     await expect(rejoin(options, caller, request)).rejects.toThrow(/bramble voters add b2/);
-    expect(await standing(options, caller, { voterId: former.id })).toMatchObject({
+    expect(await reportMembership(options, caller, { voterId: former.id })).toMatchObject({
       isMember: false,
       hasMembership: false,
     });

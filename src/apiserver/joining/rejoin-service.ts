@@ -48,7 +48,7 @@ export async function rejoin(options: RejoinOptions, caller: BoardCaller, body: 
   const certificatePem = await signOrRefuse(() =>
     authority.signBoard({ csrPem: request.csrPem, fleet, node, address: request.address, voter: id }),
   );
-  if (keyOf(certificatePem) !== keyOf(caller.certificate)) {
+  if (certificateKeyHash(certificatePem) !== certificateKeyHash(caller.certificate)) {
     throw ApiError.badRequest("the request's key differs from the key of the board's certificate");
   }
   await store.addMember({ id, node, address: `${request.address}:${options.brokerPort}` });
@@ -82,8 +82,8 @@ function parseRequest(node: string, body: unknown): RejoinRequest {
   throw ApiError.badRequest(`the request is malformed: voterId: must begin with "${node}."`);
 }
 
-/** Whether a voter of the board that asks still counts, as the fleet has it now. Throws `ApiError`. */
-export async function standing(
+/** Reports whether the calling board's voter ID is still a member, after a read barrier. Throws `ApiError`. */
+export async function reportMembership(
   { store, trustedNowMs }: Pick<JoinServiceOptions, "store" | "trustedNowMs">,
   { node }: BoardCaller,
   body: unknown,
@@ -110,7 +110,7 @@ async function requireMembership(
   { node, certificate }: BoardCaller,
 ): Promise<void> {
   const [record, invitation] = await Promise.all([reader.get(boardRecordKey(node)), reader.get(invitationKey(node))]);
-  if (record !== undefined && parseBoardRecord(record.value).publicKeySha256 !== keyOf(certificate)) {
+  if (record !== undefined && parseBoardRecord(record.value).publicKeySha256 !== certificateKeyHash(certificate)) {
     throw ApiError.forbidden(forbiddenTo, node, "another board now has this name: join under a different name");
   }
   if (invitation !== undefined || members.some((member) => member.node === node)) return;
@@ -121,6 +121,6 @@ async function requireMembership(
   );
 }
 
-function keyOf(certificate: string | Uint8Array): string {
+function certificateKeyHash(certificate: string | Uint8Array): string {
   return publicKeySha256(new X509Certificate(certificate));
 }

@@ -25,7 +25,7 @@ export interface RemovedBoard {
 /** Within this time every voter has ended its connections with the board, which could otherwise register again. */
 const disconnectedMs = 1_500;
 
-/** For administrators. Throws `ApiError`. */
+/** Removes a board at an administrator's request. Throws `ApiError`. */
 export async function removeBoard(options: RemoveBoardOptions, body: unknown): Promise<RemovedBoard> {
   const parsed = parseBody(invitationSchema, body);
   if (!parsed.ok) throw ApiError.badRequest(`the request is malformed: ${causesText(parsed.causes)}`);
@@ -44,17 +44,17 @@ export async function removeBoard(options: RemoveBoardOptions, body: unknown): P
       `the fleet has no record of its key, as it was founded by an older release: run \`bramble leave\` on that board, or, if it is lost, \`bramble delete node ${node}\` here`,
     );
   }
-  return exclude(options, node, parseBoardRecord(record.value).publicKeySha256);
+  return revokeBoard(options, node, parseBoardRecord(record.value).publicKeySha256);
 }
 
-/** For a board that leaves by itself, with the certificate of its connection. Throws `ApiError`. */
+/** Removes the calling board, identified by its connection's certificate. Throws `ApiError`. */
 export async function leave(options: RemoveBoardOptions, { node, certificate }: BoardCaller): Promise<RemovedBoard> {
   await options.store.readBarrier();
-  return exclude(options, node, publicKeySha256(new X509Certificate(certificate)), true);
+  return revokeBoard(options, node, publicKeySha256(new X509Certificate(certificate)), true);
 }
 
-/** `isStopped`: the board asks for this itself, and does not register again. */
-async function exclude(
+/** Revokes a board's key and deletes its Node. `isStopped` means that the board asked, and will not register again. */
+async function revokeBoard(
   { store, deleteNode, clock, log }: RemoveBoardOptions,
   node: string,
   publicKeySha256: string,
@@ -66,7 +66,7 @@ async function exclude(
   if (ownsName && store.members.some((member) => member.node === node)) {
     throw ApiError.conflict(nodeResource, node, `it is a voter: run \`bramble voters remove ${node}\` first`);
   }
-  // If this voter fails after the next step, no other one listens to the board any more.
+  // Delete the Node first: if this voter fails after the revocation, no other voter accepts the board's retry.
   if (ownsName && isStopped) await deleteNode(node);
   const removedAt = new Date(clock.nowMs()).toISOString();
   const value = JSON.stringify({ node, removedAt });

@@ -16,7 +16,7 @@ const retryMs = 1_000;
 export const removedReason =
   "this board was removed from the fleet: to use it again, run `bramble reset --yes` on it, then join with a new token";
 
-/** `publicKeySha256` as in the board's record. */
+/** The store key that marks a board as removed, by the hash in its board record. */
 export function removedBoardKey(publicKeySha256: string): StoreKey {
   return `${removedPrefix}${publicKeySha256}`;
 }

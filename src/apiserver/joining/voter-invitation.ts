@@ -1,6 +1,6 @@
 import type { StoreKey } from "../../store/types.ts";
 
-/** Boards that the administrator wants as voters; outside what the API serves, so that only its own command writes it. */
+/** The prefix of invitations to become a voter. It is outside the API, so only the invite command writes there. */
 export const invitationPrefix: StoreKey = "/bramble/voter-invitations/";
 
 export function invitationKey(node: string): StoreKey {

@@ -3,7 +3,7 @@ import type { IncomingMessage } from "node:http";
 import type { Clock } from "../../lib/clock.ts";
 import type { Counter, Histogram, MetricRegistry } from "../../lib/metrics.ts";
 
-/** Seconds. */
+/** The histogram's bucket bounds, in seconds. */
 const bounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 /** Unknown values are counted as one, so that clients cannot create series without limit. */
 const methods: ReadonlySet<string> = new Set(["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"]);
@@ -19,7 +19,7 @@ export class RequestMeters {
     this.#clock = clock;
   }
 
-  /** Returns what is called with the status at the end; 0 where the client went before there was one. */
+  /** Starts timing a request. Call the result with the final status, or 0 if the client left before one was sent. */
   begin({ method = "", url = "" }: IncomingMessage): (code: number) => void {
     const beganMs = this.#clock.monotonicMs();
     const verb = verbOf(method, url);

@@ -81,8 +81,12 @@ const queryParameter = message(
   23,
 );
 
-const nonBodyParameter = wrapped((value) => (has(value, "in", "path") ? [4, pathParameter] : [3, queryParameter]));
-const parameter = wrapped((value) => (has(value, "in", "body") ? [1, bodyParameter] : [2, nonBodyParameter]));
+const nonBodyParameter = wrapped((value) =>
+  hasPropertyValue(value, "in", "path") ? [4, pathParameter] : [3, queryParameter],
+);
+const parameter = wrapped((value) =>
+  hasPropertyValue(value, "in", "body") ? [1, bodyParameter] : [2, nonBodyParameter],
+);
 const parametersItem = wrapped(() => [1, parameter]);
 
 const responseFields: MessageFields = { description: [1, string], schema: [2, wrapped(() => [1, schema])] };
@@ -131,7 +135,7 @@ const documentFields: MessageFields = {
   definitions: [9, wrapped(() => [1, entries(schema)])],
 };
 
-function has(value: unknown, name: string, expected: string): boolean {
+function hasPropertyValue(value: unknown, name: string, expected: string): boolean {
   return (
     typeof value === "object" && value !== null && Object.getOwnPropertyDescriptor(value, name)?.value === expected
   );

@@ -13,7 +13,7 @@ import { encodeOpenApiDocument, openApiAcceptedType, openApiContentType } from "
 type Headers = Pick<IncomingHttpHeaders, "accept" | "accept-encoding" | "if-none-match">;
 
 export interface OpenApiDocuments {
-  /** Undefined where there is no document. `hash` is what the index gave out with the path. Throws `ApiError` (406). */
+  /** Serves the document at `path`, if any. `hash` comes from the URL in the index. Throws `ApiError` (406). */
   reply(path: string, hash: string | undefined, headers: Headers): Promise<HttpReply | undefined>;
 }
 

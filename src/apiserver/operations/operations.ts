@@ -1,4 +1,4 @@
-/** The operations of `/bramble/v1/`, apart from HTTP. */
+/** Implements the requests under `/bramble/v1/`, such as voter management; the HTTP handling is elsewhere. */
 import { ApiError } from "../../api/api-error.ts";
 import {
   encryptionKeysPath,
@@ -25,7 +25,7 @@ import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
 import { certifiedBoard } from "../joining/certified-board.ts";
-import { type BoardCaller, type RejoinOptions, rejoin, standing } from "../joining/rejoin-service.ts";
+import { type BoardCaller, type RejoinOptions, rejoin, reportMembership } from "../joining/rejoin-service.ts";
 import { leave, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
 import { renew } from "../joining/renew-service.ts";
 import {
@@ -63,7 +63,7 @@ export type OperationsReply =
   | { readonly type: "bytes"; readonly contentType: string; readonly parts: readonly Uint8Array[] };
 
 export interface Operations {
-  /** A board's next certificate; `certificate` in DER is the one that its connection showed. Throws `ApiError`. */
+  /** Renews a board's certificate; `certificate` is the connection's current one, in DER. Throws `ApiError`. */
   renew(certificate: Uint8Array, body: () => Promise<unknown>): Promise<RenewAnswer>;
   /** Throws `ApiError`. */
   answer(request: OperationsRequest): Promise<OperationsReply>;
@@ -91,7 +91,7 @@ export function createOperations(options: OperationsOptions): Operations {
     administrators[`POST ${path}`] = async (body) => json(await operation(options.pluginSources, body));
   const boards: Readonly<Record<string, (board: BoardCaller, body: unknown) => Promise<unknown>>> = {
     [`POST ${rejoinPath}`]: (board, body) => rejoin(options, board, body),
-    [`POST ${standingPath}`]: (board, body) => standing(options, board, body),
+    [`POST ${standingPath}`]: (board, body) => reportMembership(options, board, body),
     [`POST ${leavePath}`]: (board) => leave(options, board),
   };
   return {

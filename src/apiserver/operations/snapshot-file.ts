@@ -13,11 +13,11 @@ const snapshotHeaderSchema = z.object({
   fleet: z.string(),
   /** The voter that wrote it. */
   voter: z.string(),
-  /** Of bramble. */
+  /** The Bramble version that wrote the snapshot. */
   version: z.string(),
-  /** RFC 3339. */
+  /** The time of the snapshot, in RFC 3339 format. */
   time: z.string(),
-  /** The last transaction in it. */
+  /** The last store revision in the snapshot. */
   revision: count,
   /** The last entry of the Raft log in it, and its term. */
   appliedIndex: count,
@@ -25,7 +25,7 @@ const snapshotHeaderSchema = z.object({
   /** The fleet's CA; its key is inside the state. */
   caPem: z.string(),
   podCidr: z.cidrv4(),
-  /** If it is not the default. */
+  /** The address range of Services, if it is not the default. */
   serviceCidr: z.cidrv4().optional(),
   /** The API addresses of the voters at that time, such as `10.99.0.1:6443`. */
   apiServers: z.array(z.string()),
@@ -48,7 +48,7 @@ export function encodeSnapshotFile(
   return [Buffer.from(`${line}\n${sha256(line)}\n`), state];
 }
 
-/** Throws `TerminalError` where a single bit is not as it was written. */
+/** Decodes a snapshot and verifies its checksums. Throws `TerminalError` if it is damaged. */
 export function decodeSnapshotFile(bytes: Uint8Array): SnapshotFile {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const lineEnd = buffer.indexOf("\n");

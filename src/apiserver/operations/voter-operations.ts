@@ -27,7 +27,7 @@ export interface VoterOperationsOptions {
   readonly log: Logger;
 }
 
-/** Longer than the interval between heartbeats. */
+/** How long a new leader may need to hear from all voters; longer than the heartbeat interval. */
 const hearingMsMax = 2_000;
 
 const subject = { group: "", plural: "voters" };
@@ -35,7 +35,7 @@ const subject = { group: "", plural: "voters" };
 export async function listVoters({ store, fleet, apiPort }: VoterOperationsOptions): Promise<FleetVoters> {
   await store.readBarrier();
   const { leadership, progress } = store;
-  const leader = leaderAmong(store);
+  const leader = findLeader(store);
   const invitations = await store.reader.range({ prefix: invitationPrefix });
   const voters = store.members.map(async (member) => {
     const matchIndex = progress?.matchIndex.get(member.id);
@@ -47,7 +47,7 @@ export async function listVoters({ store, fleet, apiPort }: VoterOperationsOptio
   return {
     fleet,
     term: leadership.term,
-    ...(leader === undefined ? {} : { leaderApi: apiOf(leader, apiPort) }),
+    ...(leader === undefined ? {} : { leaderApi: apiAddress(leader, apiPort) }),
     voters: (await Promise.all(voters)).sort((one, other) => (one.id < other.id ? -1 : 1)),
     invited: invitations.items.map(({ key }) => key.slice(invitationPrefix.length)),
   };
@@ -72,15 +72,15 @@ export async function inviteVoter(
   return { node };
 }
 
-/** To be asked of the leader, which must not be the one that leaves. Throws `ApiError`. */
+/** Removes a voter. Must run on the leader, which cannot remove itself. Throws `ApiError`. */
 export async function removeVoter(options: VoterOperationsOptions, body: unknown): Promise<{ voter: string }> {
   const { store, log } = options;
   const reference = parse(voterReferenceSchema, body).voter;
   await requireLeader(options);
-  const leaving = membersCalled(store.members, reference);
+  const leaving = findMembersByName(store.members, reference);
   const [first] = leaving;
   if (first === undefined) return withdrawInvitation(options, reference);
-  if (leaving.some(({ id }) => id === leaderAmong(store)?.id)) {
+  if (leaving.some(({ id }) => id === findLeader(store)?.id)) {
     throw ApiError.conflict(
       subject,
       reference,
@@ -96,7 +96,7 @@ export async function removeVoter(options: VoterOperationsOptions, body: unknown
   return { voter: first.id };
 }
 
-/** A new leader has not heard the other voters yet, so it is given a moment. Resolves with what is still in the way. */
+/** Waits briefly for a new leader to hear from the other voters. Returns the reason if removal is still unsafe. */
 async function untilRemovable({ store, clock }: VoterOperationsOptions, id: VoterId): Promise<string | undefined> {
   const deadlineMs = clock.monotonicMs() + hearingMsMax;
   for (;;) {
@@ -107,12 +107,12 @@ async function untilRemovable({ store, clock }: VoterOperationsOptions, id: Vote
   }
 }
 
-/** To be asked of the leader. Resolves once another voter leads. Throws `ApiError`. */
+/** Transfers leadership and resolves when the other voter leads. Must run on the leader. Throws `ApiError`. */
 export async function transferLeadership(options: VoterOperationsOptions, body: unknown): Promise<{ voter: string }> {
   const { store, log } = options;
   const reference = parse(voterReferenceSchema, body).voter;
   await requireLeader(options);
-  const [next] = membersCalled(store.members, reference).filter(({ role }) => role === "voter");
+  const [next] = findMembersByName(store.members, reference).filter(({ role }) => role === "voter");
   if (next === undefined) throw ApiError.notFound(subject, reference);
   if ((await readVoterOnly(store.reader, next)) !== undefined)
     throw ApiError.conflict(
@@ -145,23 +145,23 @@ async function withdrawInvitation(
 async function requireLeader({ store, apiPort }: VoterOperationsOptions): Promise<void> {
   await store.readBarrier();
   if (store.leadership.role === "leader") return;
-  const leader = leaderAmong(store);
+  const leader = findLeader(store);
   throw ApiError.serviceUnavailable(
     leader === undefined
       ? "the fleet has no leader at the moment; try again"
-      : `ask the leader at ${apiOf(leader, apiPort)}`,
+      : `ask the leader at ${apiAddress(leader, apiPort)}`,
   );
 }
 
-function leaderAmong({ leadership, members, self }: ReplicatedStore & VoterOperations): Member | undefined {
+function findLeader({ leadership, members, self }: ReplicatedStore & VoterOperations): Member | undefined {
   return leadership.role === "follower" ? leadership.leader : members.find(({ id }) => id === self);
 }
 
-function membersCalled(members: readonly Member[], reference: string): readonly Member[] {
+function findMembersByName(members: readonly Member[], reference: string): readonly Member[] {
   return members.filter(({ id, node }) => id === reference || node === reference);
 }
 
-function apiOf({ address }: Member, apiPort: number): string {
+function apiAddress({ address }: Member, apiPort: number): string {
   return `${hostOf(address)}:${apiPort}`;
 }
 
@@ -172,8 +172,8 @@ function parse<T>(schema: z.ZodType<T>, body: unknown): T {
 }
 
 /**
- * Why `leaving` must not be taken out just now: the voters that remain and are heard would be no majority of those that
- * remain, so that nothing could be decided any more. Undefined where it may go. The leader hears itself.
+ * Explains why removing `leaving` is unsafe now: the reachable voters would not be a majority of the remaining ones.
+ * Undefined if it is safe. The leader counts as reachable.
  */
 export function whyNotRemovable(
   members: readonly Member[],
@@ -183,7 +183,7 @@ export function whyNotRemovable(
   const voters = members.filter(({ role }) => role === "voter");
   const remaining = voters.filter(({ id }) => id !== leaving);
   if (remaining.length === 0) return "it is the fleet's only voter: add another one first";
-  // A learner decides nothing, so nothing is lost with it.
+  // A learner does not vote, so removing it is always safe.
   if (remaining.length === voters.length) return undefined;
   const silent = remaining.filter(({ id }) => !isHeard(id));
   const majority = Math.floor(remaining.length / 2) + 1;

@@ -14,7 +14,7 @@ export interface WriteSnapshotOptions {
   readonly clock: Clock;
 }
 
-/** The fleet's state as a file, with all that was committed before the call. Its parts follow one another. */
+/** Returns a snapshot file, in consecutive parts, with everything committed before the call. */
 export async function writeSnapshot(options: WriteSnapshotOptions): Promise<readonly Uint8Array[]> {
   const { store, fleet, caPem, podCidr, serviceCidr, apiPort, version, clock } = options;
   await store.readBarrier();

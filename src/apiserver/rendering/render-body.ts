@@ -15,7 +15,7 @@ export interface Rendering {
   readonly included: IncludedObject;
 }
 
-/** `body` is an object or a list of `resource`, or a `Status`, which is never rendered otherwise. */
+/** Renders an object or list of `resource` in the requested form. A `Status` is returned unchanged. */
 export function renderBody(
   resource: AnyResource | undefined,
   body: unknown,
@@ -44,10 +44,10 @@ export function renderEvents(
   rendering: Rendering,
   nowMs: () => number,
 ): AsyncIterable<ApiWatchEvent> {
-  return rendering.form.form === "plain" ? events : rendered(resource, events, rendering, nowMs);
+  return rendering.form.form === "plain" ? events : renderEachEvent(resource, events, rendering, nowMs);
 }
 
-async function* rendered(
+async function* renderEachEvent(
   resource: AnyResource | undefined,
   events: AsyncIterable<ApiWatchEvent>,
   rendering: Rendering,
@@ -62,7 +62,7 @@ type ListOrObject =
   | { readonly type: "list"; readonly list: ApiList<ApiObject> }
   | { readonly type: "object"; readonly object: ApiObject };
 
-/** The server's own answers, whose type follows from their kind. */
+/** Classifies a reply by its `kind`. The casts are safe because the server made the reply itself. */
 function asListOrObject(body: unknown, { kind }: AnyResource): ListOrObject | undefined {
   if (!isPlainObject(body)) return undefined;
   if (body["kind"] === kind) return { type: "object", object: body as unknown as ApiObject };

@@ -3,7 +3,7 @@
  * while it is sent, so that little of it is in memory.
  */
 export class WrittenJson {
-  /** At least one. What the first throws is a refusal; after that the answer can only break off. */
+  /** One or more pieces. An error in the first becomes an error reply; a later one breaks off the response. */
   readonly pieces: AsyncIterable<Piece>;
 
   constructor(pieces: AsyncIterable<Piece>) {

@@ -32,7 +32,7 @@ export function aggregatedDiscovery(
   };
 }
 
-/** Clients do not expect kinds where the list is stale, and say so to people. */
+/** The discovery entry of an aggregated API. If its kinds are unknown it is marked Stale, which clients report. */
 function extensionEntry({ group, version, resources }: DiscoveredApi) {
   if (resources === undefined) return { version, freshness: "Stale", resources: [] };
   const kindOf = (resource: ListedResource) => ({
@@ -49,7 +49,7 @@ function extensionEntry({ group, version, resources }: DiscoveredApi) {
       const below = all.filter((entry) => entry !== own);
       return {
         resource,
-        // Metrics have only what is below the kinds that they describe.
+        // Metrics APIs list only subresources, without their parent resource.
         responseKind: own === undefined ? { group: "", version: "", kind: "" } : kindOf(own),
         scope: (own ?? all[0])?.namespaced === true ? "Namespaced" : "Cluster",
         singularResource: own?.singularName ?? "",

@@ -14,7 +14,7 @@ export function encodeContinueToken({ revision, after }: ListPosition): string {
   return Buffer.from(JSON.stringify([revision, after])).toString("base64url");
 }
 
-/** Throws `ApiError` (400) for text that is none, or whose key lies outside the collection. */
+/** Decodes a token. Throws `ApiError` (400) if it is malformed or belongs to another collection. */
 export function decodeContinueToken(token: string, collection: StoreKey): ListPosition {
   const parsed = jsonOf(Buffer.from(token, "base64url").toString());
   if (!Array.isArray(parsed)) throw invalidToken();

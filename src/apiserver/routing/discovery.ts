@@ -46,7 +46,7 @@ interface ListedGroup {
   readonly preferredVersion: ListedVersion | undefined;
 }
 
-/** A group's further versions come after the server's own. */
+/** Adds the versions of aggregated APIs to the groups, after the server's own versions. */
 function withAggregated(groups: readonly ListedGroup[], aggregated: readonly GroupVersion[]): readonly ListedGroup[] {
   const all = new Map(groups.map((group) => [group.name, group]));
   for (const { group: name, version } of aggregated) {

@@ -26,7 +26,7 @@ export function limitOption(query: Query): number | undefined {
   return /^-\d+$/u.test(query["limit"] ?? "") ? undefined : countOption(query, "limit") || undefined;
 }
 
-/** Absent or empty asks for the latest, 0 for whatever this voter has. */
+/** Parses `resourceVersion`. Absent or empty means the latest state; 0 means any state that this voter has. */
 export function resourceVersionOption(query: Query): Revision | undefined {
   const value = countOption(query, "resourceVersion");
   return value === undefined ? undefined : revision(value);

@@ -1,7 +1,7 @@
 /** Parses a path of the Kubernetes API. Whether the resource exists is checked elsewhere. */
 import { remembered } from "../../lib/remembered.ts";
 
-/** `/apis/apps/v1/namespaces/default/daemonsets/hello/status` taken apart. */
+/** The parts of a path such as `/apis/apps/v1/namespaces/default/daemonsets/hello/status`. */
 export interface ResourcePath {
   /** Empty for the core group. */
   readonly group: string;
@@ -14,33 +14,33 @@ export interface ResourcePath {
 
 export type Route =
   | { readonly type: "resource"; readonly path: ResourcePath }
-  /** `/api` */
+  /** The discovery path `/api`. */
   | { readonly type: "coreVersions" }
-  /** `/apis` */
+  /** The discovery path `/apis`. */
   | { readonly type: "groups" }
-  /** `/apis/apps` */
+  /** A group's discovery path, such as `/apis/apps`. */
   | { readonly type: "group"; readonly group: string }
-  /** `/api/v1`, `/apis/apps/v1` */
+  /** A version's discovery path, such as `/api/v1` or `/apis/apps/v1`. */
   | { readonly type: "groupVersion"; readonly group: string; readonly version: string };
 
 /** The subresources of a namespace itself, which are not resources within it. */
 const namespaceSubresources = new Set(["status", "finalize"]);
 
-/** `path` is decoded and has no trailing slash. Undefined where it is no path of the API's shape. */
+/** Parses a decoded path without a trailing slash; undefined if it is not an API path. */
 export const parseRoute = remembered((path): Route | undefined => {
   const [root, ...rest] = path.split("/").slice(1);
   if (rest.includes("")) return undefined;
   if (root === "api") {
     const [version, ...within] = rest;
-    return version === undefined ? { type: "coreVersions" } : withinVersion("", version, within);
+    return version === undefined ? { type: "coreVersions" } : parseVersionPath("", version, within);
   }
   if (root !== "apis") return undefined;
   const [group, version, ...within] = rest;
   if (group === undefined) return { type: "groups" };
-  return version === undefined ? { type: "group", group } : withinVersion(group, version, within);
+  return version === undefined ? { type: "group", group } : parseVersionPath(group, version, within);
 });
 
-function withinVersion(group: string, version: string, segments: readonly string[]): Route | undefined {
+function parseVersionPath(group: string, version: string, segments: readonly string[]): Route | undefined {
   const [first, second, third, ...more] = segments;
   if (first === undefined) return { type: "groupVersion", group, version };
   const isNamespaced =

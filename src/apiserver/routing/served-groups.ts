@@ -14,7 +14,7 @@ export interface ServedGroup {
   readonly versions: readonly ServedVersion[];
 }
 
-/** Groups in the order of their first kind, which short names are looked up in. */
+/** Groups the kinds, ordering the groups by their first kind. Clients resolve short names in this order. */
 export function servedGroups(resources: readonly AnyResource[]): ServedGroup[] {
   return Array.from(
     Map.groupBy(resources, ({ group }) => group),
@@ -31,7 +31,7 @@ export function servedGroups(resources: readonly AnyResource[]): ServedGroup[] {
   );
 }
 
-/** None for a hidden version, though it is served: Kubernetes listed its `ReplicationControllerDummy` that way. */
+/** The verbs that discovery lists: none for a hidden version, as with Kubernetes' `ReplicationControllerDummy`. */
 export function listedVerbs({ verbs, isHidden }: AnyResource): readonly Verb[] {
   return isHidden ? [] : verbs;
 }
@@ -39,7 +39,7 @@ export function listedVerbs({ verbs, isHidden }: AnyResource): readonly Verb[] {
 const stages = ["alpha", "beta", ""];
 const shape = /^v(\d+)(?:(alpha|beta)(\d+))?$/u;
 
-/** `v10`, `v2`, `v1`, `v2beta2`, `v1beta1`, `v1alpha1`; whatever else last, by the alphabet. As Kubernetes has it. */
+/** Orders versions as Kubernetes does: `v10`, `v2`, `v1`, `v2beta2`, `v1beta1`, `v1alpha1`, then others alphabetically. */
 function comparePriority(a: string, b: string): number {
   const left = shape.exec(a);
   const right = shape.exec(b);

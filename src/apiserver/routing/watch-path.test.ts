@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { currentWatch } from "./watch-path.ts";
+import { rewriteLegacyWatch } from "./watch-path.ts";
 
 it.each([
   ["/api/v1/watch/pods", "/api/v1/pods", undefined],
@@ -8,7 +8,7 @@ it.each([
   ["/api/v1/watch/namespaces/a", "/api/v1/namespaces", "metadata.name=a"],
   ["/apis/example.com/v1/watch/lamps", "/apis/example.com/v1/lamps", undefined],
 ])("%s is a watch of %s", (old, path, fieldSelector) => {
-  expect(currentWatch("GET", { path: old, query: { resourceVersion: "7" } })).toEqual({
+  expect(rewriteLegacyWatch("GET", { path: old, query: { resourceVersion: "7" } })).toEqual({
     path,
     query: { resourceVersion: "7", watch: "true", ...(fieldSelector !== undefined && { fieldSelector }) },
   });
@@ -16,7 +16,7 @@ it.each([
 
 it("keeps a field selector beside the object's name", () => {
   const query = { fieldSelector: "spec.nodeName=b1" };
-  expect(currentWatch("GET", { path: "/api/v1/watch/namespaces/a/pods/b", query })?.query).toEqual({
+  expect(rewriteLegacyWatch("GET", { path: "/api/v1/watch/namespaces/a/pods/b", query })?.query).toEqual({
     watch: "true",
     fieldSelector: "spec.nodeName=b1,metadata.name=b",
   });
@@ -29,9 +29,9 @@ it.each([
   "/apis/example.com/v1/namespaces/a/watch/b",
   "/api/v1/watch/namespaces/a/pods/b/log",
 ])("leaves %s", (path) => {
-  expect(currentWatch("GET", { path, query: {} })).toBeUndefined();
+  expect(rewriteLegacyWatch("GET", { path, query: {} })).toBeUndefined();
 });
 
 it("leaves other methods", () => {
-  expect(currentWatch("DELETE", { path: "/api/v1/watch/pods", query: {} })).toBeUndefined();
+  expect(rewriteLegacyWatch("DELETE", { path: "/api/v1/watch/pods", query: {} })).toBeUndefined();
 });

@@ -7,8 +7,8 @@ interface Target {
   readonly query: Readonly<Record<string, string>>;
 }
 
-/** The same watch in its current form; undefined where the path has no `watch` before a kind. */
-export function currentWatch(method: ApiRequest["method"], { path, query }: Target): Target | undefined {
+/** Rewrites a legacy `/watch/` path to the `?watch=true` form; undefined for other requests. */
+export function rewriteLegacyWatch(method: ApiRequest["method"], { path, query }: Target): Target | undefined {
   if (method !== "GET") return undefined;
   const [, versionPath, objects] = /^(\/api\/[^/]+|\/apis\/[^/]+\/[^/]+)\/watch(\/.+)$/u.exec(path) ?? [];
   if (versionPath === undefined || objects === undefined) return undefined;
@@ -16,7 +16,7 @@ export function currentWatch(method: ApiRequest["method"], { path, query }: Targ
   if (route?.type !== "resource" || route.path.subresource !== undefined) return undefined;
   const { name } = route.path;
   if (name === undefined) return { path: versionPath + objects, query: { ...query, watch: "true" } };
-  // One object is watched as the part of its collection that has its name.
+  // Watch a single object by selecting its name in its collection.
   const fieldSelector = [query["fieldSelector"] ?? "", `metadata.name=${name}`].filter((term) => term !== "").join(",");
   const collection = versionPath + objects.slice(0, objects.lastIndexOf("/"));
   return { path: collection, query: { ...query, watch: "true", fieldSelector } };

@@ -9,10 +9,9 @@ import { type ObjectRef, objectKey } from "./object-key.ts";
 import type { ObjectStore, StoredObject } from "./object-store.ts";
 import { fencedError, fenceOf, type WriteOptions } from "./object-store.ts";
 
-/** The decision about an object. */
 export interface Decision {
   readonly type: "put" | "delete";
-  /** As it shall be, or as it last was. */
+  /** The new object for a put, or the last state for a deletion. */
   readonly object: ApiObject;
   /** Further compares and mutations for the same transaction. */
   readonly compares?: readonly Compare[];
@@ -33,7 +32,7 @@ type Attempt =
   | { readonly type: "kept"; readonly decision: Decision }
   | Write;
 
-/** Enough for any contention that ends; after that the client is told to try again. */
+/** The most attempts after conflicts; then the client gets 409 and must retry. */
 const attemptsMax = 10;
 
 /**
@@ -61,8 +60,8 @@ export async function changeObject(
     if (attempt.type === "write") {
       const result = await store.commit(attempt.txn, options.signal);
       if (result.kind === "fenced") throw fencedError(resource, ref.name, result.term);
-      if (result.kind === "committed") return written(resource, attempt, result.revision);
-      // A conflict is reported once this voter shows it: the next attempt sees what was in the way.
+      if (result.kind === "committed") return withCommittedRevision(resource, attempt, result.revision);
+      // A conflict is reported only after this voter has applied it, so the next attempt reads the new state.
     } else if (!isLatest) {
       await store.barrier(options.signal);
       isLatest = true;
@@ -94,7 +93,11 @@ async function attemptChange(
   return { type: "write", decision, value, txn: { compares, mutations, ...fenceOf(options) } };
 }
 
-function written(resource: AnyResource, { decision: { type, object }, value }: Write, revision: Revision): Decision {
+function withCommittedRevision(
+  resource: AnyResource,
+  { decision: { type, object }, value }: Write,
+  revision: Revision,
+): Decision {
   if (value !== undefined) return { type, object: writtenObject(resource, object, value, revision) };
   return { type, object: { ...object, metadata: { ...object.metadata, resourceVersion: String(revision) } } };
 }

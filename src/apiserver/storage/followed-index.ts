@@ -9,7 +9,7 @@ import type { Revision, StoreKey } from "../../store/types.ts";
 import type { ObjectStore } from "./object-store.ts";
 
 export interface Index {
-  /** Everything that was written up to here is in it. */
+  /** The store revision up to which the index includes all writes. */
   revision: Revision;
   put(key: StoreKey, object: ApiObject): void;
   delete(key: StoreKey): void;
@@ -17,7 +17,7 @@ export interface Index {
 
 export interface FollowedIndexOptions<Kept extends Index> {
   readonly objects: Pick<ObjectStore, "reader" | "shared">;
-  /** Of the collection's keys. */
+  /** The key prefix of the collection. */
   readonly prefix: StoreKey;
   readonly empty: () => Kept;
   readonly log: Logger;
@@ -33,8 +33,8 @@ export class FollowedIndex<Kept extends Index> {
   }
 
   /**
-   * Without reading anything again; it may lag behind what this voter has applied, as its `revision` tells. Throws what
-   * the store throws where it cannot be read.
+   * Returns the index from memory, building it on first use. Its `revision` may lag behind this voter's store. Store
+   * errors propagate.
    */
   async current(): Promise<Kept> {
     this.#following ??= this.#follow();
@@ -46,12 +46,12 @@ export class FollowedIndex<Kept extends Index> {
     }
   }
 
-  /** What `current` resolves with, if that needs no wait. */
+  /** The index if it is already built, for synchronous use. */
   get built(): Kept | undefined {
     return this.#built;
   }
 
-  /** Built from all present objects, and not followed. */
+  /** Builds a new index from the store, without watching for changes. */
   async fresh(): Promise<Kept> {
     const { objects, prefix, empty } = this.#options;
     const kept = empty();
@@ -82,7 +82,7 @@ export class FollowedIndex<Kept extends Index> {
     } catch (thrown) {
       log.warn("watch ended, listing the objects again", { prefix, reason: messageOf(thrown) });
     }
-    // Never answer from what is no longer kept current.
+    // Drop the index, because it is no longer updated.
     this.#following = undefined;
     this.#built = undefined;
   }

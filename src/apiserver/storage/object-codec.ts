@@ -17,7 +17,7 @@ import type { Revision } from "../../store/types.ts";
 
 /** Stored objects were parsed by their kind's schema when they were written, and are trusted here. */
 export function decodeObject(value: string, revision: Revision): ApiObject {
-  const { text, managers } = divideStored(value);
+  const { text, managers } = splitStoredLines(value);
   const object = JSON.parse(text) as ApiObject;
   const { metadata } = object;
   metadata.resourceVersion = String(revision);
@@ -40,13 +40,13 @@ export function encodeObject(object: ApiObject): string {
 /** The lines of what `encodeObject` wrote; JSON has no line break that it does not escape. */
 export interface StoredLines {
   readonly text: string;
-  /** The place of the bracket that closes `metadata`; absent where there is one line, as once there was. */
+  /** The index of the brace that closes `metadata`; absent in the old one-line format. */
   readonly metadataEnd?: number;
-  /** Packed. */
+  /** The field managers, in the short form of `packManagers`. */
   readonly managers?: string;
 }
 
-export function divideStored(value: string): StoredLines {
+export function splitStoredLines(value: string): StoredLines {
   const line = value.lastIndexOf("\n");
   if (line < 0) return { text: value };
   const text = value.slice(0, line);
@@ -57,7 +57,7 @@ export function divideStored(value: string): StoredLines {
 
 /** An object as its clients see it: the JSON of `decodeObject(value, revision)`, possibly in another order. */
 export function objectText(value: string, revision: Revision): string {
-  const { text, metadataEnd, managers } = divideStored(value);
+  const { text, metadataEnd, managers } = splitStoredLines(value);
   if (metadataEnd === undefined) return JSON.stringify(decodeObject(value, revision));
   const fields = managers === undefined ? "" : `,"managedFields":${readManagers(managers, value).text}`;
   return `${text.slice(0, metadataEnd)},"resourceVersion":"${revision}"${fields}${text.slice(metadataEnd)}`;
@@ -103,7 +103,7 @@ function packEntry(entry: ManagedFieldsEntry): unknown {
   return { manager, operation, apiVersion, time, subresource, fieldsV1: text };
 }
 
-/** Entries as `packManagers` left them, as clients see them. */
+/** Expands packed field managers to the form that clients see. */
 function unpackManagers(entries: readonly ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   return entries.map((entry) => {
     const { fieldsV1, ...head } = entry;

@@ -14,7 +14,7 @@ export function objectKey(kind: Kind, { namespace, name }: ObjectRef): StoreKey 
   return `${collectionPrefix(kind, namespace)}${name}`;
 }
 
-/** Ends with a slash, so that it is the prefix of no other collection. All namespaces where none is given. */
+/** A collection's key prefix, for all namespaces if none is given. The final slash excludes other collections. */
 export function collectionPrefix(served: Kind, namespace: string | undefined): StoreKey {
   const { group, plural, namespaced } = served.conversion?.stored ?? served;
   const kind = `/registry/${group === "" ? "core" : group}/${plural}/`;

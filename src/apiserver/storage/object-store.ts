@@ -1,4 +1,4 @@
-/** The replicated store as the API server uses it: objects instead of text, and no wait without an end. */
+/** The API server's view of the replicated store: objects instead of text, and a deadline on every wait. */
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiObject } from "../../api/meta/object-meta.ts";
 import type { AnyResource } from "../../api/resource.ts";
@@ -10,11 +10,11 @@ import { collectionPrefix } from "./object-key.ts";
 import { SharedJson } from "./shared-json.ts";
 import { withDeadline } from "./with-deadline.ts";
 
-/** Longer than an election, but short enough for a waiting user. */
+/** The deadline of barriers and writes: longer than an election, but short enough for a waiting user. */
 const fleetDeadlineMs = 10_000;
 
 export interface StoredObject {
-  /** With its `resourceVersion`. Shared: never to be changed. */
+  /** The object with its `resourceVersion`. It is shared, so do not change it. */
   readonly object: ApiObject;
   readonly modRevision: Revision;
 }
@@ -26,7 +26,7 @@ export interface ObjectStore {
   json(key: StoreKey, revision: Revision, value: string): Buffer;
   /** Like `json`, but only if that version is cached. Absent if the backend has no JSON cache. */
   keptJson?(key: StoreKey, revision: Revision): Buffer | undefined;
-  /** An object that is not shared: the state before a change. */
+  /** Decodes a private copy of an object, such as the state before a change. */
   decode(value: string, revision: Revision): ApiObject;
   /** This voter's state, which may lag behind the fleet's. */
   get(key: StoreKey): Promise<StoredObject | undefined>;
@@ -36,11 +36,11 @@ export interface ObjectStore {
   commit(txn: Txn, signal: AbortSignal | undefined): Promise<TxnResult>;
 }
 
-/** As much of a store as objects need. */
+/** The store methods that `ObjectStore` needs. */
 export type ObjectBackend = Pick<ReplicatedStore, "reader" | "readBarrier" | "transact"> &
   Partial<Pick<ReplicatedStore, "missingMajority">>;
 
-/** `prepare` sees every object that is read before anybody else does. */
+/** `prepare` is called with each decoded object before it is shared. */
 export function createObjectStore(
   store: ObjectBackend,
   clock: Clock,
@@ -84,12 +84,12 @@ class SharedObjects {
   });
   readonly #prepare: (object: ApiObject) => ApiObject;
 
-  /** `prepare` sees every object before anybody else does; tests freeze it there. */
+  /** `prepare` is called with each object before it is shared; tests use this to freeze it. */
   constructor(prepare: (object: ApiObject) => ApiObject = (object) => object) {
     this.#prepare = prepare;
   }
 
-  /** The object that `value` is at `revision`, the revision of the put that wrote it. Never to be changed. */
+  /** Returns the shared object for `value`, which was written at `revision`. Do not change it. */
   at(key: StoreKey, revision: Revision, value: string): ApiObject {
     const version = `${key}@${revision}`;
     const known = this.#held.get(version)?.deref();
@@ -113,7 +113,7 @@ export function fenceOf({ fence }: WriteOptions): { readonly fence?: number } {
   return fence === undefined ? {} : { fence };
 }
 
-/** A controller of an earlier leader came too late: the leader of `term` decides now. */
+/** The error for a write by an earlier leader's controller, after `term` has begun. */
 export function fencedError(resource: AnyResource, name: string, term: number): ApiError {
   return ApiError.conflict(resource, name, `the writer is no longer the leader: term ${term} has begun`);
 }

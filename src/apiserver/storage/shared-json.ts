@@ -6,7 +6,7 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Revision, StoreKey } from "../../store/types.ts";
 import { objectText } from "./object-codec.ts";
 
-/** Over a thousand pods. */
+/** The cache's size limit, enough for over a thousand pods. */
 const keptBytesMax = 4 * 1024 * 1024;
 /** Objects leave the cache after this time without a read, so an idle voter caches none. */
 const keptMs = 10_000;
@@ -27,13 +27,13 @@ export class SharedJson {
     this.#clock = clock;
   }
 
-  /** The JSON of the object that `value` is at `revision`, and a line break. Never to be changed. */
+  /** Returns the object's JSON with a final newline. The buffer is shared, so do not change it. */
   at(key: StoreKey, revision: Revision, value: string): Buffer {
     const kept = this.kept(key, revision);
     if (kept !== undefined) return kept;
     const known = this.#kept.get(key);
     const json = jsonLine(objectText(value, revision));
-    // An older version, read by a list that goes on, does not take the place of the current one.
+    // An older version, read by a paginated list, must not replace the current one.
     if (known === undefined || known.revision < revision) this.#keep(key, { revision, json, isInUse: true }, known);
     return json;
   }
@@ -46,7 +46,7 @@ export class SharedJson {
     return known.json;
   }
 
-  /** A full store keeps what it has: a list that is longer than it would otherwise push out all that it needs next. */
+  /** Caches an entry unless the cache is full. Evicting would let a long list push out the entries it needs next. */
   #keep(key: StoreKey, encoded: Encoded, replaced: Encoded | undefined): void {
     const bytes = this.#keptBytes + encoded.json.length - (replaced?.json.length ?? 0);
     if (bytes > keptBytesMax) return;

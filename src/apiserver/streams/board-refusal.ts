@@ -22,7 +22,7 @@ export function asRefusal(thrown: unknown): unknown {
   return thrown instanceof BoardStreamError ? boardRefusal(thrown) : thrown;
 }
 
-/** A refusal with a message of its own. */
+/** Builds an `ApiError` with exactly this code, reason and message. */
 export function refusal(code: number, reason: string, message: string): ApiError {
   return ApiError.fromReply(code, { kind: "Status", apiVersion: "v1", status: "Failure", reason, message, code });
 }
@@ -31,7 +31,7 @@ export function refusal(code: number, reason: string, message: string): ApiError
  * The error that ended the board's data; undefined for an orderly end. Call it when a channel has ended: the stream may
  * continue in the other direction, but a failed stream has ended in both.
  */
-export async function failureOf(stream: BoardStream): Promise<string | undefined> {
+export async function findStreamFailure(stream: BoardStream): Promise<string | undefined> {
   const end = await Promise.race([stream.ended, new Promise<void>((resolve) => setImmediate(resolve))]);
   return end !== undefined && end.type === "failed" ? end.message : undefined;
 }

@@ -1,22 +1,21 @@
-/** A connection of bytes both ways, whatever carries it. */
+/** A two-way byte connection, independent of its transport. */
 import type { Socket } from "node:net";
 import type { Writable } from "node:stream";
 
 export interface ByteLink {
   /** Queues the parts at once, in order; resolves when there is space for more. Rejects when the link is closed. */
   write(parts: readonly Uint8Array[]): Promise<void>;
-  /** The bytes of the other end, until it finishes. Unread bytes hold it back. Read it once. */
+  /** Yields the peer's bytes until it finishes, with backpressure. Call it only once. */
   read(): AsyncIterable<Uint8Array>;
-  /** Nothing more will be written: the other end has a while to read it all and to close, then it is cut off. */
+  /** Ends writing. The peer has some time to read everything and close before it is disconnected. */
   end(): void;
-  /** At once, whatever has not left yet. */
+  /** Closes at once, discarding unsent data. */
   destroy(): void;
 }
 
 /** The maximum time without a sign of the other end before the connection is cut. */
 const lingerMs = 5000;
 
-/** A write to a closed link. */
 export class LinkClosedError extends Error {
   override readonly name = "LinkClosedError";
 }
@@ -40,14 +39,14 @@ export function socketLink(socket: Socket, head: Uint8Array): ByteLink {
       });
       await draining;
     },
-    read: () => receivedBy(socket),
+    read: () => readSocket(socket),
     end: () => socket.setTimeout(lingerMs, () => socket.destroy()),
     destroy: () => socket.destroy(),
   };
 }
 
-/** Ends where the connection does, in order or not. */
-async function* receivedBy(socket: Socket): AsyncGenerator<Uint8Array, void, undefined> {
+/** Yields the socket's bytes until the connection closes or breaks. */
+async function* readSocket(socket: Socket): AsyncGenerator<Uint8Array, void, undefined> {
   const chunks: AsyncIterable<Uint8Array> = socket.iterator({ destroyOnReturn: false });
   try {
     yield* chunks;

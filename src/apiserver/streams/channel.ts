@@ -1,6 +1,6 @@
 import type { BoardStream } from "../../protocol/board-stream.ts";
 
-/** One of the streams that a client has with us, whatever protocol numbers or names it. */
+/** One stream of a client's connection, independent of the protocol. */
 export interface Channel {
   /** The client's bytes, until it finishes the channel or is gone. Read it once. */
   read(): AsyncIterable<Uint8Array>;

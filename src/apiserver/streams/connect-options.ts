@@ -4,7 +4,7 @@ import { kubernetesKinds } from "../../api/resources.ts";
 import type { Connection } from "../api-server.ts";
 import type { StreamPlace } from "./stream-place.ts";
 
-/** Undefined for logs, which are read like objects. */
+/** Describes a connection for admission webhooks; undefined for logs, which are plain reads. */
 export function connectionAt(place: StreamPlace, query: URLSearchParams): Connection | undefined {
   switch (place.type) {
     case "log":
@@ -21,7 +21,7 @@ export function connectionAt(place: StreamPlace, query: URLSearchParams): Connec
     }
     case "exec":
     case "attach": {
-      const streams = ["stdin", "stdout", "stderr", "tty"].filter((name) => isAsked(query.get(name)));
+      const streams = ["stdin", "stdout", "stderr", "tty"].filter((name) => isTrueParameter(query.get(name)));
       const container = query.get("container");
       const options = {
         kind: place.type === "exec" ? "PodExecOptions" : "PodAttachOptions",
@@ -36,7 +36,7 @@ export function connectionAt(place: StreamPlace, query: URLSearchParams): Connec
 
 const proxyOptions = { pods: "PodProxyOptions", services: "ServiceProxyOptions", nodes: "NodeProxyOptions" };
 
-function isAsked(value: string | null): boolean {
+function isTrueParameter(value: string | null): boolean {
   return value === "true" || value === "1";
 }
 

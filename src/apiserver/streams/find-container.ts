@@ -7,7 +7,7 @@ import type { ContainerStatus } from "../../api/kinds/pod-status.ts";
 
 const defaultContainerAnnotation = "kubectl.kubernetes.io/default-container";
 
-/** `asked` may be empty where there is no choice, or the pod names a default. Throws `ApiError` (400). */
+/** Picks the named container, else the only one, else the pod's default. Throws `ApiError` (400). */
 export function findContainer(pod: Pod, asked: string): string {
   const { name } = pod.metadata;
   const own = namesOf(pod.spec.containers);
@@ -35,7 +35,7 @@ export function containerStatus({ status }: Pod, container: string): ContainerSt
 }
 
 /** The board that the pod is bound to. Throws `ApiError` (400) where it is bound to none. */
-export function boardOf({ metadata, spec }: Pod): string {
+export function requirePodBoard({ metadata, spec }: Pod): string {
   const { nodeName } = spec;
   if (nodeName === undefined || nodeName === "") {
     throw ApiError.badRequest(`pod ${metadata.name} does not have a host assigned`);

@@ -15,7 +15,7 @@ export interface ObjectName {
 
 type NamedResource = Pick<Resource, "group" | "version" | "plural">;
 
-/** The API server, as far as objects are read. */
+/** The part of the API server that is needed to read objects. */
 interface Requests {
   request(request: ApiRequest, identity: Identity, options: { readonly signal: AbortSignal }): Promise<ApiReply>;
 }

@@ -15,7 +15,7 @@ export class Inbox {
     this.#onTaken = onTaken;
   }
 
-  /** The cost of the piece until it is read. */
+  /** Queues bytes, and returns the memory that they count for until they are read. */
   put(bytes: Uint8Array): number {
     if (bytes.length === 0 || this.#isEnded) return 0;
     if (this.#isIgnored) {
@@ -27,7 +27,7 @@ export class Inbox {
     return bytes.length + pieceBytes;
   }
 
-  /** Nothing more will come. */
+  /** Marks the end of the input. */
   end(): void {
     this.#isEnded = true;
     this.#wake();
@@ -36,19 +36,19 @@ export class Inbox {
   /** Discards all present and future bytes: there is no reader. */
   ignore(): void {
     this.#isIgnored = true;
-    for (let piece = this.#pieces.shift(); piece !== undefined; piece = this.#pieces.shift()) this.#took(piece);
+    for (let piece = this.#pieces.shift(); piece !== undefined; piece = this.#pieces.shift()) this.#releasePiece(piece);
     this.#wake();
   }
 
-  /** Read once. Who stops early ignores the rest. */
+  /** Yields the queued bytes; call it only once. Stopping early discards the rest. */
   async *read(): AsyncGenerator<Uint8Array, void, undefined> {
     try {
       for (;;) {
         const piece = this.#pieces.shift();
         if (piece !== undefined) {
           yield piece;
-          // Only now: the reader has done with it.
-          this.#took(piece);
+          // Release the piece only after the reader has finished with it.
+          this.#releasePiece(piece);
         } else if (this.#isEnded || this.#isIgnored) {
           return;
         } else {
@@ -62,7 +62,7 @@ export class Inbox {
     }
   }
 
-  #took(piece: Uint8Array): void {
+  #releasePiece(piece: Uint8Array): void {
     this.#onTaken(piece, piece.length + pieceBytes);
   }
 }

@@ -11,7 +11,7 @@ export interface PluginStream {
   open(sources: StreamSources, name: string, upgrade: Upgrade): Promise<() => Promise<void>>;
 }
 
-/** Undefined unless `path` is `prefix` and one more segment. */
+/** Returns the single path segment after `prefix`; undefined for any other path. */
 export function nameAfter(prefix: string, path: string): string | undefined {
   const name = path.startsWith(prefix) ? path.slice(prefix.length) : "";
   return name === "" || name.includes("/") ? undefined : name;

@@ -1,4 +1,4 @@
-/** Which of the paths that carry streams a request names; what follows a proxy's path is its backend's. */
+/** Recognizes the paths of logs, exec, attach, port forwarding and proxies. */
 import { ApiError } from "../../api/api-error.ts";
 import type { RequestAttributes } from "../authorization/request-attributes.ts";
 
@@ -23,7 +23,7 @@ export type StreamPlace =
 /** The number of segments in `…/pods/web/proxy` and `…/nodes/b1/proxy`. */
 const proxySegments = { pods: 7, services: 7, nodes: 5 };
 
-/** Undefined for everything else. Taken from what was authorized, so that the two cannot differ. */
+/** Identifies a stream request; undefined for others. It uses the authorized attributes, so the two cannot differ. */
 export function streamPlace(attributes: RequestAttributes, url: string): StreamPlace | undefined {
   if (attributes.type !== "resource" || attributes.group !== "" || attributes.version !== "v1") return undefined;
   const { resource, subresource, namespace, name } = attributes;

@@ -12,7 +12,7 @@ import type { BoardStreams } from "../../protocol/board-stream.ts";
 import type { ApiServer } from "../api-server.ts";
 import { refusalOf } from "../error-reply.ts";
 import { admitRequest } from "../http/request-access.ts";
-import { boundInFlight } from "../http/request-limits.ts";
+import { createInFlightLimit } from "../http/request-limits.ts";
 import type { RequestTarget } from "../http/request-target.ts";
 import { connectionAt } from "./connect-options.ts";
 import { FleetObjects } from "./fleet-objects.ts";
@@ -25,10 +25,10 @@ import { type StreamSources, type Upgrade, upgradeProtocol } from "./upgrade.ts"
 import { refuseUpgrade } from "./upgrade-answer.ts";
 import { adoptBearerProtocol, refuseForeignPage } from "./websocket/accept-websocket.ts";
 
-/** Connections that have become streams, of all clients of this voter. */
+/** The most upgraded connections of all clients of this voter together. */
 const upgradesMax = 256;
 const retrySeconds = 5;
-/** As long as Kubernetes keeps a stream on which nothing moves. The kernel finds clients that are gone before that. */
+/** The idle timeout of streams, as in Kubernetes. TCP keep-alive detects dead clients sooner. */
 const idleMsMax = 4 * 60 * 60 * 1000;
 
 export interface StreamServerOptions {
@@ -49,7 +49,7 @@ export class StreamServer {
   readonly #options: StreamServerOptions;
   readonly #sources: StreamSources;
   readonly #proxy: FleetProxy;
-  readonly #upgrades = boundInFlight(upgradesMax);
+  readonly #upgrades = createInFlightLimit(upgradesMax);
 
   constructor(options: StreamServerOptions) {
     this.#options = options;
@@ -58,7 +58,7 @@ export class StreamServer {
     this.#proxy = new FleetProxy(this.#sources.objects, options.boards, new Map(queries));
   }
 
-  /** Answers a request that was let in, or returns what streams the answer. Throws `ApiError`. */
+  /** Prepares an authorized request, and returns a function that streams the response. Throws `ApiError`. */
   async respond(
     { request, response, signal }: StreamExchange,
     place: StreamPlace,
@@ -87,7 +87,7 @@ export class StreamServer {
     return (await import("./log/serve-log-runs.ts")).serveLogRuns(this.#sources, namespace, query, exchange);
   }
 
-  /** Takes the connection over; never rejects. What cannot be served is answered, and the connection closed. */
+  /** Serves an upgrade request; never rejects. On failure, sends an error and closes the connection. */
   async upgrade(request: IncomingMessage, socket: Socket, head: Buffer): Promise<void> {
     socket.on("error", () => socket.destroy());
     socket.setTimeout(idleMsMax, () => socket.destroy());

@@ -24,7 +24,7 @@ export interface StreamSources {
 
 export type UpgradeProtocol = "spdy" | "websocket";
 
-/** Undefined for what we do not change to. */
+/** The protocol that the client wants to upgrade to; undefined if it is unsupported. */
 export function upgradeProtocol({ headers }: IncomingMessage): UpgradeProtocol | undefined {
   switch (headers.upgrade?.toLowerCase()) {
     case "spdy/3.1":

@@ -7,7 +7,7 @@ import { eventually } from "../../lib/testing/eventually.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
 import { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import { clientIdentity } from "../authentication/authenticate.ts";
-import { ownHost } from "../http/foreign-pages.ts";
+import { createHostCheck } from "../http/foreign-pages.ts";
 import { serveHttp } from "../http/serve-http.ts";
 import { TestHttps } from "../testing/test-https.ts";
 import { unusedServices } from "../testing/unused-services.ts";
@@ -35,7 +35,7 @@ beforeAll(async () => {
     ...unusedServices(),
     apiServer: api,
     join: async () => ({}),
-    telemetry: { connections: broker, isOwnHost: ownHost({ certPem, serverNames: ["garden.example"] }) },
+    telemetry: { connections: broker, isOwnHost: createHostCheck({ certPem, serverNames: ["garden.example"] }) },
     clock,
     log: silentLogger,
     build: { version: "0.0.0" },

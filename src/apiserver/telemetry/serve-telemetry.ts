@@ -13,7 +13,7 @@ import { acceptWebSocket, negotiateWebSocket, refuseForeignOrigin } from "../str
 
 const telemetryPath = "/mqtt";
 
-/** Readers only send subscriptions. */
+/** The size limit of incoming messages; small, because readers only send subscriptions. */
 const messageBytesMax = 32 * 1024;
 const keepAliveProbeMs = 60_000;
 
@@ -32,7 +32,7 @@ export function isTelemetryPath(url = ""): boolean {
   return url === telemetryPath || url.startsWith(`${telemetryPath}?`);
 }
 
-/** Takes the connection over; never rejects. What cannot be served is answered, and the connection closed. */
+/** Serves an upgrade to MQTT; never rejects. On failure, sends an error and closes the connection. */
 export async function upgradeToTelemetry(
   { connections, isOwnHost }: TelemetryService,
   [request, socket, head]: readonly [IncomingMessage, Socket, Buffer],

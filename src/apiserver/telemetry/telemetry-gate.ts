@@ -1,4 +1,4 @@
-/** Judges readers of the public topics by the tokens and roles that hold for the API. */
+/** Authenticates and authorizes readers of the public topics with the API's tokens and roles. */
 import type { TelemetryGate } from "../../protocol/telemetry/gate.ts";
 import { rightsToSubscribe, type TopicRight } from "../../protocol/telemetry/topic-rights.ts";
 import type { Access } from "../authorization/create-access.ts";

@@ -5,7 +5,7 @@
 import type { ComponentStatus } from "../../api/kinds/component-status.ts";
 import type { Member, ReplicatedStore } from "../../replication/ports.ts";
 
-/** Longer than an election takes where nothing is wrong. */
+/** How long to wait for the leader; longer than a normal election. */
 const answerMsMax = 5_000;
 
 type Health = { readonly message: string } | { readonly error: string };

@@ -44,7 +44,7 @@ export class MeasuredKinds {
   readonly #voter: ReplicatedStore;
   readonly #hearsVoter: MeasureOptions["hearsVoter"];
 
-  /** Without `boards` nothing is known of what they use. */
+  /** Without `boards`, no usage is reported. */
   constructor(voter: ReplicatedStore, objects: ObjectStore, { boards, hearsVoter }: MeasureOptions) {
     this.#voter = voter;
     this.#objects = objects;
@@ -65,7 +65,7 @@ export class MeasuredKinds {
     };
   }
 
-  /** Throws `ApiError` (404) of what there is not, or what did not answer. */
+  /** Measures one object. Throws `ApiError` (404) if it does not exist or its board did not answer. */
   async get(request: MeasureRequest & { readonly name: string }): Promise<ApiObject> {
     const [found] = await this.#measure(request, request.name);
     if (found === undefined) throw ApiError.notFound(request.resource, request.name);
@@ -79,26 +79,26 @@ export class MeasuredKinds {
     selection?: Selection,
   ): Promise<ApiObject[]> {
     if (resource.kind === componentStatusResource.kind) {
-      const statuses = await componentStatuses(this.#voter, (member) => this.#answers(member), signal);
+      const statuses = await componentStatuses(this.#voter, (member) => this.#isVoterReachable(member), signal);
       return name === undefined ? statuses : statuses.filter(({ metadata }) => metadata.name === name);
     }
     if (resource.kind === nodeMetricsResource.kind) {
-      const nodes = await this.#stored(nodeResource, undefined, name);
-      const usages = await this.#usages(
+      const nodes = await this.#readLocal(nodeResource, undefined, name);
+      const usages = await this.#readUsages(
         nodes.map(({ metadata }) => metadata.name),
         signal,
       );
       return nodes.flatMap((node) => nodeMetrics(node, usages.get(node.metadata.name)) ?? []);
     }
-    const stored = await this.#stored(podResource, namespace, name);
+    const stored = await this.#readLocal(podResource, namespace, name);
     const pods = selection === undefined ? stored : stored.filter((pod) => selection.matches(pod));
     const nodes = new Set(pods.flatMap((pod) => boardOf(pod) ?? []));
-    const usages = await this.#usages([...nodes], signal);
+    const usages = await this.#readUsages([...nodes], signal);
     return pods.flatMap((pod) => podMetrics(pod, usages.get(boardOf(pod) ?? "")) ?? []);
   }
 
-  /** As this voter knows them: figures of the moment need no agreement. */
-  async #stored(kind: AnyResource, namespace: string | undefined, name: string | undefined): Promise<ApiObject[]> {
+  /** Reads objects from this voter's store without a barrier; momentary usage needs no consistency. */
+  async #readLocal(kind: AnyResource, namespace: string | undefined, name: string | undefined): Promise<ApiObject[]> {
     if (name !== undefined) {
       const found = await this.#objects.get(objectKey(kind, { namespace, name }));
       return found === undefined ? [] : [found.object];
@@ -106,13 +106,13 @@ export class MeasuredKinds {
     return (await readCollection(this.#objects, kind, namespace)).map(({ object }) => object);
   }
 
-  async #answers({ id, node: name }: Member): Promise<boolean> {
-    const [node] = await this.#stored(nodeResource, undefined, name);
+  async #isVoterReachable({ id, node: name }: Member): Promise<boolean> {
+    const [node] = await this.#readLocal(nodeResource, undefined, name);
     if (node === undefined) return this.#hearsVoter?.(id) ?? false;
     return isConditionTrue(nodeResource.schema.parse(node).status.conditions, "Ready");
   }
 
-  async #usages(nodes: readonly string[], signal: AbortSignal | undefined): Promise<Map<string, BoardUsage>> {
+  async #readUsages(nodes: readonly string[], signal: AbortSignal | undefined): Promise<Map<string, BoardUsage>> {
     const usages = new Map<string, BoardUsage>();
     const boards = this.#boards;
     if (boards === undefined) return usages;
@@ -126,17 +126,17 @@ export class MeasuredKinds {
 
 function nodeMetrics({ metadata }: ApiObject, usage: BoardUsage | undefined): NodeMetrics | undefined {
   if (usage === undefined) return undefined;
-  return { apiVersion, kind: "NodeMetrics", ...measured(metadata, usage), usage: quantities(usage.board) };
+  return { apiVersion, kind: "NodeMetrics", ...measurementFields(metadata, usage), usage: quantities(usage.board) };
 }
 
 function podMetrics({ metadata }: ApiObject, usage: BoardUsage | undefined): PodMetrics | undefined {
   const pod = usage?.pods.find(({ uid }) => uid === metadata.uid);
   if (usage === undefined || pod === undefined) return undefined;
   const containers = pod.containers.map(({ name, ...used }) => ({ name, usage: quantities(used) }));
-  return { apiVersion, kind: "PodMetrics", ...measured(metadata, usage), containers };
+  return { apiVersion, kind: "PodMetrics", ...measurementFields(metadata, usage), containers };
 }
 
-function measured({ name, namespace, labels }: ApiObject["metadata"], { measuredMs, windowMs }: BoardUsage) {
+function measurementFields({ name, namespace, labels }: ApiObject["metadata"], { measuredMs, windowMs }: BoardUsage) {
   const timestamp = formatTime(measuredMs);
   return {
     metadata: { name, namespace, labels, creationTimestamp: timestamp },

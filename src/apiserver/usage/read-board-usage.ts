@@ -3,7 +3,7 @@ import type { BoardStreams } from "../../protocol/board-stream.ts";
 import { type BoardUsage, boardUsageSchema } from "../../protocol/board-usage.ts";
 import { readAnswer } from "../streams/read-answer.ts";
 
-/** Undefined of a board that does not answer in time, or not in a way that can be read. */
+/** Returns undefined if the board does not answer in time, or its answer is invalid. */
 export async function readBoardUsage(
   boards: BoardStreams,
   node: string,

@@ -24,7 +24,7 @@ import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
 const attemptsMax = 5;
 
-/** Throws `ApiError`; 409 with a cause a field where others own what would change, unless `force` is set. */
+/** Applies an object. Throws `ApiError`: 409 with one cause per conflicting field, unless `force` is set. */
 export async function applyObject(context: ServerContext, request: ObjectRequest, merge: Merge): Promise<ApiReply> {
   const type = fieldTypeOf(request.resource.schema);
   const applied = parseConfiguration(request, type);
@@ -91,7 +91,7 @@ async function createApplied(
   return createFrom(context, request, submitted, fieldsOf(applied, type));
 }
 
-/** Throws `ApiError` (400) for what is not the configuration of the object at the path. */
+/** Validates an applied configuration. Throws `ApiError` (400) if it does not fit the resource at the path. */
 function parseConfiguration({ resource, name, namespace, body }: ObjectRequest, type: FieldType): JsonObject {
   const clean = withoutNulls(body, resource.schema);
   if (clean === undefined) throw ApiError.badRequest("the applied configuration is nested too deeply");

@@ -1,4 +1,4 @@
-/** POST to a pod's `binding`: the one way in which a pod gets its board, and gets it once. */
+/** POST to a pod's `binding`: assigns the pod to a board, which can happen only once. */
 
 import { ApiError } from "../../api/api-error.ts";
 import { type Binding, bindingSchema } from "../../api/kinds/binding.ts";
@@ -16,7 +16,7 @@ import { admit } from "../admission/admit.ts";
 import { changeObject } from "../storage/change-object.ts";
 import { checkPreconditions } from "./submitted-object.ts";
 import type { VerbRequest } from "./verb-context.ts";
-import { admissionOf, type ObjectRequest, type ServerContext, writeOptions } from "./verb-context.ts";
+import { type ObjectRequest, type ServerContext, toAdmissionRequest, writeOptions } from "./verb-context.ts";
 
 /** Throws `ApiError`; 409 where the pod has a board, or is being deleted. */
 export async function bindPod(context: ServerContext, request: ObjectRequest): Promise<ApiStatus> {
@@ -26,7 +26,7 @@ export async function bindPod(context: ServerContext, request: ObjectRequest): P
   await changeObject(objects, resource, { name, namespace }, writeOptions(request), async (current) => {
     checkPreconditions(resource, current, binding.metadata);
     const object = boundPod(current.object, binding, formatTime(clock.nowMs()));
-    const bound = admissionOf(request, {
+    const bound = toAdmissionRequest(request, {
       operation: "CREATE",
       object,
       oldObject: current.object,

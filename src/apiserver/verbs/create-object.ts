@@ -1,4 +1,4 @@
-/** POST to a collection: a new object, complete, named, and in a namespace that is there to stay. */
+/** POST to a collection: completes, names and stores a new object, in a namespace that is not being deleted. */
 
 import { ApiError } from "../../api/api-error.ts";
 import { validateNewWebhooks } from "../../api/kinds/admissionregistration/webhook.ts";
@@ -14,7 +14,7 @@ import { type Cause, forbidden } from "../../api/validation/cause.ts";
 import type { FieldSet } from "../../api-machinery/managed-fields/field-set.ts";
 import type { Random } from "../../lib/random.ts";
 import { type Compare, revision } from "../../store/types.ts";
-import { allWrites, type SideWrites } from "../admission/admission.ts";
+import { mergeSideWrites, type SideWrites } from "../admission/admission.ts";
 import { admitUncharged, type Uncharged } from "../admission/admit.ts";
 import { createCharged } from "../admission/resource-quota.ts";
 import { requireRules } from "../custom-kinds/require-rules.ts";
@@ -23,8 +23,8 @@ import { objectKey } from "../storage/object-key.ts";
 import { fencedError, fenceOf, type WriteOptions } from "../storage/object-store.ts";
 import { checkManagerOptions } from "./field-manager.ts";
 import { recordCreation } from "./record-managers.ts";
-import { parseSubmitted, refuseCauses, validateByNewerRules, withoutClientZeros } from "./submitted-object.ts";
-import { admissionOf, type ServerContext, type VerbRequest, writeOptions } from "./verb-context.ts";
+import { parseSubmitted, refuseIfInvalid, validateByNewerRules, withoutClientZeros } from "./submitted-object.ts";
+import { type ServerContext, toAdmissionRequest, type VerbRequest, writeOptions } from "./verb-context.ts";
 
 const attemptsMax = 20;
 /** No vowels and no similar letters: generated names are easy to read out, and never spell words. */
@@ -32,13 +32,13 @@ const suffixLetters = "bcdfghjklmnpqrstvwxz2456789";
 const suffixLength = 5;
 const generateNameLengthMax = 58;
 
-/** The stored object. Throws `ApiError`. */
+/** Creates an object and returns it as stored. Throws `ApiError`. */
 export async function createObject(context: ServerContext, request: VerbRequest): Promise<ApiObject> {
   checkManagerOptions(request, "CreateOptions");
   return createFrom(context, request, parseSubmitted(request, request.body));
 }
 
-/** As `createObject`, from what has been parsed; `applied` are the fields of a server-side apply that creates. */
+/** Like `createObject`, for a parsed object. `applied` holds the fields if server-side apply creates it. */
 export async function createFrom(
   context: ServerContext,
   request: VerbRequest,
@@ -48,22 +48,22 @@ export async function createFrom(
   const { resource, namespace } = request;
   const options = writeOptions(request);
   if (resource.isTerminating) throw ApiError.kindTerminating(resource);
-  checkPlace(resource, submitted, namespace);
+  checkNewMetadata(resource, submitted, namespace);
   const isNamed = submitted.metadata.name !== "";
   const sent = { object: withoutClientZeros(request, resource.derive?.(submitted) ?? submitted) };
-  let birth = newBirth(context, submitted);
+  let birth = generateServerMetadata(context, submitted);
   for (let attempts = 0; attempts < attemptsMax; attempts += 1) {
     // Before the lock: a slow webhook must not delay other objects.
-    const admitted = await newObject(context, request, submitted, birth);
+    const admitted = await admitNewObject(context, request, submitted, birth);
     const created = await createCharged(context, request, admitted.charge, (charges) => {
-      const { compares, mutations } = allWrites(admitted, charges);
+      const { compares, mutations } = mergeSideWrites(admitted, charges);
       const object = admitted.complete(recordCreation(context, request, admitted.object, applied ?? sent));
       return writeNew(context, request, { object, compares, mutations, isNamed }, options);
     });
     if (typeof created === "object") return created;
     // Otherwise the namespace or one of its quotas has changed, or another Service got the same address. Webhooks are
     // not asked again about the same object.
-    if (created === "name taken") birth = newBirth(context, submitted);
+    if (created === "name taken") birth = generateServerMetadata(context, submitted);
   }
   throw ApiError.conflict(
     resource,
@@ -72,7 +72,7 @@ export async function createFrom(
   );
 }
 
-function checkPlace(resource: AnyResource, { metadata }: ApiObject, namespace: string | undefined): void {
+function checkNewMetadata(resource: AnyResource, { metadata }: ApiObject, namespace: string | undefined): void {
   if (resource.namespaced && namespace === undefined) throw ApiError.methodNotAllowed(resource, "POST");
   if (metadata.namespace !== undefined && metadata.namespace !== namespace && resource.namespaced) {
     throw ApiError.badRequest(
@@ -87,13 +87,13 @@ function checkPlace(resource: AnyResource, { metadata }: ApiObject, namespace: s
 /** The metadata that a new object gets from the server. */
 type Birth = Pick<ApiObject["metadata"], "name" | "uid" | "creationTimestamp">;
 
-function newBirth({ random, newUid, clock }: ServerContext, { metadata }: ApiObject): Birth {
+function generateServerMetadata({ random, newUid, clock }: ServerContext, { metadata }: ApiObject): Birth {
   const name = metadata.name || generatedName(metadata.generateName, random);
   return { name, uid: newUid(), creationTimestamp: formatTime(clock.nowMs()) };
 }
 
-/** As it is to be stored; throws `ApiError` where it is not valid. */
-function newObject(
+/** Prepares and admits a new object, except for quotas. Throws `ApiError` if it is invalid. */
+function admitNewObject(
   context: ServerContext,
   request: VerbRequest,
   submitted: ApiObject,
@@ -104,16 +104,20 @@ function newObject(
   const settle = (next: ApiObject) =>
     resource.prepareForCreate(withoutClientZeros(request, { ...next, metadata: { ...next.metadata, ...given } }));
   const object = settle({ ...submitted, metadata: { ...submitted.metadata, name } });
-  return admitUncharged(context, admissionOf(request, { operation: "CREATE", object, settle }), async (object) => {
-    // Mirror pods describe static pods that already run, so the newer rules do not apply.
-    const newer = isMirrorPod(object) ? [] : validateByNewerRules(request, object);
-    refuseCauses(request, object, [...resource.validate(object), ...causesAtBirth(object), ...newer]);
-    await requireRules(request, object);
-  });
+  return admitUncharged(
+    context,
+    toAdmissionRequest(request, { operation: "CREATE", object, settle }),
+    async (object) => {
+      // Mirror pods describe static pods that already run, so the newer rules do not apply.
+      const newer = isMirrorPod(object) ? [] : validateByNewerRules(request, object);
+      refuseIfInvalid(request, object, [...resource.validate(object), ...validateOnCreate(object), ...newer]);
+      await requireRules(request, object);
+    },
+  );
 }
 
 /** Validates fields that may be set later, but not at creation. */
-function causesAtBirth(object: ApiObject): Cause[] {
+function validateOnCreate(object: ApiObject): Cause[] {
   if (isMutatingConfiguration(object) || isValidatingConfiguration(object)) return validateNewWebhooks(object.webhooks);
   if (!isPod(object)) return [];
   const hasEphemeralContainers = (object.spec.ephemeralContainers ?? []).length > 0;
@@ -135,7 +139,7 @@ interface NewObject extends SideWrites {
   readonly isNamed: boolean;
 }
 
-/** Anything but the object is worth another try; only a generated name can be different then. Throws `ApiError`. */
+/** Writes the object, or returns why to retry. "name taken" occurs only for generated names. Throws `ApiError`. */
 async function writeNew(
   context: ServerContext,
   request: VerbRequest,

@@ -17,7 +17,13 @@ import { objectKey } from "../storage/object-key.ts";
 import { planDeletion } from "./deletion.ts";
 import { listObjects, type ObjectList } from "./list-objects.ts";
 import { checkPreconditions } from "./submitted-object.ts";
-import { admissionOf, type ObjectRequest, type ServerContext, type VerbRequest, writeOptions } from "./verb-context.ts";
+import {
+  type ObjectRequest,
+  type ServerContext,
+  toAdmissionRequest,
+  type VerbRequest,
+  writeOptions,
+} from "./verb-context.ts";
 
 /** The number of objects of a collection that are deleted at a time. */
 const deletionsMax = 16;
@@ -26,7 +32,7 @@ const deletionsMax = 16;
 export async function deleteObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject | ApiStatus> {
   const options = parseDeleteOptions(request);
   warnOfOrphans(request, options);
-  const { type, object } = await changeByDeletion(context, request, options);
+  const { type, object } = await applyDeletion(context, request, options);
   return type === "delete" && request.resource.answersWithDeleted !== true
     ? goneStatus(request.resource, object)
     : object;
@@ -40,11 +46,11 @@ export async function deleteCollection(context: ServerContext, request: VerbRequ
   warnOfOrphans(request, options);
   const list = await listObjects(context, request);
   await inParallel(list.items, deletionsMax, async ({ metadata }) => {
-    // With answers of its own: their keys are whole reviews, and those of a large collection would fill the memory.
+    // Each deletion gets its own webhook cache: its keys are whole reviews, which would fill the memory.
     const one = { ...request, name: metadata.name, namespace: metadata.namespace, answers: new Map() };
     const preconditions = { ...options.preconditions, uid: options.preconditions?.uid ?? metadata.uid };
     try {
-      await changeByDeletion(context, one, { ...options, preconditions });
+      await applyDeletion(context, one, { ...options, preconditions });
     } catch (thrown) {
       if (!(await isGone(context, request.resource, metadata, thrown))) throw thrown;
     }
@@ -71,12 +77,12 @@ async function isGone(
 }
 
 export interface DeletionConditions extends SideWrites {
-  /** The object as it is while it waits to vanish, if something else about it changes. */
+  /** The object to keep while the deletion is pending, if it has other changes too. */
   readonly object?: ApiObject;
 }
 
 /** `also` gives further compares and mutations for the removal. Throws `ApiError`. */
-export async function changeByDeletion(
+export async function applyDeletion(
   context: ServerContext,
   request: ObjectRequest,
   options: DeleteOptions,
@@ -91,7 +97,7 @@ export async function changeByDeletion(
     const asked = { ...options, kind: "DeleteOptions", apiVersion: "meta.k8s.io/v1" };
     const permitted = await admitDeletion(
       context,
-      admissionOf(request, { operation: "DELETE", oldObject: current.object, dryRun, options: asked }),
+      toAdmissionRequest(request, { operation: "DELETE", oldObject: current.object, dryRun, options: asked }),
     );
     const { object = current.object, ...further } = await also(current.object);
     const side = {
@@ -121,7 +127,7 @@ export function parseDeleteOptions({ query, body }: Pick<VerbRequest, "query" | 
   for (const [index, value] of dryRun.entries())
     if (value !== "All") causes.push(notSupported(`dryRun[${index}]`, value, ["All"]));
   if (causes.length > 0) throw invalidOptions(causes);
-  // Less than nothing is a second, as in Kubernetes.
+  // A negative grace period means one second, as in Kubernetes.
   return gracePeriodSeconds !== undefined && gracePeriodSeconds < 0 ? { ...options, gracePeriodSeconds: 1 } : options;
 }
 

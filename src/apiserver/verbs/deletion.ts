@@ -1,4 +1,4 @@
-/** The life of an object that is to be deleted: a time to end in, finalizers to wait for, then nothing. */
+/** Plans the deletion of an object: its grace period, its finalizers, and its removal. */
 import { isNamespace, isPod } from "../../api/kinds/kind-guards.ts";
 import type { Namespace } from "../../api/kinds/namespace.ts";
 import type { DeleteOptions } from "../../api/meta/delete-options.ts";
@@ -8,12 +8,11 @@ import { formatTime } from "../../api/meta/time.ts";
 const podGraceSeconds = 30;
 const finishedPhases: ReadonlySet<string | undefined> = new Set(["Succeeded", "Failed"]);
 
-/** The result of a deletion. */
 export type Deletion =
   | { readonly type: "vanishes" }
-  /** It stays, marked, until its board or its finalizers are done. */
+  /** The object stays, marked as deleted, until its board or its finalizers are done. */
   | { readonly type: "waits"; readonly object: ApiObject }
-  /** It has been deleted before, and no less patiently. */
+  /** The deletion has already begun, and this request does not shorten its grace period. */
   | { readonly type: "goesOn" };
 
 export type DeletionChoices = Pick<DeleteOptions, "gracePeriodSeconds" | "propagationPolicy" | "orphanDependents">;
@@ -35,7 +34,7 @@ export function planDeletion(asStored: ApiObject, choices: DeletionChoices, nowM
       ...(metadata.generation !== undefined && { generation: metadata.generation + 1 }),
     },
   };
-  return { type: "waits", object: isNamespace(marked) ? terminating(marked) : marked };
+  return { type: "waits", object: isNamespace(marked) ? withTerminatingPhase(marked) : marked };
 }
 
 /** Whether nothing keeps a deleted object any longer. */
@@ -44,7 +43,7 @@ export function isReadyForRemoval(object: ApiObject): boolean {
   return deletionTimestamp !== undefined && deletionGracePeriodSeconds === 0 && !hasFinalizers(object);
 }
 
-/** Only a pod that may be running on a board needs time; its board deletes it for good, with 0. */
+/** Only a pod that may be running gets a grace period; its board later deletes it with a period of 0. */
 function gracePeriodSeconds(object: ApiObject, requestedSeconds: number | undefined): number {
   if (!isPod(object)) return 0;
   const { spec, status } = object;
@@ -82,13 +81,13 @@ function dependentsFinalizer(object: ApiObject, { propagationPolicy, orphanDepen
       const own = object.metadata.finalizers?.find(
         (finalizer) => finalizer === orphanFinalizer || finalizer === foregroundFinalizer,
       );
-      return own ?? (sparesDependents(object) ? orphanFinalizer : undefined);
+      return own ?? (orphansByDefault(object) ? orphanFinalizer : undefined);
     }
   }
 }
 
-/** Kinds older than the garbage collector, whose clients expect to find the pods afterwards. */
-function sparesDependents({ apiVersion, kind }: ApiObject): boolean {
+/** Whether the kind orphans its pods by default, because it is older than the garbage collector. */
+function orphansByDefault({ apiVersion, kind }: ApiObject): boolean {
   return (apiVersion === "batch/v1" && kind === "Job") || (apiVersion === "v1" && kind === "ReplicationController");
 }
 
@@ -97,6 +96,6 @@ function hasFinalizers(object: ApiObject): boolean {
   return (object.metadata.finalizers ?? []).length + ofSpec.length > 0;
 }
 
-function terminating(namespace: Namespace): Namespace {
+function withTerminatingPhase(namespace: Namespace): Namespace {
   return { ...namespace, status: { ...namespace.status, phase: "Terminating" } };
 }

@@ -16,7 +16,7 @@ import type { Revision, StoreKey } from "../../store/types.ts";
 import { noSideWrites } from "../admission/admission.ts";
 import { encodeObject } from "../storage/object-codec.ts";
 import { type ObjectStore, readCollection } from "../storage/object-store.ts";
-import { changeByDeletion, parseDeleteOptions } from "./delete-object.ts";
+import { applyDeletion, parseDeleteOptions } from "./delete-object.ts";
 import { planEviction } from "./eviction.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
@@ -27,7 +27,7 @@ export async function evictPod(context: ServerContext, request: ObjectRequest): 
   const { fleet, clock } = context;
   const eviction = parseEviction(request);
   const options = parseDeleteOptions({ query: request.query, body: eviction.deleteOptions });
-  await changeByDeletion(context, request, options, async (pod) => {
+  await applyDeletion(context, request, options, async (pod) => {
     if (!isPod(pod)) return noSideWrites;
     const budgets = await readBudgets(fleet, request.namespace);
     const now = formatTime(clock.nowMs());
@@ -37,7 +37,7 @@ export async function evictPod(context: ServerContext, request: ObjectRequest): 
       now,
     );
     const found = budgets.find(({ budget }) => budget.metadata.uid === charged?.metadata.uid);
-    const disrupted = isPodFinished(pod) ? pod : evicted(pod, now);
+    const disrupted = isPodFinished(pod) ? pod : withEvictionCondition(pod, now);
     if (charged === undefined || found === undefined) return { ...noSideWrites, object: disrupted };
     const { key, modRevision } = found;
     const mutations = [{ type: "put", key, value: encodeObject(charged) }] as const;
@@ -46,7 +46,7 @@ export async function evictPod(context: ServerContext, request: ObjectRequest): 
   return { kind: "Status", apiVersion: "v1", metadata: {}, status: "Success", code: 201 };
 }
 
-function evicted(pod: Pod, now: string): Pod {
+function withEvictionCondition(pod: Pod, now: string): Pod {
   const conditions = withPodCondition(pod, evictionCondition, now);
   return { ...pod, status: { ...pod.status, conditions } };
 }

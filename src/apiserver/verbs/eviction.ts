@@ -5,7 +5,7 @@ import { type PodDisruptionBudget, podDisruptionBudgetResource } from "../../api
 import { isConditionTrue, withCondition } from "../../api/meta/condition.ts";
 import { matchesLabelSelector } from "../../api/selectors/label-selector.ts";
 
-/** So many evictions a budget remembers until its controller has seen the pods go. */
+/** The most evictions that a budget records until its controller has seen the pods disappear. */
 const disruptedPodsMax = 2000;
 const unprocessedRetrySeconds = 10;
 
@@ -13,8 +13,8 @@ const unprocessedRetrySeconds = 10;
 const idlePhases: ReadonlySet<string | undefined> = new Set(["Pending", "Succeeded", "Failed"]);
 
 /**
- * The budget as it is once the pod has gone; undefined where no budget is touched. Throws `ApiError`: 429 where the
- * pod may not go at the moment.
+ * Returns the disruption budget after the eviction; undefined if none is affected. Throws `ApiError`: 429 if the budget
+ * does not allow it now.
  */
 export function planEviction(
   pod: Pod,
@@ -28,10 +28,10 @@ export function planEviction(
       "This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
     );
   }
-  return budget === undefined || isExempt(pod, budget) ? undefined : charged(budget, pod, now);
+  return budget === undefined || isExempt(pod, budget) ? undefined : chargeBudget(budget, pod, now);
 }
 
-/** A pod that is not ready may go: always, or while enough others are. */
+/** Whether an unready pod may be evicted without using the budget: by policy, or because enough pods are healthy. */
 function isExempt({ status }: Pod, budget: PodDisruptionBudget): boolean {
   if (isConditionTrue(status.conditions, "Ready")) return false;
   if (budget.spec.unhealthyPodEvictionPolicy === "AlwaysAllow") return true;
@@ -39,7 +39,7 @@ function isExempt({ status }: Pod, budget: PodDisruptionBudget): boolean {
   return desiredHealthy > 0 && currentHealthy >= desiredHealthy;
 }
 
-function charged(budget: PodDisruptionBudget, pod: Pod, now: string): PodDisruptionBudget {
+function chargeBudget(budget: PodDisruptionBudget, pod: Pod, now: string): PodDisruptionBudget {
   const { metadata, status } = budget;
   const { name } = metadata;
   if ((status.observedGeneration ?? 0) < (metadata.generation ?? 0)) {

@@ -23,8 +23,8 @@ const programName = remembered((userAgent) => {
 });
 
 /**
- * Programs of the fleet itself have a user and no user agent: `voter` for `system:voter:b1`, the same on every board, or
- * an object would have a manager for every voter that ever wrote it.
+ * The manager name for internal clients, which have no user agent: `voter` for `system:voter:b1`. It omits the board,
+ * or an object would get a manager for every voter that ever wrote it.
  */
 function userName({ identity: { user } }: VerbRequest): string {
   const [first = "", second] = user.split(":");

@@ -9,8 +9,8 @@ import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
 /** GET: the object as the fleet last committed it, or with `resourceVersion=0` as this voter knows it. */
 export async function getObject(context: ServerContext, request: ObjectRequest): Promise<ApiObject> {
-  await waitForAsked(context, request);
-  const { key, modRevision, value } = await find(context, request);
+  await waitForRequestedRevision(context, request);
+  const { key, modRevision, value } = await readStoredValue(context, request);
   const object = context.objects.shared.at(key, modRevision, value);
   for (const notice of request.resource.readWarnings?.(object) ?? []) request.warn(notice);
   return object;
@@ -18,20 +18,23 @@ export async function getObject(context: ServerContext, request: ObjectRequest):
 
 /** As `getObject`, as text; a missing object fails when the text is read. */
 export async function getObjectText(context: ServerContext, request: ObjectRequest): Promise<WrittenJson> {
-  await waitForAsked(context, request);
+  await waitForRequestedRevision(context, request);
   return new WrittenJson(readText(context, request));
 }
 
 async function* readText(context: ServerContext, request: ObjectRequest): AsyncGenerator<Piece, void, undefined> {
-  const { key, modRevision, value } = await find(context, request);
+  const { key, modRevision, value } = await readStoredValue(context, request);
   yield { bytes: context.objects.json(key, modRevision, value), isLast: true };
 }
 
-function waitForAsked({ objects }: ServerContext, { query, signal }: ObjectRequest): Promise<void> {
+function waitForRequestedRevision({ objects }: ServerContext, { query, signal }: ObjectRequest): Promise<void> {
   return waitForRevision(objects, resourceVersionOption(query), signal);
 }
 
-async function find({ objects }: ServerContext, { resource, namespace, name }: ObjectRequest): Promise<KeyValue> {
+async function readStoredValue(
+  { objects }: ServerContext,
+  { resource, namespace, name }: ObjectRequest,
+): Promise<KeyValue> {
   const found = await objects.reader.get(objectKey(resource, { namespace, name }));
   if (found === undefined) throw ApiError.notFound(resource, name);
   return found;

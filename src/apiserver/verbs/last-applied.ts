@@ -39,7 +39,7 @@ export function fieldsToTakeOver(resource: AnyResource, live: ApiObject, manager
   return difference(difference(fieldsOf(last, type), changed), removed);
 }
 
-/** Leaves out of what kubectl changes what it need not ask others for. */
+/** For kubectl, removes the changed fields that it may take over without a conflict. */
 export function withoutTakenOver(changed: FieldSet, takenOver: FieldSet, manager: string): FieldSet {
   return manager === kubectl ? difference(difference(changed, takenOver), annotationPath) : changed;
 }

@@ -17,7 +17,7 @@ import { encodeContinueToken, type ListPosition } from "../routing/continue-toke
 import { limitOption } from "../routing/query-options.ts";
 import { collectionPrefix } from "../storage/object-key.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
-import { type WantedState, wantedList } from "./list-options.ts";
+import { parseListState, type WantedState } from "./list-options.ts";
 import { parseSelection, type Selection } from "./selection.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";
 
@@ -38,23 +38,23 @@ export interface ObjectList extends ApiList<ApiObject> {
 
 /** Throws `ApiError`; 410 where the revision asked for is compacted. */
 export async function listObjects(context: ServerContext, request: VerbRequest): Promise<ObjectList> {
-  const { items, end } = await gather(await openList(context, request, asObject(context.objects)));
-  return { ...headOf(request.resource), metadata: listEnd(end), items };
+  const { items, end } = await collectPages(await openList(context, request, asObject(context.objects)));
+  return { ...listTypeMeta(request.resource), metadata: listMetadata(end), items };
 }
 
 /** As `listObjects`, as text. Reading the pieces throws what reading the store throws. */
 export async function listObjectsText(context: ServerContext, request: VerbRequest): Promise<WrittenJson> {
   const { objects } = context;
   const pages = await openList(context, request, asJson(objects));
-  return new WrittenJson(listPieces(`${JSON.stringify(headOf(request.resource)).slice(0, -1)},"items":[`, pages));
+  return new WrittenJson(listPieces(`${JSON.stringify(listTypeMeta(request.resource)).slice(0, -1)},"items":[`, pages));
 }
 
-/** A list as JSON that follows on `before`, page by page. What is known only at its end is said there. */
+/** Streams a list as JSON after `before`, page by page. The metadata comes last, as it is known only then. */
 async function* listPieces(before: string, pages: AsyncIterable<Page<Buffer>>): AsyncGenerator<Piece, void, undefined> {
   let opening = before;
   let isFirstItem = true;
   for await (const { items, end } of pages) {
-    const closing = end === undefined ? "" : `],"metadata":${JSON.stringify(listEnd(end))}}\n`;
+    const closing = end === undefined ? "" : `],"metadata":${JSON.stringify(listMetadata(end))}}\n`;
     yield { bytes: joinItems(opening, isFirstItem, items, closing), isLast: end !== undefined };
     opening = "";
     isFirstItem &&= items.length === 0;
@@ -76,11 +76,11 @@ function joinItems(before: string, isFirstItem: boolean, items: readonly Buffer[
   return joined.subarray(0, at + joined.write(after, at));
 }
 
-function headOf(resource: AnyResource) {
+function listTypeMeta(resource: AnyResource) {
   return { kind: `${resource.kind}List`, apiVersion: apiVersionOfResource(resource) };
 }
 
-function listEnd({ revision, next, remaining = 0 }: PageEnd): ListEnd {
+function listMetadata({ revision, next, remaining = 0 }: PageEnd): ListEnd {
   return {
     resourceVersion: String(revision),
     ...(next !== undefined && { continue: encodeContinueToken(next) }),
@@ -112,7 +112,7 @@ async function openList<Item>(
   const selection = parseSelection(resource, query);
   const prefix = selectedPrefix(resource, namespace, selection);
   const limit = limitOption(query);
-  const wanted = wantedList(query, prefix);
+  const wanted = parseListState(query, prefix);
   await waitForState(objects, wanted, signal);
   const reading = { objects, prefix, selection, form, limit };
   if (wanted.type === "exact") return readPages(reading, { revision: wanted.revision });
@@ -174,7 +174,7 @@ interface ListStart {
 
 interface Page<Item> {
   readonly items: readonly Item[];
-  /** Of the last page. */
+  /** Set only on the last page. */
   readonly end?: PageEnd;
 }
 
@@ -186,7 +186,7 @@ interface PageEnd {
   readonly remaining?: number | undefined;
 }
 
-/** In a token: the rest of the list as it is when it is asked for. */
+/** In a continue token, this revision means: read the rest of the list at the latest revision. */
 const latestRevision = toRevision(0);
 
 async function* readRest<Item>(
@@ -197,23 +197,23 @@ async function* readRest<Item>(
     yield* readPages(reading, revision === 0 ? { after } : { revision, after });
   } catch (thrown) {
     if (!(thrown instanceof RevisionUnavailableError)) throw thrown;
-    // The client may rather have the rest as it is now than begin again.
+    // Offer a token that continues at the latest revision, so that the client need not start over.
     throw ApiError.continueExpired(encodeContinueToken({ revision: latestRevision, after }));
   }
 }
 
-/** The selected objects of this moment. */
+/** Reads the selected objects at this voter's current revision. */
 export async function readSelected(
   objects: ObjectStore,
   prefix: StoreKey,
   selection: Selection,
 ): Promise<{ readonly items: readonly ApiObject[]; readonly revision: Revision }> {
   const reading = { objects, prefix, selection, form: asObject(objects), limit: undefined };
-  const { items, end } = await gather(readPages(reading, {}));
+  const { items, end } = await collectPages(readPages(reading, {}));
   return { items, revision: end.revision };
 }
 
-async function gather<Item>(
+async function collectPages<Item>(
   pages: AsyncIterable<Page<Item>>,
 ): Promise<{ readonly items: readonly Item[]; readonly end: PageEnd }> {
   const items: Item[] = [];

@@ -14,8 +14,8 @@ export type WantedState =
   /** The rest of a list. */
   | { readonly type: "rest"; readonly position: ListPosition };
 
-/** Throws `ApiError`: 400 for what is malformed, 422 for what does not go together. */
-export function wantedList(query: Query, collection: StoreKey): WantedState {
+/** Parses the state that a list asks for. Throws `ApiError`: 400 if malformed, 422 for conflicting options. */
+export function parseListState(query: Query, collection: StoreKey): WantedState {
   checkMatch(query, false);
   const token = query["continue"] ?? "";
   const asked = resourceVersionOption(query);
@@ -31,8 +31,8 @@ export function wantedList(query: Query, collection: StoreKey): WantedState {
   return stateAt(asked, isExact);
 }
 
-/** As `wantedList`, for a watch: it begins with that state, or after it. */
-export function wantedByWatch(query: Query): WantedState {
+/** As `parseListState`, for a watch: it begins with that state, or after it. */
+export function parseWatchState(query: Query): WantedState {
   checkMatch(query, true);
   return stateAt(resourceVersionOption(query), false);
 }
@@ -46,11 +46,11 @@ function stateAt(asked: Revision | undefined, isExact: boolean): WantedState {
 const matchField = "resourceVersionMatch";
 
 function checkMatch(query: Query, isWatch: boolean): void {
-  const causes = isWatch ? watchCauses(query) : listCauses(query);
+  const causes = isWatch ? validateWatchOptions(query) : validateListOptions(query);
   if (causes.length > 0) throw ApiError.invalid({ group: "meta.k8s.io", kind: "ListOptions" }, "", causes);
 }
 
-function listCauses(query: Query): Cause[] {
+function validateListOptions(query: Query): Cause[] {
   const causes: Cause[] = [];
   const match = query[matchField] ?? "";
   const asked = query["resourceVersion"] ?? "";
@@ -65,7 +65,7 @@ function listCauses(query: Query): Cause[] {
   return causes;
 }
 
-function watchCauses(query: Query): Cause[] {
+function validateWatchOptions(query: Query): Cause[] {
   const match = query[matchField] ?? "";
   if (query["sendInitialEvents"] === undefined) {
     return match === "" ? [] : [forbidden(matchField, "is forbidden for watch unless sendInitialEvents is provided")];

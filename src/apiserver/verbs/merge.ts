@@ -25,20 +25,20 @@ export const mergeWhole: Merge = (resource, submitted, current) => {
 /** A status update may also change annotations, and most labels. */
 export const mergeStatus: Merge = (resource, submitted, current) => {
   const undecided =
-    isSigningRequest(submitted) && isSigningRequest(current) ? withDecisionOf(submitted, current) : submitted;
-  return reported(resource, undecided, current);
+    isSigningRequest(submitted) && isSigningRequest(current) ? keepApprovalConditions(submitted, current) : submitted;
+  return mergeStatusAndMetadata(resource, undecided, current);
 };
 
-function reported(resource: AnyResource, submitted: ApiObject, current: ApiObject): ApiObject {
+function mergeStatusAndMetadata(resource: AnyResource, submitted: ApiObject, current: ApiObject): ApiObject {
   const next = resource.prepareForStatusUpdate(submitted, current);
   const { labels, annotations } = submitted.metadata;
-  // Kubernetes takes annotations alone from the status of a Deployment: its revision.
+  // As in Kubernetes, a Deployment's status update changes annotations (its revision) but not labels.
   const isDeployment = resource.group === "apps" && resource.kind === "Deployment";
   return { ...next, metadata: { ...next.metadata, ...(!isDeployment && { labels }), annotations } };
 }
 
 /** A signer updates the status; approval has a subresource of its own. */
-function withDecisionOf(
+function keepApprovalConditions(
   submitted: CertificateSigningRequest,
   { status: { conditions: known = [] } }: CertificateSigningRequest,
 ): CertificateSigningRequest {
@@ -87,14 +87,14 @@ export const mergeResize: Merge = (resource, submitted, current) => {
   const next: Pod = { ...current, metadata: { ...current.metadata, resourceVersion }, spec };
   const causes = [
     ...validateResize(next, current),
-    ...(sameJson(spec, current.spec) ? policyCauses(submitted, current) : []),
+    ...(sameJson(spec, current.spec) ? validateResizePolicyUnchanged(submitted, current) : []),
   ];
   if (causes.length > 0) throw ApiError.invalid(resource, current.metadata.name, causes);
   return resource.prepareForUpdate(next, current);
 };
 
 /** Refuses a request that changes only a `resizePolicy`. It would otherwise seem to succeed but have no effect. */
-function policyCauses(submitted: Pod, current: Pod): Cause[] {
+function validateResizePolicyUnchanged(submitted: Pod, current: Pod): Cause[] {
   const isChanged = submitted.spec.containers.some(({ name, resizePolicy }) => {
     const before = current.spec.containers.find((container) => container.name === name);
     return resizePolicy !== undefined && !sameJson(resizePolicy, before?.resizePolicy);
@@ -102,12 +102,12 @@ function policyCauses(submitted: Pod, current: Pod): Cause[] {
   return isChanged ? [forbidden("spec", "only cpu and memory resources are mutable")] : [];
 }
 
-/** A certificate request's `approval` changes what has been decided of it, and nothing that was certified. */
+/** A CertificateSigningRequest's `approval` changes its conditions, but not its certificate. */
 export const mergeApproval: Merge = (resource, submitted, current) => {
   if (!isSigningRequest(submitted) || !isSigningRequest(current)) return current;
   const { conditions } = submitted.status;
   const decided = { ...submitted, status: { ...current.status, conditions } };
-  return reported(resource, decided, current);
+  return mergeStatusAndMetadata(resource, decided, current);
 };
 
 function refuseResize(resource: AnyResource, submitted: Pod, current: Pod): void {

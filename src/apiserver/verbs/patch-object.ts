@@ -21,14 +21,14 @@ const typesOfCustomKinds = [jsonPatchType, "application/merge-patch+json", apply
 const strategicType = "application/strategic-merge-patch+json";
 const supportedTypes = [...typesOfCustomKinds, strategicType];
 
-/** The stored object. Throws `ApiError`. A version in the patch pins it to that version. */
+/** Patches an object; a `resourceVersion` in the patch is a precondition. Throws `ApiError`. */
 export async function patchObject(context: ServerContext, request: ObjectRequest, merge: Merge): Promise<ApiReply> {
   checkManagerOptions(request, "PatchOptions");
   if (request.contentType === applyPatchType) return applyObject(context, request, merge);
   if (request.contentType === strategicType && request.resource.isCustom)
     throw ApiError.unsupportedMediaType(strategicType, typesOfCustomKinds);
   const apply = patchFunction(request, request.resource.schema);
-  const base = concernsManagers(request) ? (current: ApiObject) => current : withoutManagers;
+  const base = touchesManagedFields(request) ? (current: ApiObject) => current : withoutManagers;
   const submit = (current: ApiObject) => parsePatched(request, apply(base(current)));
   return { status: 200, body: await updateObject(context, request, submit, merge) };
 }
@@ -60,8 +60,8 @@ export function patchFunction(
   }
 }
 
-/** Few patches do; for all others the managers, which are as large as the rest, need not be made and read again. */
-function concernsManagers({ contentType, body }: ObjectRequest): boolean {
+/** Whether the patch touches `managedFields`. Few do, and the others can skip this large field. */
+function touchesManagedFields({ contentType, body }: ObjectRequest): boolean {
   if (contentType !== jsonPatchType) {
     const metadata = isPlainObject(body) ? body["metadata"] : undefined;
     return isPlainObject(metadata) && Object.hasOwn(metadata, "managedFields");
@@ -73,7 +73,7 @@ function concernsManagers({ contentType, body }: ObjectRequest): boolean {
   });
 }
 
-/** The whole object, its metadata, its managers, or something within them. */
+/** Matches JSON pointers to the whole object, its metadata, or anything in `managedFields`. */
 const managersPointer = /^(?:\/metadata(?:\/managedFields(?:\/.*)?)?)?$/s;
 
 function withoutManagers(object: ApiObject): ApiObject {

@@ -32,8 +32,8 @@ export function isCreatedByPut(resource: AnyResource): boolean {
 }
 
 /**
- * Throws `ApiError` (422) for a body without a version where the kind's clients must not overwrite one another, in the
- * object itself or in its status. `0` is no version.
+ * Throws `ApiError` (422) if the body has no `resourceVersion` (or 0) and the kind requires one, for updates of the
+ * object or of its status.
  */
 export function requireVersion(resource: AnyResource, { metadata }: ApiObject): void {
   if ((metadata.resourceVersion ?? "0") !== "0") return;

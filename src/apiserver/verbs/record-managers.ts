@@ -24,19 +24,19 @@ type ManagedFields = ObjectMeta["managedFields"];
 /** `next` with the managers that it has after the write. */
 export type Recorder = (next: ApiObject, current: ApiObject, submitted: ManagedFields) => ApiObject;
 
-/** For a PUT, or a patch that is none of server-side apply. */
+/** Records the field managers for a PUT, or for a patch other than server-side apply. */
 export function updateRecorder(context: ServerContext, request: VerbRequest): Recorder {
   return (next, current, submitted) => {
     if (!recordsManagers(request.resource)) return next;
     const writer = managerOf(request, "Update");
-    const before = readOrNone(current.metadata.managedFields);
+    const before = readManagersOrEmpty(current.metadata.managedFields);
     const managers = request.subresource === undefined ? submittedManagers(submitted, before) : before;
-    const after = trackUpdate(managers, writer, differences(request, current, next), now(context));
+    const after = trackUpdate(managers, writer, diffOwnableFields(request, current, next), now(context));
     return withManagers(next, current, before, after);
   };
 }
 
-/** For a server-side apply of what owns `applied`. Throws `ApiError` (409) where others own what it changes. */
+/** Records the field managers for a server-side apply of `applied`. Throws `ApiError` (409) on a conflict. */
 export function applyRecorder(
   context: ServerContext,
   request: VerbRequest,
@@ -45,8 +45,8 @@ export function applyRecorder(
 ): Recorder {
   return (next, current) => {
     const applier = managerOf(request, "Apply");
-    const changes = differences(request, current, next);
-    const before = readOrNone(current.metadata.managedFields);
+    const changes = diffOwnableFields(request, current, next);
+    const before = readManagersOrEmpty(current.metadata.managedFields);
     const known = liveManagers(request.resource, current);
     const conflicts = findConflicts(known, applier, { ...changes, changed: settle(changes.changed) });
     if (conflicts.length > 0) throw conflictError(conflicts);
@@ -58,7 +58,7 @@ export function applyRecorder(
 /** The applied fields, or the object as its creator sent it, with defaults. */
 export type SentFields = FieldSet | { readonly object: ApiObject };
 
-/** For a new object: its creator owns what it sent, and nothing that admission added. */
+/** Records the field manager of a new object. Its creator owns the fields it sent, but none from admission. */
 export function recordCreation(
   context: ServerContext,
   request: VerbRequest,
@@ -92,7 +92,7 @@ const unknownWriter = "before-first-apply";
 
 /** The managers of an object; one without managers gets an unknown one for all of its fields. */
 export function liveManagers(resource: AnyResource, current: ApiObject): readonly Manager[] {
-  const managers = readOrNone(current.metadata.managedFields);
+  const managers = readManagersOrEmpty(current.metadata.managedFields);
   if (managers.length > 0) return managers;
   const writer = { manager: unknownWriter, operation: "Update", subresource: "" } as const;
   const bare = { apiVersion: current.apiVersion, kind: current.kind, metadata: {}, spec: {}, status: {} };
@@ -101,7 +101,7 @@ export function liveManagers(resource: AnyResource, current: ApiObject): readonl
   return [{ ...writer, apiVersion: current.apiVersion, time: undefined, fields }];
 }
 
-function differences({ resource, subresource = "" }: VerbRequest, current: object, next: object): Differences {
+function diffOwnableFields({ resource, subresource = "" }: VerbRequest, current: object, next: object): Differences {
   const type: FieldType = fieldTypeOf(resource.schema);
   const { changed, removed } = compareFields(current, next, type);
   const ownable = (fields: FieldSet) => ownableFields(fields, subresource, hasStatus(resource));
@@ -116,17 +116,17 @@ function now({ clock }: ServerContext): string {
   return formatTime(clock.nowMs());
 }
 
-function readOrNone(entries: ManagedFields): readonly Manager[] {
+function readManagersOrEmpty(entries: ManagedFields): readonly Manager[] {
   return readManagers(entries ?? []) ?? [];
 }
 
-/** A client may hand fields over, or forget all managers with one empty entry; what makes no sense is passed over. */
+/** Returns the managers that the client sent. One empty entry clears them; invalid entries are ignored. */
 function submittedManagers(submitted: ManagedFields, before: readonly Manager[]): readonly Manager[] {
   const [first, ...more] = submitted ?? [];
   if (first === undefined) return before;
   const isReset = more.length === 0 && Object.values(first).every((value) => value === undefined);
   if (isReset) return [];
-  const managers = readOrNone(submitted);
+  const managers = readManagersOrEmpty(submitted);
   return managers.length === 0 ? before : managers;
 }
 

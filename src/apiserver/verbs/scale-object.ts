@@ -1,4 +1,4 @@
-/** `…/scale`: how many replicas a workload has and shall have, whatever the workload. */
+/** The `scale` subresource: the current and desired number of replicas of any workload. */
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
 import { type Scale, scaleOf, scaleSchema } from "../../api/kinds/autoscaling/scale.ts";
@@ -17,12 +17,12 @@ import { applyRecorder, updateRecorder } from "./record-managers.ts";
 import { updateObject } from "./update-object.ts";
 import type { ObjectRequest, ServerContext } from "./verb-context.ts";
 
-/** GET. Throws `ApiError`. */
+/** Handles a GET of the scale. Throws `ApiError`. */
 export async function getScale(context: ServerContext, request: ObjectRequest): Promise<Scale> {
   return scaleOf(scaleAccess(request.resource), await getObject(context, request));
 }
 
-/** PUT. Throws `ApiError`. */
+/** Handles a PUT of the scale. Throws `ApiError`. */
 export async function replaceScale(context: ServerContext, request: ObjectRequest): Promise<ApiReply> {
   checkManagerOptions(request, "UpdateOptions");
   return changeScale(context, request, () => request.body);
@@ -64,9 +64,9 @@ async function changeScale(
 }
 
 /** The fields of a workload that a scale request owns. */
-const replicasField: FieldSet = fields("f:spec", fields("f:replicas", new Map()));
+const replicasField: FieldSet = nestFieldSet("f:spec", nestFieldSet("f:replicas", new Map()));
 
-function fields(element: string, below: FieldSet): FieldSet {
+function nestFieldSet(element: string, below: FieldSet): FieldSet {
   const node = fieldNode(below.size === 0, below);
   return new Map(node === undefined ? [] : [[element, node]]);
 }

@@ -8,7 +8,7 @@ import { parseLabelSelector } from "../../api/selectors/parse-label-selector.ts"
 import type { Query } from "../routing/query-options.ts";
 
 export interface Selection {
-  /** Nothing is left out: objects need not be looked at. */
+  /** True if there is no selector, so that objects need not be decoded. */
   readonly isEverything: boolean;
   /** The only name that matches. */
   readonly name: string | undefined;

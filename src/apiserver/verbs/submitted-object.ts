@@ -23,7 +23,7 @@ export function parseSubmitted(request: VerbRequest, body: unknown): ApiObject {
     refusalCauses(resource, sent, findAllValidationErrors(resource, sent) ?? causes),
   );
   const validation = fieldValidation(request);
-  const faults = validation === "Ignore" ? [] : faultsOf(request, body);
+  const faults = validation === "Ignore" ? [] : findFieldProblems(request, body);
   if (validation === "Strict" && faults.length > 0) {
     const { kind, version } = request.resource;
     throw ApiError.badRequest(
@@ -43,15 +43,15 @@ function fieldValidation({ query, duplicateFields }: VerbRequest): FieldValidati
   throw ApiError.invalid({ group: "meta.k8s.io", kind: "CreateOptions" }, "", [cause]);
 }
 
-/** A field that is unknown and comes twice is unknown, and nothing else. */
-function faultsOf({ resource, duplicateFields = [] }: VerbRequest, body: unknown): string[] {
+/** Lists unknown and duplicate fields. A field that is both is reported only as unknown. */
+function findFieldProblems({ resource, duplicateFields = [] }: VerbRequest, body: unknown): string[] {
   const unknown = unknownFields(resource.schema, body);
   const isUnknown = (path: string) => unknown.some((other) => path === other || path.startsWith(`${other}.`));
   const known = duplicateFields.filter(({ path }) => path === undefined || !isUnknown(path));
   return [...unknown.map((path) => `unknown field "${path}"`), ...known.map(({ message }) => message)];
 }
 
-/** Throws `ApiError` (400) where the body is of another object than the path. */
+/** Throws `ApiError` (400) if the body's name or namespace differs from the path's. */
 export function checkIdentity({ resource, name, namespace }: ObjectRequest, { metadata }: ApiObject): void {
   if (metadata.name !== "" && metadata.name !== name) {
     throw ApiError.badRequest(`the name of the object (${metadata.name}) does not match the name on the URL (${name})`);
@@ -63,7 +63,7 @@ export function checkIdentity({ resource, name, namespace }: ObjectRequest, { me
   }
 }
 
-/** Throws `ApiError` (409) where the client means another object of the name, or another version of it. */
+/** Throws `ApiError` (409) if the client's UID or `resourceVersion` differs from the stored object's. */
 export function checkPreconditions(
   resource: AnyResource,
   current: StoredObject,
@@ -104,7 +104,7 @@ export function validateByNewerRules(
 }
 
 /** Warns if all causes are tolerated. Throws `ApiError` (422) otherwise. */
-export function refuseCauses({ resource, warn }: VerbRequest, object: ApiObject, causes: readonly Cause[]): void {
+export function refuseIfInvalid({ resource, warn }: VerbRequest, object: ApiObject, causes: readonly Cause[]): void {
   if (causes.some(({ isTolerated }) => isTolerated !== true))
     throw ApiError.invalid(resource, object.metadata.name, refusalCauses(resource, object, causes));
   for (const cause of causes) warn(`${causesText([cause])} (accepted here, refused by Kubernetes)`);

@@ -1,4 +1,4 @@
-/** PUT, and what PATCH becomes: a new content for an object that is there. */
+/** Updates an existing object, for PUT and PATCH. */
 
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply } from "../../api/exchange.ts";
@@ -19,11 +19,11 @@ import {
   checkIdentity,
   checkPreconditions,
   parseSubmitted,
-  refuseCauses,
+  refuseIfInvalid,
   validateByNewerRules,
   withoutClientZeros,
 } from "./submitted-object.ts";
-import { admissionOf, type ObjectRequest, type ServerContext, writeOptions } from "./verb-context.ts";
+import { type ObjectRequest, type ServerContext, toAdmissionRequest, writeOptions } from "./verb-context.ts";
 
 /** PUT of a whole object, which creates some kinds where they are missing. Throws `ApiError`. */
 export async function putObject(context: ServerContext, request: ObjectRequest): Promise<ApiReply> {
@@ -47,7 +47,7 @@ export function isMissing(thrown: unknown, { resource, name }: ObjectRequest): b
   return thrown.details?.kind === resource.plural && thrown.details.name === name;
 }
 
-/** The stored object. Throws `ApiError`. A version in the body pins the update to that version. */
+/** Replaces an object; a `resourceVersion` in the body is a precondition. Throws `ApiError`. */
 export async function replaceObject(context: ServerContext, request: ObjectRequest, merge: Merge): Promise<ApiObject> {
   checkManagerOptions(request, "UpdateOptions");
   const submitted = parseSubmitted(request, request.body);
@@ -77,7 +77,10 @@ export async function updateObject(
       checkIdentity(request, submitted);
       checkPreconditions(resource, current, submitted.metadata);
       const settle = (next: ApiObject) =>
-        keepPlace(merge(resource, withoutClientZeros(request, next, current.object), current.object), current.object);
+        keepIdentity(
+          merge(resource, withoutClientZeros(request, next, current.object), current.object),
+          current.object,
+        );
       const admitted = await admitUpdate(context, request, settle(submitted), current, settle);
       const { object, complete, compares, mutations } = admitted;
       const next = complete(record(object, current.object, submitted.metadata.managedFields));
@@ -88,7 +91,7 @@ export async function updateObject(
   return decision.object;
 }
 
-function keepPlace(next: ApiObject, { metadata: { name, namespace, resourceVersion } }: ApiObject): ApiObject {
+function keepIdentity(next: ApiObject, { metadata: { name, namespace, resourceVersion } }: ApiObject): ApiObject {
   return { ...next, metadata: { ...next.metadata, name, namespace, resourceVersion } };
 }
 
@@ -100,16 +103,19 @@ function admitUpdate(
   settle: (next: ApiObject) => ApiObject,
 ): Promise<Admitted> {
   const { resource } = request;
-  const update = admissionOf(request, { operation: "UPDATE", object, oldObject: current.object, settle });
+  const update = toAdmissionRequest(request, { operation: "UPDATE", object, oldObject: current.object, settle });
   return admit(context, update, async (object) => {
-    const causes = [...newCauses(request, object, current.object), ...resource.validateUpdate(object, current.object)];
-    refuseCauses(request, object, causes);
+    const causes = [
+      ...findNewValidationErrors(request, object, current.object),
+      ...resource.validateUpdate(object, current.object),
+    ];
+    refuseIfInvalid(request, object, causes);
     await requireRules(request, object, current.object);
   });
 }
 
-/** Mistakes that the stored object does not have: a rule may be newer than it, and must not prevent other changes. */
-function newCauses(request: ObjectRequest, next: ApiObject, current: ApiObject): readonly Cause[] {
+/** Returns only the validation errors that the stored object lacks, so that a newer rule does not block updates. */
+function findNewValidationErrors(request: ObjectRequest, next: ApiObject, current: ApiObject): readonly Cause[] {
   const validate = (object: ApiObject) => [
     ...request.resource.validate(object),
     ...validateByNewerRules(request, object),

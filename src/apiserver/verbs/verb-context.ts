@@ -37,21 +37,20 @@ export interface VerbRequest {
   readonly signal: AbortSignal | undefined;
   /** See `RequestOptions`. */
   readonly stepAside: () => void;
-  /** Tells the client something that refuses nothing, in a header of the answer. */
+  /** Sends a warning to the client in a response header; the request still proceeds. */
   readonly warn: (text: string) => void;
-  /** Tells the audit log something. */
+  /** Adds an annotation to the request's audit event. */
   readonly note: (key: string, value: string) => void;
-  /** Of admission webhooks about this request, which may be decided more than once. */
+  /** The cached webhook responses for this request, which may be retried. */
   readonly answers: WebhookAnswers;
 }
 
-/** A request for one object. */
 export interface ObjectRequest extends VerbRequest {
   readonly name: string;
 }
 
 /** The input of admission steps; `details` comes from the verb. */
-export function admissionOf<Details extends AdmissionDetails>(request: VerbRequest, details: Details) {
+export function toAdmissionRequest<Details extends AdmissionDetails>(request: VerbRequest, details: Details) {
   const { resource, subresource, namespace, identity, warn, note, query, signal, stepAside, answers } = request;
   const name = details.oldObject?.metadata.name ?? details.object?.metadata.name ?? "";
   const dryRun = dryRunOption(query);

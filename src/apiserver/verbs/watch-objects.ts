@@ -6,7 +6,7 @@ import { type Revision, revision, type StoreEvent, type StoreKey } from "../../s
 import { booleanOption, countOption, resourceVersionOption } from "../routing/query-options.ts";
 import type { ObjectStore } from "../storage/object-store.ts";
 import { readSelected, selectedPrefix, waitForState } from "./list-objects.ts";
-import { wantedByWatch } from "./list-options.ts";
+import { parseWatchState } from "./list-options.ts";
 import { parseSelection, type Selection } from "./selection.ts";
 import type { ServerContext, VerbRequest } from "./verb-context.ts";
 
@@ -18,9 +18,9 @@ interface WatchPlan {
   readonly resource: AnyResource;
   readonly prefix: StoreKey;
   readonly selection: Selection;
-  /** The client knows everything up to here; 0 for nothing. */
+  /** The revision after which events are sent; 0 if the client gave none. */
   readonly after: Revision;
-  /** Whether there is one ADDED for each object that is there. */
+  /** Whether the watch begins with an ADDED event for each existing object. */
   readonly startsWithState: boolean;
   readonly wantsBookmarks: boolean;
   /** Whether the client asked for a bookmark between the initial state and the changes. */
@@ -39,7 +39,7 @@ export async function openWatch(
 ): Promise<AsyncIterable<ApiWatchEvent>> {
   const plan = planWatch(request);
   const { objects } = context;
-  await waitForState(objects, wantedByWatch(request.query), signal);
+  await waitForState(objects, parseWatchState(request.query), signal);
   return watchEvents(context, plan, signal);
 }
 
@@ -87,7 +87,7 @@ async function* watchEvents(
       await new Promise((resolve) => process.nextTick(resolve));
       if (ending.signal.aborted) return;
       for (const event of batch.events) {
-        const seen = asSeen(objects, plan.selection, event);
+        const seen = toSelectedEvent(objects, plan.selection, event);
         if (seen === undefined) continue;
         yield seen;
         told = event.revision;
@@ -103,8 +103,8 @@ async function* watchEvents(
   }
 }
 
-/** An object that begins to match appears, one that no longer does disappears; undefined where it is seen in neither. */
-function asSeen(objects: ObjectStore, selection: Selection, event: StoreEvent): ApiWatchEvent | undefined {
+/** Maps a store event through the selector: ADDED if the object starts to match, DELETED if it stops matching. */
+function toSelectedEvent(objects: ObjectStore, selection: Selection, event: StoreEvent): ApiWatchEvent | undefined {
   const { key, revision: at, value, previous } = event;
   if (event.type === "delete") {
     const last = objects.decode(value, at);
@@ -112,7 +112,7 @@ function asSeen(objects: ObjectStore, selection: Selection, event: StoreEvent): 
   }
   const object = objects.shared.at(key, at, value);
   if (selection.isEverything) return { type: previous === undefined ? "ADDED" : "MODIFIED", object };
-  // Stamped with the revision at which it went, should it go.
+  // The old state gets the event's revision, because it may be sent as DELETED.
   const before = previous === undefined ? undefined : objects.decode(previous, at);
   const wasSeen = before !== undefined && selection.matches(before);
   if (selection.matches(object)) return { type: wasSeen ? "MODIFIED" : "ADDED", object };

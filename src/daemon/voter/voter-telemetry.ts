@@ -2,7 +2,7 @@
 
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { clientIdentity } from "../../apiserver/authentication/authenticate.ts";
-import { ownHost } from "../../apiserver/http/foreign-pages.ts";
+import { createHostCheck } from "../../apiserver/http/foreign-pages.ts";
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
@@ -101,7 +101,7 @@ export function telemetryService(
   { credentials, telemetry: { serverNames } }: Board,
   connections: TelemetryBroker,
 ): TelemetryService {
-  return { connections, isOwnHost: ownHost({ certPem: credentials.current.certificatePem, serverNames }) };
+  return { connections, isOwnHost: createHostCheck({ certPem: credentials.current.certificatePem, serverNames }) };
 }
 
 /** Must be called before the informers run. Publishes until the signal aborts. */

@@ -1,6 +1,6 @@
 /** A cluster for scenarios. Messages wait until a command delivers them, and each is printed on one line. */
 import { seededRandom } from "../../lib/random.ts";
-import { checkInvariants, invariantOneLeaderATerm } from "../invariants.ts";
+import { checkInvariants, invariantOneLeaderPerTerm } from "../invariants.ts";
 import { lastIndex } from "../log.ts";
 import type { Entry, EntryPosition, HardState, Message, Peer, PeerId } from "../message.ts";
 import { createRaft, defaultRaftTuning, peersOf, type Raft, type RaftTuning } from "../raft.ts";
@@ -139,7 +139,7 @@ export class ScenarioCluster {
       this.#post(takeUrgent(raft));
     }
     checkInvariants(raft);
-    invariantOneLeaderATerm(Array.from(this.nodes.values(), (each) => each.raft));
+    invariantOneLeaderPerTerm(Array.from(this.nodes.values(), (each) => each.raft));
   }
 
   /** Delivers the messages that wait now, but not the answers to them. Returns their number. */

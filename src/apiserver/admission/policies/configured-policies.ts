@@ -8,7 +8,7 @@ import { collectionPrefix } from "../../storage/object-key.ts";
 import type { ObjectStore } from "../../storage/object-store.ts";
 import type { ReviewedRequest } from "../webhooks/reviewed-request.ts";
 import { type AskedAbout, type Matched, RuleIndex } from "../webhooks/rule-index.ts";
-import { covers, type PolicyServices } from "./policy-request.ts";
+import { matchesRequest, type PolicyServices } from "./policy-request.ts";
 
 type AnyPolicy = ApiObject & { readonly spec: { readonly matchConstraints?: MatchResources | undefined } };
 type AnyBinding = ApiObject & {
@@ -20,7 +20,7 @@ export interface ConfiguredPolicy<Policy extends AnyPolicy> {
   readonly spec: Policy["spec"];
 }
 
-/** Which kinds they are. */
+/** The resources and type guards of one policy kind and its binding kind. */
 export interface PolicyKinds<Policy extends AnyPolicy, Binding extends AnyBinding> {
   readonly policies: Resource<Policy>;
   readonly bindings: Resource<Binding>;
@@ -56,9 +56,10 @@ export class ConfiguredPolicies<Policy extends AnyPolicy, Binding extends AnyBin
     return this.#policies.matching(asked);
   }
 
-  /** The bindings that put a policy into effect for a request; none if the policy itself is not about it. */
+  /** Yields the policy's bindings that match the request; none if the policy itself does not match. */
   async *bindingsFor(policy: Matched<ConfiguredPolicy<Policy>>, request: ReviewedRequest): AsyncIterable<Binding> {
-    const isAbout = (match: MatchResources | undefined) => covers(this.#objects, match, request, policy.resource);
+    const isAbout = (match: MatchResources | undefined) =>
+      matchesRequest(this.#objects, match, request, policy.resource);
     if (!(await isAbout(policy.spec.matchConstraints))) return;
     for (const binding of [...(await this.#bindings.current()).byKey.values()])
       if (binding.spec.policyName === policy.name && (await isAbout(binding.spec.matchResources))) yield binding;

@@ -8,7 +8,7 @@ type Spec = ValidatingAdmissionPolicy["spec"];
 
 /** An expression that does not hold, or that cannot be evaluated. */
 export interface Violation {
-  /** Of the expression among the policy's validations. */
+  /** The index of the expression in the policy's `validations`. */
   readonly index: number;
   readonly message: string;
   readonly reason: string;
@@ -16,7 +16,7 @@ export interface Violation {
 
 export interface PolicyFindings {
   readonly violations: readonly Violation[];
-  /** For the audit log, by key. */
+  /** Audit annotations, by key. */
   readonly annotations: Readonly<Record<string, string>>;
 }
 
@@ -24,11 +24,11 @@ const nothing: PolicyFindings = { violations: [], annotations: {} };
 const messageLengthMax = 5120;
 const annotationLengthMax = 10 * 1024;
 
-function faultText(expression: string, thrown: unknown): string {
+function formatExpressionError(expression: string, thrown: unknown): string {
   return `expression '${expression}' resulted in error: ${messageOf(thrown)}`;
 }
 
-/** Whether a policy is about a request. `faults` are of conditions that cannot be evaluated, unless another is false. */
+/** Evaluates a policy's match conditions. `faults` lists evaluation errors, unless some condition is false. */
 export async function checkConditions(
   conditions: readonly MatchCondition[] = [],
   expressions: RequestExpressions,
@@ -38,7 +38,7 @@ export async function checkConditions(
     try {
       if ((await expressions.evaluate(expression, "bool")) !== true) return { hold: false, faults: [] };
     } catch (thrown) {
-      faults.push(faultText(expression, thrown));
+      faults.push(formatExpressionError(expression, thrown));
     }
   }
   return { hold: faults.length === 0, faults };
@@ -48,7 +48,7 @@ export async function evaluatePolicy(spec: Spec, expressions: RequestExpressions
   const { validations = [], auditAnnotations = [], matchConditions = [], failurePolicy } = spec;
   const violations: Violation[] = [];
   const failed = (index: number, expression: string, thrown: unknown) => {
-    const message = faultText(expression, thrown);
+    const message = formatExpressionError(expression, thrown);
     if (failurePolicy === "Fail") violations.push({ index, message, reason: "Invalid" });
   };
   const conditions = await checkConditions(matchConditions, expressions);
@@ -60,7 +60,7 @@ export async function evaluatePolicy(spec: Spec, expressions: RequestExpressions
     const { expression, reason = "Invalid" } = validation;
     try {
       if ((await expressions.evaluate(expression, "bool")) === true) continue;
-      violations.push({ index, reason, message: await messageFor(validation, expressions) });
+      violations.push({ index, reason, message: await buildViolationMessage(validation, expressions) });
     } catch (thrown) {
       failed(index, expression, thrown);
     }
@@ -78,7 +78,7 @@ export async function evaluatePolicy(spec: Spec, expressions: RequestExpressions
   return { violations, annotations };
 }
 
-async function messageFor(
+async function buildViolationMessage(
   { expression, message = "", messageExpression }: NonNullable<Spec["validations"]>[number],
   expressions: RequestExpressions,
 ): Promise<string> {

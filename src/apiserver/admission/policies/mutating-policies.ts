@@ -23,7 +23,7 @@ import { type PolicyServices, policyExpressions } from "./policy-request.ts";
 
 export type MutatingPolicy = Matched<ConfiguredPolicy<MutatingAdmissionPolicy>>;
 
-/** What applies a policy with one of its parameters. */
+/** One run of a policy, with one binding and one parameter object. */
 interface Invocation {
   readonly policy: MutatingPolicy;
   readonly binding: string;
@@ -32,7 +32,7 @@ interface Invocation {
 
 interface Outcome {
   readonly object: ApiObject;
-  /** Of changes that could not be made. */
+  /** The error messages of the mutations that failed. */
   readonly faults: readonly string[];
 }
 
@@ -58,7 +58,7 @@ export class MutatingPolicies {
     return this.#configured.matching(asked);
   }
 
-  /** The object as the policies leave it; in the second round, only those that want to see later changes. Throws `ApiError`. */
+  /** Applies the policies to the object; in the second round, only those to be reinvoked. Throws `ApiError`. */
   async apply(
     policies: readonly MutatingPolicy[],
     request: ObjectAdmissionRequest,
@@ -71,9 +71,10 @@ export class MutatingPolicies {
         const { binding, param } = invocation;
         const key = JSON.stringify([policy.name, binding, param?.metadata.namespace, param?.metadata.name]);
         if (round > 0 && !again.includes(key)) continue;
-        const changed = await this.#invoke(invocation, { ...request, object });
+        const changed = await this.#applyPolicy(invocation, { ...request, object });
         const [fault] = changed.faults;
-        if (fault !== undefined && policy.spec.failurePolicy === "Fail") throw refusal(policy, binding, fault);
+        if (fault !== undefined && policy.spec.failurePolicy === "Fail")
+          throw policyDeniedError(policy, binding, fault);
         if (!sameJson(changed.object, object)) again.changed();
         if (policy.spec.reinvocationPolicy === "IfNeeded") again.asked(key);
         object = changed.object;
@@ -90,14 +91,14 @@ export class MutatingPolicies {
         params = await policyParams(this.#services, policy.spec, spec, request.namespace);
       } catch (thrown) {
         if (policy.spec.failurePolicy === "Ignore") continue;
-        throw refusal(policy, metadata.name, `failed to configure binding: ${messageOf(thrown)}`);
+        throw policyDeniedError(policy, metadata.name, `failed to configure binding: ${messageOf(thrown)}`);
       }
       for (const param of params) yield { policy, binding: metadata.name, param };
     }
   }
 
-  /** Each mutation sees what those before it made of the object. */
-  async #invoke({ policy, param }: Invocation, request: ObjectAdmissionRequest): Promise<Outcome> {
+  /** Applies a policy's mutations in order, each to the result of the one before. */
+  async #applyPolicy({ policy, param }: Invocation, request: ObjectAdmissionRequest): Promise<Outcome> {
     const { requestBudget } = await import("../../../api-machinery/cel/request-expressions.ts");
     const budget = requestBudget();
     const reviewed = reviewedRequest(request, this.#services.convert);
@@ -116,7 +117,7 @@ export class MutatingPolicies {
     return { object, faults };
   }
 
-  /** Throws an error that says why the object cannot be changed so. */
+  /** Applies one mutation, or throws an error with the reason. */
   async #mutate(
     policy: MutatingPolicy,
     { applyConfiguration, jsonPatch }: Mutation,
@@ -137,7 +138,7 @@ export class MutatingPolicies {
   }
 }
 
-function refusal({ name }: MutatingPolicy, binding: string, message: string): ApiError {
+function policyDeniedError({ name }: MutatingPolicy, binding: string, message: string): ApiError {
   const why = `policy '${name}' with binding '${binding}' denied request`;
   return ApiError.denied(why, { code: 403, reason: "Invalid", message });
 }

@@ -1,4 +1,4 @@
-/** The objects that a policy sees as `params`, one after another. */
+/** Reads the objects that an admission policy gets as `params`. */
 import type { MutatingAdmissionPolicyBinding } from "../../../api/kinds/admissionregistration/mutating-admission-policy.ts";
 import type { ValidatingAdmissionPolicy } from "../../../api/kinds/admissionregistration/validating-admission-policy.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -15,7 +15,7 @@ interface Sources {
   readonly convert: ConvertObject;
 }
 
-/** One `null` for a policy without parameters. Throws an error that says why there are none. */
+/** Returns the parameter objects, or `[null]` for a policy without parameters. Throws if the lookup fails. */
 export async function policyParams(
   { objects, kinds, convert }: Sources,
   { paramKind }: Pick<ValidatingAdmissionPolicy["spec"], "paramKind">,

@@ -1,4 +1,4 @@
-/** Which requests admission policies are about, and what their expressions see of one. */
+/** Matches requests against admission policies, and prepares the variables of their expressions. */
 import type { AdmissionRule } from "../../../api/kinds/admissionregistration/admission-rule.ts";
 import type { MatchResources } from "../../../api/kinds/admissionregistration/match-resources.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
@@ -15,7 +15,7 @@ import { reviewRequest } from "../webhooks/ask-webhook.ts";
 import { ruleMatches } from "../webhooks/match-rule.ts";
 import type { ConvertObject } from "../webhooks/reviewed-form.ts";
 import type { ReviewedRequest } from "../webhooks/reviewed-request.ts";
-import { rightsOf } from "../webhooks/rights-of.ts";
+import { createCelAuthorizer } from "../webhooks/rights-of.ts";
 import { isSelected } from "../webhooks/select-webhooks.ts";
 
 export interface PolicyServices {
@@ -26,8 +26,8 @@ export interface PolicyServices {
   readonly log: Logger;
 }
 
-/** Whether rules, selectors and exceptions fit; `version` is the one in which the policy sees the object. */
-export async function covers(
+/** Whether the request matches the rules and selectors; `version` is the API version that the policy uses. */
+export async function matchesRequest(
   objects: ObjectStore,
   match: MatchResources | undefined,
   request: ReviewedRequest,
@@ -51,7 +51,7 @@ interface PolicyView {
   readonly spec: { readonly variables?: readonly NamedExpression[] | undefined };
 }
 
-/** Returns what evaluates a policy's expressions with one of its parameters; all of them share `budget` if it is given. */
+/** Returns a function that creates the policy's evaluator for one parameter object, with an optional cost budget. */
 export async function policyExpressions(
   { objects, authorizer }: PolicyServices,
   { resource, spec }: PolicyView,
@@ -64,7 +64,7 @@ export async function policyExpressions(
     request.namespace === undefined || isOfNamespaces
       ? undefined
       : (await objects.get(objectKey(namespaceResource, { name: request.namespace })))?.object;
-  const rights = rightsOf(authorizer, request.identity);
+  const rights = createCelAuthorizer(authorizer, request.identity);
   return (params, budget) => {
     const values = { object, oldObject, request: facts, namespaceObject, params };
     return new RequestExpressions(policyVariables, values, rights, spec.variables, budget);

@@ -20,12 +20,12 @@ interface ResourceName {
   readonly resource: string;
 }
 
-/** What a webhook is asked about. Objects are in the version that its rules name, which `kind` and `resource` are. */
+/** The request sent to a webhook. Its objects, `kind` and `resource` use the version in the webhook's rules. */
 export interface ReviewRequest {
   readonly kind: KindName;
   readonly resource: ResourceName;
   readonly subResource: string | undefined;
-  /** As the client asked. */
+  /** The kind in the client's original request. */
   readonly requestKind: KindName;
   readonly requestResource: ResourceName;
   readonly requestSubResource: string | undefined;
@@ -82,10 +82,10 @@ export interface ReviewAnswer {
   readonly warnings: readonly string[];
 }
 
-/** The answers to a request's reviews. A request that is decided again need not ask again about the same object. */
+/** Caches a request's webhook responses, so that a retry with the same object does not call the webhook again. */
 export type WebhookAnswers = Map<string, Promise<ReviewAnswer>>;
 
-/** Throws an error that says what is wrong with the answer, in Kubernetes' words where it has some. */
+/** Parses a webhook's response. Throws if it is invalid, with Kubernetes' message where one exists. */
 export function readAnswer(
   text: string,
   { version, uid, mutates }: { readonly version: ReviewVersion; readonly uid: string; readonly mutates: boolean },

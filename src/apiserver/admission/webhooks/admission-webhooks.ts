@@ -30,7 +30,7 @@ export interface AdmissionWebhooksOptions {
   readonly extensions: Extensions;
   readonly authorizer: Authorizer;
   readonly convert: ConvertObject;
-  /** A UUID that was never given before. */
+  /** Returns a new, unique UUID. */
   readonly newUid: () => string;
   readonly log: Logger;
 }
@@ -63,7 +63,7 @@ export class AdmissionWebhooks implements Webhooks {
     const again = new Reinvocation<unknown>();
     const round = async (object: ApiObject, number: number) => {
       const changed = await this.#mutatingPolicies.apply(policies, { ...request, object }, again, number);
-      return this.#round(candidates, { ...request, object: changed }, again, number);
+      return this.#runMutatingRound(candidates, { ...request, object: changed }, again, number);
     };
     const once = await round(request.object, 0);
     if (!again.isNeeded) return once;
@@ -74,12 +74,12 @@ export class AdmissionWebhooks implements Webhooks {
 
   /** For a request without an object to change: asks the mutating webhooks, too, which may refuse it. Throws `ApiError`. */
   async judge(request: Submitted): Promise<void> {
-    const candidates = await this.#configured.mutating.matching(asAsked(request));
+    const candidates = await this.#configured.mutating.matching(withEvictionAsCreate(request));
     for (const [index, candidate] of candidates.entries()) {
       const reviewed = reviewedRequest(request, this.#options.convert);
-      if (!(await this.#isAsked(candidate, reviewed))) continue;
+      if (!(await this.#shouldCall(candidate, reviewed))) continue;
       const form = reviewed.formOf(candidate.resource);
-      const answer = await this.#ask(candidate, reviewed, form, `mutation.${auditPrefix}`, `0_index_${index}`);
+      const answer = await this.#callWebhook(candidate, reviewed, form, `mutation.${auditPrefix}`, `0_index_${index}`);
       if (answer?.patch === undefined) continue;
       const why = "attempted to modify the object, which is not supported for this operation";
       throw ApiError.internal(`admission webhook "${candidate.webhook.name}" ${why}`);
@@ -87,17 +87,17 @@ export class AdmissionWebhooks implements Webhooks {
     await this.validate(request);
   }
 
-  /** Asks the policies, then all validating webhooks at once. Throws `ApiError` where one refuses, or fails and must not. */
+  /** Checks the policies, then calls all validating webhooks in parallel. Throws `ApiError` to refuse the request. */
   async validate(request: Submitted): Promise<void> {
-    await this.#policies.validate(asAsked(request));
-    const candidates = await this.#configured.validating.matching(asAsked(request));
+    await this.#policies.validate(withEvictionAsCreate(request));
+    const candidates = await this.#configured.validating.matching(withEvictionAsCreate(request));
     if (candidates.length === 0) return;
     const reviewed = reviewedRequest(request, this.#options.convert);
     const selected: Candidate[] = [];
-    for (const candidate of candidates) if (await this.#isAsked(candidate, reviewed)) selected.push(candidate);
+    for (const candidate of candidates) if (await this.#shouldCall(candidate, reviewed)) selected.push(candidate);
     const outcomes = await Promise.allSettled(
       selected.map((candidate, index) =>
-        this.#ask(
+        this.#callWebhook(
           candidate,
           reviewed,
           reviewed.formOf(candidate.resource),
@@ -109,8 +109,8 @@ export class AdmissionWebhooks implements Webhooks {
     for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
   }
 
-  /** One after another, since each sees what those before it made of the object. */
-  async #round(
+  /** Calls the mutating webhooks in order, each with the result of the one before. */
+  async #runMutatingRound(
     candidates: readonly Candidate[],
     request: ObjectAdmissionRequest,
     again: Reinvocation<unknown>,
@@ -120,12 +120,12 @@ export class AdmissionWebhooks implements Webhooks {
     for (const [index, candidate] of candidates.entries()) {
       if (round > 0 && !again.includes(candidate)) continue;
       const reviewed = reviewedRequest({ ...request, object }, this.#options.convert);
-      if (!(await this.#isAsked(candidate, reviewed))) continue;
+      if (!(await this.#shouldCall(candidate, reviewed))) continue;
       const { configuration, webhook } = candidate;
       const form = reviewed.formOf(candidate.resource);
       const place = `${round}_index_${index}`;
-      const answer = await this.#ask(candidate, reviewed, form, `mutation.${auditPrefix}`, place);
-      const changed = request.settle(await patched(answer, webhook.name, form, object));
+      const answer = await this.#callWebhook(candidate, reviewed, form, `mutation.${auditPrefix}`, place);
+      const changed = request.settle(await applyWebhookPatch(answer, webhook.name, form, object));
       const mutated = !sameJson(changed, object);
       const note = JSON.stringify({ configuration, webhook: webhook.name, mutated });
       request.note(`mutation.${auditPrefix}round_${place}`, note);
@@ -139,15 +139,15 @@ export class AdmissionWebhooks implements Webhooks {
     return object;
   }
 
-  async #isAsked(candidate: Candidate, request: ReviewedRequest): Promise<boolean> {
+  async #shouldCall(candidate: Candidate, request: ReviewedRequest): Promise<boolean> {
     const { objects, authorizer } = this.#options;
     return (
       (await isSelected(objects, candidate.webhook, request)) && (await conditionsHold(authorizer, candidate, request))
     );
   }
 
-  /** Undefined where the webhook failed and may. Throws `ApiError` where it refuses the request. */
-  async #ask(
+  /** Calls one webhook. Returns undefined for an ignored failure; throws `ApiError` to refuse the request. */
+  async #callWebhook(
     candidate: Candidate,
     request: ReviewedRequest,
     form: ReviewedForm,
@@ -175,12 +175,12 @@ export class AdmissionWebhooks implements Webhooks {
 
 const auditPrefix = "webhook.admission.k8s.io/";
 
-/** Rules name an eviction as the creation of one. */
-function asAsked(request: Submitted): Submitted {
+/** Treats an eviction as a CREATE, as webhook rules do. */
+function withEvictionAsCreate(request: Submitted): Submitted {
   return request.subresource === "eviction" ? { ...request, operation: "CREATE" } : request;
 }
 
-async function patched(
+async function applyWebhookPatch(
   answer: ReviewAnswer | undefined,
   name: string,
   form: ReviewedForm,

@@ -16,11 +16,11 @@ export class WebhookFailure extends Error {
 
 export interface WebhookCalls {
   readonly extensions: Extensions;
-  /** A UUID that was never given before. */
+  /** Returns a new, unique UUID. */
   readonly newUid: () => string;
 }
 
-/** Throws `WebhookFailure`, and `ApiError` (400) for a dry run of which the webhook must not be asked. */
+/** Calls the webhook. Throws `WebhookFailure`, or `ApiError` (400) for a dry run that the webhook does not support. */
 export async function askWebhook(
   calls: WebhookCalls,
   { configuration, webhook, resource }: Candidate,
@@ -34,12 +34,12 @@ export async function askWebhook(
   const key = `${configuration}/${webhook.name} ${body}`;
   const known = request.answers.get(key);
   if (known !== undefined) return known;
-  const answer = send(calls, webhook, body, request.signal);
+  const answer = sendReview(calls, webhook, body, request.signal);
   request.answers.set(key, answer);
   return answer;
 }
 
-/** What a webhook is told of a request, and what expressions see of it. */
+/** Builds the AdmissionRequest that webhooks receive and CEL expressions read. */
 export async function reviewRequest(
   request: ReviewedRequest,
   to: ReviewedRequest["resource"],
@@ -65,7 +65,7 @@ export async function reviewRequest(
   };
 }
 
-async function send(
+async function sendReview(
   { extensions, newUid }: WebhookCalls,
   webhook: ConfiguredWebhook["webhook"],
   request: string,

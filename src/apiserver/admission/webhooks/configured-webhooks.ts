@@ -9,7 +9,6 @@ import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { type Matched, RuleIndex } from "./rule-index.ts";
 
 export interface ConfiguredWebhook {
-  /** The configuration's name. */
   readonly configuration: string;
   readonly webhook: Omit<MutatingWebhook, "reinvocationPolicy"> & Partial<Pick<MutatingWebhook, "reinvocationPolicy">>;
 }

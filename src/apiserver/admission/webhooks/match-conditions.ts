@@ -5,11 +5,11 @@ import type { Authorizer } from "../../authorization/authorizer.ts";
 import { reviewRequest } from "./ask-webhook.ts";
 import type { Candidate } from "./configured-webhooks.ts";
 import type { ReviewedRequest } from "./reviewed-request.ts";
-import { rightsOf } from "./rights-of.ts";
+import { createCelAuthorizer } from "./rights-of.ts";
 
 /**
- * False if one does not hold. One that fails counts as the webhook's failure: the webhook is not asked if it may be
- * ignored, and else the request is refused. Throws `ApiError` (403).
+ * Whether all match conditions are true. If one cannot be evaluated, the failure policy Ignore skips the webhook;
+ * otherwise throws `ApiError` (403).
  */
 export async function conditionsHold(
   authorizer: Authorizer,
@@ -21,7 +21,11 @@ export async function conditionsHold(
   const { RequestExpressions, requestVariables } = await import("../../../api-machinery/cel/request-expressions.ts");
   const { object, oldObject, ...facts } = await reviewRequest(request, resource, request.formOf(resource));
   const values = { object, oldObject, request: facts };
-  const expressions = new RequestExpressions(requestVariables, values, rightsOf(authorizer, request.identity));
+  const expressions = new RequestExpressions(
+    requestVariables,
+    values,
+    createCelAuthorizer(authorizer, request.identity),
+  );
   const failures: string[] = [];
   for (const { expression } of matchConditions) {
     try {

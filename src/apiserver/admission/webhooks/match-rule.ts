@@ -4,7 +4,7 @@ import type { AnyResource } from "../../../api/resource.ts";
 
 export type AskedOperation = "CREATE" | "UPDATE" | "DELETE" | "CONNECT";
 
-/** As much of a request as rules are about. */
+/** The parts of a request that admission rules match on. */
 export interface AskedResource {
   readonly operation: AskedOperation;
   readonly resource: Pick<AnyResource, "group" | "version" | "plural" | "namespaced">;
@@ -16,9 +16,9 @@ export function ruleMatches(rule: AdmissionRule, { operation, resource, subresou
   const { operations, apiGroups, apiVersions, resources = [], scope } = rule;
   return (
     (scope === "*" || (scope === "Namespaced") === resource.namespaced) &&
-    namesOrAll(operations, operation) &&
-    namesOrAll(apiGroups, resource.group) &&
-    namesOrAll(apiVersions, resource.version) &&
+    includesOrWildcard(operations, operation) &&
+    includesOrWildcard(apiGroups, resource.group) &&
+    includesOrWildcard(apiVersions, resource.version) &&
     resources.some((entry) => {
       const [plural, below = ""] = entry.split("/", 2);
       return (plural === "*" || plural === resource.plural) && (below === "*" || below === subresource);
@@ -26,13 +26,13 @@ export function ruleMatches(rule: AdmissionRule, { operation, resource, subresou
   );
 }
 
-function namesOrAll(values: readonly string[] = [], value: string): boolean {
+function includesOrWildcard(values: readonly string[] = [], value: string): boolean {
   return values.includes("*") || values.includes(value);
 }
 
 /**
- * The version of a kind in which a webhook is asked about a request: the request's own if a rule names it, and else the
- * first other one that a rule names, unless only exact matches count. Undefined where it is not asked.
+ * Returns the API version to send to a webhook: the request's own if a rule matches it, else the first equivalent
+ * version that matches, unless the match policy is Exact. Undefined if no rule matches.
  */
 export function matchedVersion(
   { rules = [], matchPolicy }: { readonly rules?: readonly AdmissionRule[] | undefined; readonly matchPolicy: string },

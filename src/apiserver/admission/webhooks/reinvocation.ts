@@ -1,4 +1,4 @@
-/** Webhooks and policies that want to see changes which were made after they had been asked about the object. */
+/** Tracks the webhooks and policies that must run again because the object changed after their call. */
 export class Reinvocation<Asked> {
   /** Whether anything has changed the object. */
   isNeeded = false;

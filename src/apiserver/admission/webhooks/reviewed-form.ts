@@ -1,4 +1,4 @@
-/** How webhooks see the object of a request: at some subresources it has another kind than what is stored. */
+/** The form in which webhooks see an object. Some subresources use another kind, such as Scale. */
 import { scaleOf } from "../../../api/kinds/autoscaling/scale.ts";
 import { isPod } from "../../../api/kinds/kind-guards.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -10,13 +10,13 @@ import { causesText } from "../../../api/validation/cause.ts";
 
 export interface ReviewedForm {
   readonly kind: { readonly group: string; readonly version: string; readonly kind: string };
-  /** `object` is in the version of the request. */
+  /** Converts `object` from the request's version to the form that the webhook sees. */
   show(object: ApiObject): object | Promise<object>;
-  /** `object` as a webhook has changed what it was shown. Throws an error that says what is wrong with it. */
+  /** Converts the webhook's changed form back to the request's version. Throws if it is invalid. */
   adopt(changed: unknown, object: ApiObject): ApiObject | Promise<ApiObject>;
 }
 
-/** Brings an object from one version of its kind to another, for which a webhook may have to be asked. */
+/** Converts an object between versions of its kind; this may call a conversion webhook. */
 export type ConvertObject = (from: AnyResource, to: AnyResource, object: ApiObject) => Promise<ApiObject>;
 
 /** `to` is the version that the webhook's rules name, `from` that of the request. */
@@ -37,7 +37,7 @@ export function reviewedForm(
     case "exec":
     case "portforward":
     case "proxy":
-      return { ...optionsForm, kind: kindAt(subresource, from.kind) };
+      return { ...optionsForm, kind: subresourceKind(subresource, from.kind) };
     default:
       return wholeForm(from, to, convert);
   }
@@ -56,7 +56,7 @@ function wholeForm(from: AnyResource, to: AnyResource, convert: ConvertObject): 
   };
 }
 
-function kindAt(subresource: Subresource, ownKind = "") {
+function subresourceKind(subresource: Subresource, ownKind = "") {
   const { group = "", version = "v1", kind } = subresourceEntry(subresource, ownKind);
   return { group, version, kind };
 }
@@ -64,7 +64,7 @@ function kindAt(subresource: Subresource, ownKind = "") {
 function scaleForm({ scale }: AnyResource): ReviewedForm {
   if (scale === undefined) throw new Error("the kind has no scale subresource");
   return {
-    kind: kindAt("scale"),
+    kind: subresourceKind("scale"),
     show: (object) => scaleOf(scale, object),
     adopt(changed, object) {
       const spec = isPlainObject(changed) ? changed["spec"] : undefined;
@@ -76,7 +76,7 @@ function scaleForm({ scale }: AnyResource): ReviewedForm {
 }
 
 const bindingForm: ReviewedForm = {
-  kind: kindAt("binding"),
+  kind: subresourceKind("binding"),
   show(pod) {
     const { name, namespace, uid } = pod.metadata;
     const target = { kind: "Node", name: isPod(pod) ? pod.spec.nodeName : undefined };
@@ -88,7 +88,7 @@ const bindingForm: ReviewedForm = {
 };
 
 const evictionForm: ReviewedForm = {
-  kind: kindAt("eviction"),
+  kind: subresourceKind("eviction"),
   show: ({ metadata: { name, namespace } }) => ({
     kind: "Eviction",
     apiVersion: "policy/v1",

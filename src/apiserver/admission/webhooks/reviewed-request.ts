@@ -1,4 +1,4 @@
-/** A request as admission webhooks are asked about it, whichever verb brings it. */
+/** A request of any verb, in the form that admission webhooks receive. */
 import { isNamespace } from "../../../api/kinds/kind-guards.ts";
 import type { AnyResource } from "../../../api/resource.ts";
 import type { Submitted } from "../admission.ts";
@@ -21,10 +21,10 @@ export function reviewedRequest(request: Submitted, convert: ConvertObject): Rev
     // The namespace of a Namespace is itself.
     namespace: isOfNamespaces ? name : namespace,
     userInfo: userInfoOf(identity),
-    options: request.options ?? optionsOf(request),
+    options: request.options ?? buildOperationOptions(request),
     formOf: (version: AnyResource) => reviewedForm(resource, version, subresource, convert),
   };
-  // An eviction is created, although it deletes a pod; so is the binding of a pod that is there already.
+  // Webhooks see an eviction or a binding as a new object, although its pod already exists.
   if (subresource === "eviction") return { ...reviewed, operation: "CREATE", object: oldObject, oldObject: undefined };
   if (subresource === "binding") return { ...reviewed, oldObject: undefined };
   return reviewed;
@@ -32,7 +32,7 @@ export function reviewedRequest(request: Submitted, convert: ConvertObject): Rev
 
 const optionKinds = { CREATE: "CreateOptions", UPDATE: "UpdateOptions", DELETE: "DeleteOptions" };
 
-function optionsOf({ operation, query, dryRun }: Submitted): object | null {
+function buildOperationOptions({ operation, query, dryRun }: Submitted): object | null {
   if (operation === "CONNECT") return null;
   const { fieldManager, fieldValidation } = query;
   return {
@@ -43,7 +43,7 @@ function optionsOf({ operation, query, dryRun }: Submitted): object | null {
   };
 }
 
-/** The labels that namespace selectors see: a Namespace's own as they will be, and else those that are stored. */
+/** Returns the new labels if the request writes a Namespace; otherwise selectors use the stored labels. */
 export function ownNamespaceLabels({ operation, subresource, object }: ReviewedRequest) {
   const isWritten = operation === "CREATE" || operation === "UPDATE";
   if (!isWritten || subresource !== undefined || object === undefined || !isNamespace(object)) return undefined;

@@ -2,8 +2,11 @@ import type { Identity } from "../../../api/exchange.ts";
 import type { AskedRight, RightAnswer } from "../../../api-machinery/cel/functions/rights.ts";
 import type { Authorizer } from "../../authorization/authorizer.ts";
 
-/** Answers what expressions ask of `authorizer`, for the user of a request. */
-export function rightsOf(authorizer: Authorizer, identity: Identity): (right: AskedRight) => Promise<RightAnswer> {
+/** Implements the CEL variable `authorizer` for the request's user. */
+export function createCelAuthorizer(
+  authorizer: Authorizer,
+  identity: Identity,
+): (right: AskedRight) => Promise<RightAnswer> {
   return async ({ path, verb, ...resource }) => {
     const attributes =
       path === undefined

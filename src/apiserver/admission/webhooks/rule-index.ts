@@ -15,7 +15,7 @@ export interface Ruled {
   readonly matchPolicy: "Equivalent" | "Exact";
 }
 
-/** An entry whose rules name a request; its selectors and conditions are still to be asked. */
+/** An entry whose rules match a request; its selectors and conditions are not checked yet. */
 export type Matched<Entry> = Entry & {
   /** The version in which the entry sees the object. */
   readonly resource: AnyResource;
@@ -27,13 +27,10 @@ export interface AskedAbout {
   readonly subresource?: string | undefined;
 }
 
-/**
- * Nobody is asked about the objects that configure admission: whoever is locked out by them must be able to change
- * them.
- */
+/** Admission configuration is exempt from webhooks and policies, so that a user who is locked out can repair it. */
 const exemptGroup = "admissionregistration.k8s.io";
 
-/** Entries by their objects' names, which is also the order in which they are asked. */
+/** Holds webhooks or policies, sorted by their objects' names. They run in that order. */
 export class RuleIndex<Entry> {
   readonly #kinds: ServedKinds;
   readonly #index: FollowedIndex<Entries<Entry>>;
@@ -63,7 +60,7 @@ export class RuleIndex<Entry> {
     return this.#index.built?.isEmpty === true;
   }
 
-  /** Most fleets configure none, which needs no promise to wait for. */
+  /** Returns the entries that match the request; synchronously if none is configured, as in most fleets. */
   matching(asked: AskedAbout): readonly Matched<Entry>[] | Promise<readonly Matched<Entry>[]> {
     if (asked.resource.group === exemptGroup || this.isEmpty) return [];
     return this.#matching(asked);
@@ -71,11 +68,11 @@ export class RuleIndex<Entry> {
 
   async #matching(asked: AskedAbout): Promise<readonly Matched<Entry>[]> {
     const entries = await this.#index.current();
-    return entries.isEmpty ? [] : entries.matching(asked, () => this.#versionsOf(asked.resource));
+    return entries.isEmpty ? [] : entries.matching(asked, () => this.#listServedVersions(asked.resource));
   }
 
   /** All served versions of the kind, in any group. */
-  async #versionsOf(resource: AnyResource): Promise<readonly AnyResource[]> {
+  async #listServedVersions(resource: AnyResource): Promise<readonly AnyResource[]> {
     const stored = storedVersion(resource);
     return (await this.#kinds.all()).filter((other) => storedVersion(other) === stored);
   }
@@ -90,7 +87,7 @@ class Entries<Entry> implements Index {
   readonly #entriesOf: (object: ApiObject) => readonly Entry[];
   readonly #ruled: (entry: Entry) => Ruled;
   readonly #entries = new Map<StoreKey, readonly Entry[]>();
-  /** By kind, then by operation and subresource. The kind of a changed CustomResourceDefinition is a new one. */
+  /** Cached matches by kind, then by operation and subresource. A changed CRD counts as a new kind. */
   #found = new WeakMap<AnyResource, Map<string, readonly Matched<Entry>[]>>();
 
   constructor(entriesOf: (object: ApiObject) => readonly Entry[], ruled: (entry: Entry) => Ruled) {

@@ -1,4 +1,4 @@
-/** Whether a webhook or a policy whose rules name a request selects its namespace and its object, too. */
+/** Matches a request against the namespace and object selectors of a webhook or a policy. */
 import { ApiError } from "../../../api/api-error.ts";
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import type { LabelSelector } from "../../../api/meta/label-selector.ts";
@@ -13,7 +13,7 @@ interface Selectors {
   readonly objectSelector: LabelSelector;
 }
 
-/** Throws `ApiError` (404) where a selector asks for labels of a namespace that is not there. */
+/** Whether both selectors match. Throws `ApiError` (404) if the namespace is needed and does not exist. */
 export async function isSelected(
   objects: Pick<ObjectStore, "get" | "barrier">,
   { namespaceSelector, objectSelector }: Selectors,
@@ -27,9 +27,11 @@ export async function isSelected(
     if (!matches(request.object) && !matches(request.oldObject)) return false;
   }
   const { namespace = "" } = request;
-  // Objects of no namespace are never exempt.
+  // Cluster-scoped objects always match the namespace selector.
   if (isEmpty(namespaceSelector) || namespace === "") return true;
-  const { labels } = ownNamespaceLabels(request) ?? { labels: await labelsOf(objects, namespace, request.signal) };
+  const { labels } = ownNamespaceLabels(request) ?? {
+    labels: await readNamespaceLabels(objects, namespace, request.signal),
+  };
   return matchesLabelSelector(namespaceSelector, labels);
 }
 
@@ -37,7 +39,7 @@ function isEmpty({ matchLabels = {}, matchExpressions = [] }: LabelSelector): bo
   return Object.keys(matchLabels).length === 0 && matchExpressions.length === 0;
 }
 
-async function labelsOf(
+async function readNamespaceLabels(
   objects: Pick<ObjectStore, "get" | "barrier">,
   name: string,
   signal: AbortSignal | undefined,

@@ -1,6 +1,6 @@
 /**
- * Whether the author of the providers' settings was allowed to write them. Releases without sign-in took any ConfigMap of
- * the name from everybody who may write ConfigMaps in its namespace, and it must not take effect with an upgrade.
+ * Records that the author of the OIDC settings was authorized. In releases without OIDC, anyone with write access to
+ * the namespace's ConfigMaps could create this one, and it must not take effect after an upgrade.
  */
 import { createHash } from "node:crypto";
 import type { ReplicatedStore } from "../../../replication/ports.ts";

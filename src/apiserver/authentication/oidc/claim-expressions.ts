@@ -1,4 +1,4 @@
-/** Expressions (CEL) in the settings of providers. Only fleets whose settings have some load this. */
+/** CEL expressions in OIDC settings. This module is loaded only if the settings have any. */
 import { type Cause, invalid } from "../../../api/validation/cause.ts";
 import { celValue, compileCached, expressionFault, type ResultType } from "../../../api-machinery/cel/expression.ts";
 import type { Provider } from "./provider-schema.ts";
@@ -8,12 +8,12 @@ type Subject = "claims" | "user";
 
 const costMax = 1_000_000;
 
-/** Throws an error that says what failed. */
+/** Evaluates an expression on the claims or the user. Throws if that fails. */
 export function evaluate(text: string, subject: Subject, value: unknown): unknown {
   return compileCached(text, { [subject]: "dyn" }, "any").evaluate({ [subject]: celValue(value) }, { left: costMax });
 }
 
-/** What is wrong with the expressions of a provider, which is at `at`. */
+/** Validates a provider's expressions; `at` is the provider's field path. */
 export function expressionCauses({ claimMappings, ...rules }: Provider, at: string): Cause[] {
   const { username, groups, uid, extra } = claimMappings;
   const check = (text: string | undefined, subject: Subject, result: ResultType, path: string): Cause[] => {

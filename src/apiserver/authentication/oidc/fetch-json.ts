@@ -6,7 +6,7 @@ import type { ExtensionAnswer, Extensions } from "../../extensions/extensions.ts
 const timeoutMs = 5_000;
 const answerBytesMax = 256 * 1024;
 
-/** The message says why a document could not be had, and what to do where that is known. */
+/** A document could not be fetched. The message has the reason and, if known, the remedy. */
 export class DocumentError extends Error {
   override readonly name = "DocumentError";
 }
@@ -35,7 +35,7 @@ async function getDocument(
 ): Promise<ExtensionAnswer> {
   const { origin, pathname, search } = new URL(url);
   const caBundle = ca === undefined ? undefined : Buffer.from(ca).toString("base64");
-  // Who may write the settings could act as anybody, and may run a provider on a voter itself.
+  // Any address is allowed, even on a voter: the author of the settings can already impersonate any user.
   const provider = { place: { type: "url", url: origin }, caBundle, isAnywhere: true } as const;
   const headers = { accept: "application/json" };
   try {
@@ -49,7 +49,7 @@ async function getDocument(
   } catch (thrown) {
     if (!(thrown instanceof ExtensionError)) throw thrown;
     if (thrown.reason === "tooLarge") throw new DocumentError(`${url} answered with more than ${answerBytesMax} bytes`);
-    throw new DocumentError(`${url} cannot be read: ${causeOf(thrown, nowMs)}`, { cause: thrown });
+    throw new DocumentError(`${url} cannot be read: ${explainFetchError(thrown, nowMs)}`, { cause: thrown });
   }
 }
 
@@ -70,7 +70,7 @@ const reasons: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: untrusted,
 };
 
-function causeOf({ reason, message, cause }: ExtensionError, nowMs: number): string {
+function explainFetchError({ reason, message, cause }: ExtensionError, nowMs: number): string {
   if (reason === "timeout") return `no answer within ${timeoutMs / 1000} s`;
   const code = cause instanceof Error && "code" in cause ? String(cause.code) : "";
   if (code === "CERT_NOT_YET_VALID") {

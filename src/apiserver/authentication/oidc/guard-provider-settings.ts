@@ -1,4 +1,4 @@
-/** Refuses invalid settings of the providers, and authors who could not act as any user anyway. */
+/** Refuses invalid OIDC settings, and authors who may not impersonate every user. */
 import { ApiError } from "../../../api/api-error.ts";
 import { configMapResource } from "../../../api/kinds/config-map.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -19,15 +19,15 @@ const everybody: readonly ResourceAttributes[] = ["users", "groups"].map((resour
   fields: new Map(),
 }));
 
-/** A provider can name any user: its settings are worth as much as the right to impersonate everybody. */
+/** Requires the right to impersonate everyone, because a provider can issue tokens for any user. */
 export const guardProviderSettings: ValidatingStep = (context, request) => {
   const { resource, namespace, name, object } = request;
   if (name !== settingsName || namespace !== settingsNamespace || object === undefined) return undefined;
   if (qualifiedPlural(resource) !== qualifiedPlural(configMapResource)) return undefined;
-  return judgeSettings(context, request, object);
+  return checkSettings(context, request, object);
 };
 
-async function judgeSettings(
+async function checkSettings(
   { access }: AdmissionContext,
   { resource, name, oldObject, identity }: AdmissionRequest,
   object: ApiObject,

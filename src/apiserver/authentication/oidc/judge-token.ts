@@ -1,4 +1,4 @@
-/** Judges a token of a provider, and names its user. */
+/** Verifies an OIDC token and maps it to a user. */
 import { errors, type JWTPayload, type JWTVerifyOptions, jwtVerify } from "jose";
 import type { Identity } from "../../../api/exchange.ts";
 import { messageOf } from "../../../lib/errors.ts";
@@ -18,13 +18,13 @@ class RuleError extends Error {
 
 type Mapping = Pick<Provider["claimMappings"]["username"], "claim" | "expression">;
 
-/** As Kubernetes accepts them. Those with a shared secret are left out: the fleet's configuration is no place for one. */
+/** The signature algorithms that Kubernetes accepts. Symmetric ones would need a secret in the settings. */
 const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
-/** Clocks differ a little. */
+/** The allowed clock skew. */
 const toleranceSeconds = 60;
 
-/** `nowMs` is this board's time. */
-export async function judgeToken(
+/** Verifies a token and returns its user or the reason for refusal. `nowMs` is this board's time. */
+export async function verifyProviderToken(
   token: string,
   provider: Provider,
   keys: ProviderKeys,
@@ -45,19 +45,19 @@ export async function judgeToken(
   }
   try {
     const claims = await verify(token, known, options).catch(async (thrown: unknown) => {
-      if (!isOfUnknownKey(thrown)) throw thrown;
+      if (!isUnknownKeyError(thrown)) throw thrown;
       const renewed = await keys.renewed();
       if (renewed === undefined || renewed === known) throw thrown;
       return verify(token, renewed, options);
     });
-    return { kind: "accepted", identity: await identityOf(claims, provider, nowMs) };
+    return { kind: "accepted", identity: await mapClaimsToUser(claims, provider, nowMs) };
   } catch (thrown) {
     if (thrown instanceof RuleError) return refused("rules", thrown.message);
     if (!(thrown instanceof errors.JOSEError)) throw thrown;
     const away = keys.failure === undefined ? "" : `. Its keys could not be renewed: ${keys.failure}`;
-    return isOfUnknownKey(thrown)
+    return isUnknownKeyError(thrown)
       ? refused("unknown key", `no current key of ${url} has signed it${away}`)
-      : refused(thrown.code, reasonOf(thrown, provider, nowMs));
+      : refused(thrown.code, explainTokenError(thrown, provider, nowMs));
   }
 }
 
@@ -78,7 +78,7 @@ async function verify(token: string, keys: KeyFinder, options: JWTVerifyOptions)
   }
 }
 
-function isOfUnknownKey(thrown: unknown): boolean {
+function isUnknownKeyError(thrown: unknown): boolean {
   return thrown instanceof errors.JWKSNoMatchingKey || thrown instanceof errors.JWSSignatureVerificationFailed;
 }
 
@@ -86,7 +86,7 @@ function refused(cause: string, why: string): Judgement {
   return { kind: "refused", cause, why };
 }
 
-function reasonOf(error: errors.JOSEError, { issuer: { audiences } }: Provider, nowMs: number): string {
+function explainTokenError(error: errors.JOSEError, { issuer: { audiences } }: Provider, nowMs: number): string {
   if (error instanceof errors.JWTExpired) {
     return `it expired at ${timeText(error.payload.exp)}, and this board's clock shows ${timeText(nowMs / 1000)}: sign in again`;
   }
@@ -94,24 +94,24 @@ function reasonOf(error: errors.JOSEError, { issuer: { audiences } }: Provider, 
   const { claim, payload } = error;
   if (claim === "aud") {
     const wanted = audiences.join(" or ");
-    return `it is for the audience ${shown(payload.aud)}, not for ${wanted}: correct the client, or add its id to issuer.audiences`;
+    return `it is for the audience ${formatClaim(payload.aud)}, not for ${wanted}: correct the client, or add its id to issuer.audiences`;
   }
-  if (claim === "nbf") return fromTheFuture(payload.nbf, nowMs);
+  if (claim === "nbf") return describeNotYetValid(payload.nbf, nowMs);
   return `its claim ${claim} is missing or wrong: ${error.message}`;
 }
 
-function fromTheFuture(seconds: number | undefined, nowMs: number): string {
+function describeNotYetValid(seconds: number | undefined, nowMs: number): string {
   return `it is not valid before ${timeText(seconds)}, and this board's clock shows ${timeText(nowMs / 1000)}: set the clock`;
 }
 
 /** The value of a claim, or of an expression on all of them. Throws `RuleError`. */
-async function claimed(claims: JWTPayload, mapping: Mapping | undefined): Promise<unknown> {
+async function readMappedClaim(claims: JWTPayload, mapping: Mapping | undefined): Promise<unknown> {
   return mapping?.expression === undefined
     ? claims[mapping?.claim ?? ""]
-    : evaluated(mapping.expression, "claims", claims);
+    : evaluateRule(mapping.expression, "claims", claims);
 }
 
-async function evaluated(text: string, subject: "claims" | "user", value: unknown): Promise<unknown> {
+async function evaluateRule(text: string, subject: "claims" | "user", value: unknown): Promise<unknown> {
   const { evaluate } = await import("./claim-expressions.ts");
   try {
     return evaluate(text, subject, value);
@@ -120,37 +120,39 @@ async function evaluated(text: string, subject: "claims" | "user", value: unknow
   }
 }
 
-/** Throws `RuleError` for claims that the settings do not admit. */
-async function identityOf(claims: JWTPayload, provider: Provider, nowMs: number): Promise<Identity> {
+/** Maps the claims to a user. Throws `RuleError` if the settings do not allow them. */
+async function mapClaimsToUser(claims: JWTPayload, provider: Provider, nowMs: number): Promise<Identity> {
   const { username, groups, uid, extra } = provider.claimMappings;
   // A board without a battery may start in 1970, and could not tell that a token has expired.
   if (typeof claims.iat === "number" && claims.iat - toleranceSeconds > nowMs / 1000) {
-    throw new RuleError(fromTheFuture(claims.iat, nowMs));
+    throw new RuleError(describeNotYetValid(claims.iat, nowMs));
   }
   for (const rule of provider.claimValidationRules) await requireClaim(claims, rule);
-  const name = await claimed(claims, username);
+  const name = await readMappedClaim(claims, username);
   if (typeof name !== "string" || name === "") {
-    throw new RuleError(`its ${sourceOf(username)}, which names the user, is ${shown(name)}`);
+    throw new RuleError(`its ${describeMapping(username)}, which names the user, is ${formatClaim(name)}`);
   }
   if (username.claim === "email" && (claims["email_verified"] ?? true) !== true) {
-    throw new RuleError(`the provider has not verified the address ${shown(name)} (claim email_verified)`);
+    throw new RuleError(`the provider has not verified the address ${formatClaim(name)} (claim email_verified)`);
   }
-  const found = await claimed(claims, groups);
-  const names = namesIn(found);
+  const found = await readMappedClaim(claims, groups);
+  const names = toNameList(found);
   if (names === undefined) {
-    throw new RuleError(`its ${sourceOf(groups)}, which names the groups, is ${shown(found)}, not a list of names`);
+    throw new RuleError(
+      `its ${describeMapping(groups)}, which names the groups, is ${formatClaim(found)}, not a list of names`,
+    );
   }
   const user = `${username.prefix ?? ""}${name}`;
   const prefixed = names.map((group) => `${groups?.prefix ?? ""}${group}`);
   const reserved = [user, ...prefixed].find((given) => given.startsWith("system:"));
   if (reserved !== undefined) {
-    throw new RuleError(`it names ${shown(reserved)}, and system: is for Kubernetes' own users and groups`);
+    throw new RuleError(`it names ${formatClaim(reserved)}, and system: is for Kubernetes' own users and groups`);
   }
-  const id = await claimed(claims, uid);
+  const id = await readMappedClaim(claims, uid);
   const more: Record<string, readonly string[]> = {};
   if (claims.jti !== undefined) more["authentication.kubernetes.io/credential-id"] = [`JTI=${claims.jti}`];
   for (const { key, valueExpression } of extra) {
-    const values = namesIn(await evaluated(valueExpression, "claims", claims));
+    const values = toNameList(await evaluateRule(valueExpression, "claims", claims));
     if (values === undefined)
       throw new RuleError(`the expression for ${key} returns neither a string nor a list of strings`);
     if (values.length > 0) more[key] = values;
@@ -163,8 +165,8 @@ async function identityOf(claims: JWTPayload, provider: Provider, nowMs: number)
   };
   const seen = { username: user, groups: prefixed, uid: identity.uid ?? "", extra: more };
   for (const { expression, message } of provider.userValidationRules) {
-    if ((await evaluated(expression, "user", seen)) === true) continue;
-    throw new RuleError(`the user ${shown(user)} is not admitted: ${message ?? expression}`);
+    if ((await evaluateRule(expression, "user", seen)) === true) continue;
+    throw new RuleError(`the user ${formatClaim(user)} is not admitted: ${message ?? expression}`);
   }
   return identity;
 }
@@ -172,26 +174,28 @@ async function identityOf(claims: JWTPayload, provider: Provider, nowMs: number)
 async function requireClaim(claims: JWTPayload, rule: Provider["claimValidationRules"][number]): Promise<void> {
   const { claim = "", requiredValue, expression, message } = rule;
   if (expression !== undefined) {
-    if ((await evaluated(expression, "claims", claims)) === true) return;
+    if ((await evaluateRule(expression, "claims", claims)) === true) return;
     throw new RuleError(`its claims fail a validation rule: ${message ?? expression}`);
   }
   if (claims[claim] === requiredValue) return;
   const detail = message === undefined ? "" : ` (${message})`;
-  throw new RuleError(`its claim ${claim} is ${shown(claims[claim])}, not ${shown(requiredValue)}${detail}`);
+  throw new RuleError(
+    `its claim ${claim} is ${formatClaim(claims[claim])}, not ${formatClaim(requiredValue)}${detail}`,
+  );
 }
 
-function sourceOf(mapping: Mapping | undefined): string {
+function describeMapping(mapping: Mapping | undefined): string {
   return mapping?.expression === undefined ? `claim ${mapping?.claim}` : `expression ${mapping.expression}`;
 }
 
-/** One name, or a list of names; no names where nothing is given. Undefined for anything else. */
-function namesIn(value: unknown): readonly string[] | undefined {
+/** Converts a string, a list of strings or nothing to a list of names; undefined for any other value. */
+function toNameList(value: unknown): readonly string[] | undefined {
   const names = (Array.isArray(value) ? value : [value ?? ""]).filter((name) => name !== "");
   return names.every((name) => typeof name === "string") ? names : undefined;
 }
 
-/** Tokens may hold anything. */
-function shown(value: unknown): string {
+/** Formats an untrusted claim for a message, cut to 200 characters. */
+function formatClaim(value: unknown): string {
   return value === undefined ? "missing" : JSON.stringify(value).slice(0, 200);
 }
 

@@ -6,9 +6,9 @@ import { type Caller, DocumentError, fetchJson } from "./fetch-json.ts";
 import type { Provider } from "./provider-schema.ts";
 import { keySetSchema, type StoredKeys } from "./stored-keys.ts";
 
-/** A key that the provider has withdrawn is accepted for so long at most, unless the provider is away. */
+/** The refresh interval of keys. A withdrawn key is accepted at most this long, unless the provider is down. */
 const renewAfterMs = 60 * 60_000;
-/** Tokens with unknown keys cannot make this voter ask more often. */
+/** The least time between fetches, so that tokens with unknown keys cannot flood the provider. */
 const pauseMs = 10_000;
 
 const discoverySchema = z.object({ issuer: z.string(), jwks_uri: z.url({ protocol: /^https$/ }) });
@@ -40,25 +40,25 @@ export class ProviderKeys {
     return this.#failure;
   }
 
-  /** Undefined where the provider has never been reached. */
+  /** Returns the provider's keys; undefined if it has never been reached. */
   async current(): Promise<KeyFinder | undefined> {
     this.#keys ??= await this.#readStored();
     const ageMs = this.#clock.monotonicMs() - (this.#fetchedMs ?? Number.NEGATIVE_INFINITY);
     if (this.#keys !== undefined && ageMs < renewAfterMs) return this.#keys;
     const wasAway = this.#failure !== undefined;
     const fetching = this.#fetch();
-    // While the provider is away, requests do not wait for it.
+    // While the provider is unreachable, requests use the old keys without waiting.
     if (this.#keys === undefined || !wasAway) await fetching;
     return this.#keys;
   }
 
-  /** For a token whose key is unknown: the provider may have changed its keys. */
+  /** Fetches the keys again for a token with an unknown key, in case the provider has rotated them. */
   async renewed(): Promise<KeyFinder | undefined> {
     await this.#fetch();
     return this.#keys;
   }
 
-  /** Throws nothing. Requests that come meanwhile wait for the same answer. */
+  /** Fetches the keys; never throws. Concurrent callers share one fetch. */
   async #fetch(): Promise<void> {
     const nowMs = this.#clock.monotonicMs();
     if (this.#fetching === undefined) {
@@ -81,7 +81,7 @@ export class ProviderKeys {
       await this.#stored.write(this.#provider, keys).catch(() => {});
     } catch (thrown) {
       this.#failure = thrown instanceof Error ? thrown.message : String(thrown);
-      // Another voter may have reached the provider. Nobody may wait for this, so that it must not fail.
+      // Another voter may have stored newer keys. This must not throw, because the fetch may have no awaiting caller.
       this.#keys = (await this.#readStored().catch(() => undefined)) ?? this.#keys;
     }
   }
@@ -92,7 +92,7 @@ export class ProviderKeys {
   }
 }
 
-/** By discovery (OpenID Connect Discovery 1.0, section 4). Throws `DocumentError`. */
+/** Fetches the keys through discovery (OpenID Connect Discovery 1.0, section 4). Throws `DocumentError`. */
 async function fetchKeys(caller: Caller, { issuer }: Provider, nowMs: number): Promise<JSONWebKeySet> {
   const { url, discoveryURL, certificateAuthority: ca } = issuer;
   const address = discoveryURL ?? `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;

@@ -1,7 +1,7 @@
 /** The fields of Kubernetes' `AuthenticationConfiguration` that concern providers. */
 import { z } from "zod";
 
-/** In CEL, on the token's `claims`. */
+/** A CEL expression on the token's `claims`. */
 const expression = z.string().optional();
 const message = z.string().optional();
 const claimSchema = z.strictObject({ claim: z.string().optional(), prefix: z.string().optional(), expression });

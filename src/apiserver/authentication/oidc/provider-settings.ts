@@ -22,7 +22,7 @@ export type ProviderSettings =
   | { readonly ok: true; readonly providers: readonly Provider[] }
   | { readonly ok: false; readonly causes: readonly Cause[] };
 
-/** The text of the ConfigMap that `object` is; undefined without the key. */
+/** Returns the settings text from the ConfigMap; undefined if the key is missing. */
 export function settingsText(object: ApiObject): string | undefined {
   const data = "data" in object && isPlainObject(object.data) ? object.data : {};
   const text = data[settingsKey];
@@ -44,12 +44,12 @@ export async function parseProviderSettings(text: string | undefined): Promise<P
   const parsed = parseBody(configurationSchema, body);
   if (!parsed.ok) return refused(...parsed.causes.map((cause) => ({ ...cause, field: `${field}: ${cause.field}` })));
   const { jwt } = parsed.value;
-  const faults = [...validate(parsed.value), ...(await faultsOfExpressions(jwt))];
+  const faults = [...validate(parsed.value), ...(await validateExpressions(jwt))];
   const causes = faults.map((cause) => ({ ...cause, field: `${field}: ${cause.field}` }));
   return causes.length > 0 ? refused(...causes) : { ok: true, providers: jwt };
 }
 
-async function faultsOfExpressions(providers: readonly Provider[]): Promise<readonly Cause[]> {
+async function validateExpressions(providers: readonly Provider[]): Promise<readonly Cause[]> {
   if (!/"(?:valueE|e)xpression":/.test(JSON.stringify(providers))) return [];
   const { expressionCauses } = await import("./claim-expressions.ts");
   return providers.flatMap((provider, index) => expressionCauses(provider, `jwt[${index}]`));

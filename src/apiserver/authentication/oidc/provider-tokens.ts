@@ -14,7 +14,7 @@ import type { Judgement } from "./judge-token.ts";
 import type { Providers } from "./providers.ts";
 import { settingsStoreKey } from "./settings-place.ts";
 
-/** As long as headers of requests may be. */
+/** The longest token, equal to the size limit of request headers. */
 const tokenLengthMax = 16 * 1024;
 const logPauseMs = 60_000;
 
@@ -37,9 +37,9 @@ export class ProviderTokens {
     this.#options = options;
   }
 
-  /** Undefined for a token that is refused, whose reason is logged, and for one that is no provider's. */
+  /** Authenticates a token. Undefined if it is not a provider's, or is refused; the reason of a refusal is logged. */
   async read(token: string): Promise<Identity | undefined> {
-    const issuer = issuerOf(token);
+    const issuer = readUnverifiedIssuer(token);
     if (issuer === undefined || issuer === fleetIssuer) return undefined;
     const judgement = await (await this.#providers())?.judge(token, issuer);
     if (judgement?.kind === "accepted") return judgement.identity;
@@ -47,12 +47,12 @@ export class ProviderTokens {
     return undefined;
   }
 
-  /** What this voter thinks of the providers, and of a token. */
+  /** Reports the state of the providers and, if given, of a token. */
   async report(token: string | undefined): Promise<SignInReport> {
     const providers = await this.#providers();
     const examined = (await providers?.examine()) ?? [];
     if (token === undefined) return { providers: examined };
-    const issuer = issuerOf(token);
+    const issuer = readUnverifiedIssuer(token);
     if (issuer === undefined) return { providers: examined, token: { refusal: "it is no JSON Web Token" } };
     const judgement = await providers?.judge(token, issuer);
     if (judgement?.kind !== "accepted") {
@@ -85,8 +85,8 @@ export class ProviderTokens {
   }
 }
 
-/** The issuer that a token claims to be from, before anything is checked. Undefined for what is no JWT. */
-function issuerOf(token: string): string | undefined {
+/** Reads a token's issuer without verifying it; undefined if the token is not a JWT. */
+function readUnverifiedIssuer(token: string): string | undefined {
   const [, payload, signature, ...more] = token.length > tokenLengthMax ? [] : token.split(".");
   if (payload === undefined || signature === undefined || more.length > 0) return undefined;
   try {

@@ -1,11 +1,11 @@
-/** The providers of one text of settings, with their keys. */
+/** The OIDC providers of one version of the settings, with their keys. */
 import { causesText } from "../../../api/validation/cause.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { SignInReport } from "../../../protocol/operations-exchange.ts";
 import type { ReplicatedStore } from "../../../replication/ports.ts";
 import { areAdmitted } from "./admitted-settings.ts";
 import type { Caller } from "./fetch-json.ts";
-import { type Judgement, judgeToken } from "./judge-token.ts";
+import { type Judgement, verifyProviderToken } from "./judge-token.ts";
 import { ProviderKeys } from "./provider-keys.ts";
 import type { Provider } from "./provider-schema.ts";
 import { parseProviderSettings } from "./provider-settings.ts";
@@ -48,12 +48,12 @@ export class Providers {
     const providers = parsed.ok ? parsed.providers : [];
     const stored = new StoredKeys(context.store, providers);
     const findFault = async () =>
-      parsed.ok ? faultOfAuthor(text, providers, stored, context) : `is invalid: ${causesText(parsed.causes)}`;
+      parsed.ok ? findAuthorProblem(text, providers, stored, context) : `is invalid: ${causesText(parsed.causes)}`;
     return new Providers(providers, stored, findFault, context);
   }
 
-  /** Asked again until there is none: another voter may use the settings meanwhile, or this one may be behind. */
-  async #fault(): Promise<string | undefined> {
+  /** Finds why the settings are unusable. Rechecks until they work: this voter may lag, or another may store keys. */
+  async #findSettingsProblem(): Promise<string | undefined> {
     const fault = await this.#findFault?.();
     if (fault !== undefined) return `${settings} ${fault}`;
     this.#findFault = undefined;
@@ -62,7 +62,7 @@ export class Providers {
 
   /** Asks every provider for its keys, unless that was done a moment ago. */
   async examine(): Promise<SignInReport["providers"]> {
-    const faultOfSettings = await this.#fault();
+    const faultOfSettings = await this.#findSettingsProblem();
     return Promise.all(
       Array.from(this.#byIssuer.values(), async ({ provider: { issuer }, keys }) => {
         if (faultOfSettings === undefined) await keys.renewed();
@@ -72,19 +72,19 @@ export class Providers {
     );
   }
 
-  /** `issuer` is the one that the token claims to be from. */
+  /** Verifies a token; `issuer` is its unverified `iss` claim. */
   async judge(token: string, issuer: string): Promise<Judgement> {
-    const fault = await this.#fault();
+    const fault = await this.#findSettingsProblem();
     if (fault !== undefined) return { kind: "refused", cause: "settings", why: fault };
     const found = this.#byIssuer.get(issuer);
-    if (found !== undefined) return judgeToken(token, found.provider, found.keys, this.#clock.nowMs());
+    if (found !== undefined) return verifyProviderToken(token, found.provider, found.keys, this.#clock.nowMs());
     const known = [...this.#byIssuer.keys()].join(", ") || "no issuer";
     return { kind: "refused", cause: "unknown issuer", why: `${settings} names ${known}, not its issuer` };
   }
 }
 
-/** Earlier releases that checked authors made no record of it, but they have stored the keys of providers in use. */
-async function faultOfAuthor(
+/** Reports settings whose author was never checked. Stored keys count as proof, as older releases kept no record. */
+async function findAuthorProblem(
   text: string | undefined,
   providers: readonly Provider[],
   stored: StoredKeys,

@@ -22,17 +22,17 @@ export class StoredKeys {
 
   constructor(store: Pick<ReplicatedStore, "reader" | "transact">, providers: readonly Provider[]) {
     this.#store = store;
-    this.#kept = new Set(providers.map(nameOf));
+    this.#kept = new Set(providers.map(providerHash));
   }
 
   async read(provider: Provider): Promise<JSONWebKeySet | undefined> {
-    return (await this.#stored()).sets[nameOf(provider)];
+    return (await this.#readKeySets()).sets[providerHash(provider)];
   }
 
-  /** Throws what the store throws. */
+  /** Stores a provider's keys if they have changed. Store errors propagate. */
   async write(provider: Provider, keys: JSONWebKeySet): Promise<void> {
-    const { sets, modRevision } = await this.#stored();
-    const name = nameOf(provider);
+    const { sets, modRevision } = await this.#readKeySets();
+    const name = providerHash(provider);
     if (JSON.stringify(sets[name]) === JSON.stringify(keys)) return;
     const others = Object.entries(sets).filter(([other]) => other !== name && this.#kept.has(other));
     const value = JSON.stringify(Object.fromEntries([...others, [name, keys]]));
@@ -43,15 +43,15 @@ export class StoredKeys {
     });
   }
 
-  async #stored() {
+  async #readKeySets() {
     const found = await this.#store.reader.get(storeKey);
     const sets = found === undefined ? {} : storedSchema.parse(JSON.parse(found.value));
     return { sets, modRevision: found?.modRevision ?? revision(0) };
   }
 }
 
-/** Keys that were fetched from another address, or trusted by another CA, are not this provider's. */
-function nameOf({ issuer: { url, discoveryURL = "", certificateAuthority = "" } }: Provider): string {
+/** Hashes the issuer, discovery URL and CA, so that stored keys are not used after one of these changes. */
+function providerHash({ issuer: { url, discoveryURL = "", certificateAuthority = "" } }: Provider): string {
   return createHash("sha256")
     .update(JSON.stringify([url, discoveryURL, certificateAuthority]))
     .digest("base64url");

@@ -16,7 +16,7 @@ function user(name: string): Subject {
   return { kind: "User", apiGroup: rbacGroup, name };
 }
 
-/** A binding and its role have one name. */
+/** Builds a binding to the ClusterRole of the same name. */
 function binding(name: string, subjects: Subject[]): ClusterRoleBinding {
   const roleRef = { apiGroup: rbacGroup, kind: "ClusterRole", name };
   return { apiVersion: rbacApiVersion, kind: "ClusterRoleBinding", metadata: defaultMetadata(name), roleRef, subjects };

@@ -28,7 +28,7 @@ const view = [
   rule(readVerbs, "batch", "cronjobs cronjobs/status jobs jobs/status"),
   rule(readVerbs, "policy", "poddisruptionbudgets poddisruptionbudgets/status"),
   rule(readVerbs, "networking.k8s.io", "ingresses ingresses/status networkpolicies"),
-  // Manifests of older books.
+  // Obsolete kinds and groups that old manifests still use.
   rule(readVerbs, "apps", "petsets petsets/scale petsets/status"),
   rule(
     readVerbs,

@@ -11,17 +11,17 @@ import { defaultClusterRoleBindings } from "./cluster-role-bindings.ts";
 import { defaultClusterRoles } from "./cluster-roles.ts";
 import { type DefaultsStep, planDefaultBindings, planDefaultRoles } from "./plan.ts";
 
-/** Writes nothing where nothing is missing. Throws `ApiError` where the fleet cannot take it now. */
+/** Creates or repairs the default roles and bindings, if needed. Throws `ApiError` if a write fails. */
 export async function ensureDefaultRoles(
   api: ApiTransport,
   added: readonly ClusterRole[],
   signal?: AbortSignal,
 ): Promise<void> {
   const defaults = { api, signal };
-  const roles = await existing(defaults, clusterRoleResource);
-  await carryOut(defaults, clusterRoleResource, planDefaultRoles([...defaultClusterRoles, ...added], roles));
-  const bindings = await existing(defaults, clusterRoleBindingResource);
-  await carryOut(defaults, clusterRoleBindingResource, planDefaultBindings(defaultClusterRoleBindings, bindings));
+  const roles = await listByName(defaults, clusterRoleResource);
+  await applySteps(defaults, clusterRoleResource, planDefaultRoles([...defaultClusterRoles, ...added], roles));
+  const bindings = await listByName(defaults, clusterRoleBindingResource);
+  await applySteps(defaults, clusterRoleBindingResource, planDefaultBindings(defaultClusterRoleBindings, bindings));
 }
 
 interface Defaults {
@@ -29,18 +29,18 @@ interface Defaults {
   readonly signal: AbortSignal | undefined;
 }
 
-async function existing<T extends ApiObject>(defaults: Defaults, resource: Resource<T>): Promise<Map<string, T>> {
-  const list = await send(defaults, { method: "GET", path: collection(resource) });
+async function listByName<T extends ApiObject>(defaults: Defaults, resource: Resource<T>): Promise<Map<string, T>> {
+  const list = await send(defaults, { method: "GET", path: collectionPath(resource) });
   const items = isPlainObject(list) && Array.isArray(list["items"]) ? list["items"] : [];
   return new Map(items.map((item) => parseOrRefuse(resource, item)).map((object) => [object.metadata.name, object]));
 }
 
-async function carryOut<T extends ApiObject>(
+async function applySteps<T extends ApiObject>(
   defaults: Defaults,
   resource: Resource<T>,
   steps: readonly DefaultsStep<T>[],
 ): Promise<void> {
-  const path = collection(resource);
+  const path = collectionPath(resource);
   for (const { step, object } of steps) {
     const own = `${path}/${object.metadata.name}`;
     if (step === "recreate") await send(defaults, { method: "DELETE", path: own });
@@ -51,13 +51,13 @@ async function carryOut<T extends ApiObject>(
   }
 }
 
-/** A conflict is another leader's doing, which is as good. */
+/** Sends a request and ignores a conflict, which means that another leader made the same change. */
 async function send({ api, signal }: Defaults, request: ApiRequest): Promise<unknown> {
   const reply = await api.request(request, signal);
   if (reply.status >= 300 && reply.status !== 409) throw ApiError.fromReply(reply.status, reply.body);
   return reply.body;
 }
 
-function collection({ group, version, plural }: Resource): string {
+function collectionPath({ group, version, plural }: Resource): string {
   return `/apis/${group}/${version}/${plural}`;
 }

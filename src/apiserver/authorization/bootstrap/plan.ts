@@ -7,10 +7,10 @@ import { sameJson } from "../../../lib/same-json.ts";
 import { uncoveredRights } from "../rbac/covers.ts";
 import { autoUpdateAnnotation } from "./rules.ts";
 
-/** `create` what is not there, `replace` what lacks something, `recreate` a binding of another role. */
+/** One repair: create a missing object, replace an incomplete one, or recreate a binding with the wrong role. */
 export type DefaultsStep<T> = { readonly step: "create" | "replace" | "recreate"; readonly object: T };
 
-/** Pure. What people have added stays, and so does what they have kept for themselves by the annotation. */
+/** Plans the repair of roles. Rules added by users stay, and roles with autoupdate "false" are skipped. */
 export function planDefaultRoles(
   wanted: readonly ClusterRole[],
   existing: ReadonlyMap<string, ClusterRole>,
@@ -18,11 +18,11 @@ export function planDefaultRoles(
   return wanted.flatMap((role): DefaultsStep<ClusterRole>[] => {
     const current = existing.get(role.metadata.name);
     if (current === undefined) return [{ step: "create", object: role }];
-    return replaced(current, mendedRole(role, current));
+    return planReplacement(current, repairRole(role, current));
   });
 }
 
-/** Pure; as `planDefaultRoles`. */
+/** Like `planDefaultRoles`, for bindings. */
 export function planDefaultBindings(
   wanted: readonly ClusterRoleBinding[],
   existing: ReadonlyMap<string, ClusterRoleBinding>,
@@ -31,42 +31,42 @@ export function planDefaultBindings(
     const current = existing.get(binding.metadata.name);
     if (current === undefined) return [{ step: "create", object: binding }];
     const isSameRole = sameJson(binding.roleRef, current.roleRef);
-    if (!isSameRole) return isKept(current) ? [] : [{ step: "recreate", object: binding }];
-    return replaced(current, mendedBinding(binding, current));
+    if (!isSameRole) return isAutoUpdateOff(current) ? [] : [{ step: "recreate", object: binding }];
+    return planReplacement(current, repairBinding(binding, current));
   });
 }
 
-function replaced<T extends { readonly metadata: ObjectMeta }>(current: T, mended: T): DefaultsStep<T>[] {
-  return isKept(current) || sameJson(current, mended) ? [] : [{ step: "replace", object: mended }];
+function planReplacement<T extends { readonly metadata: ObjectMeta }>(current: T, mended: T): DefaultsStep<T>[] {
+  return isAutoUpdateOff(current) || sameJson(current, mended) ? [] : [{ step: "replace", object: mended }];
 }
 
-function isKept({ metadata }: { readonly metadata: ObjectMeta }): boolean {
+function isAutoUpdateOff({ metadata }: { readonly metadata: ObjectMeta }): boolean {
   return metadata.annotations?.[autoUpdateAnnotation] === "false";
 }
 
 /** The rules of an aggregated role are maintained by its controller. */
-function mendedRole(wanted: ClusterRole, current: ClusterRole): ClusterRole {
-  const metadata = mendedMetadata(wanted.metadata, current.metadata);
+function repairRole(wanted: ClusterRole, current: ClusterRole): ClusterRole {
+  const metadata = repairMetadata(wanted.metadata, current.metadata);
   if (wanted.aggregationRule !== undefined) return { ...current, metadata, aggregationRule: wanted.aggregationRule };
   const rules = current.rules ?? [];
   const missing = (wanted.rules ?? []).filter((rule) => uncoveredRights(rules, [rule]).length > 0);
   return missing.length === 0 ? { ...current, metadata } : { ...current, metadata, rules: [...rules, ...missing] };
 }
 
-function mendedBinding(wanted: ClusterRoleBinding, current: ClusterRoleBinding): ClusterRoleBinding {
-  const metadata = mendedMetadata(wanted.metadata, current.metadata);
+function repairBinding(wanted: ClusterRoleBinding, current: ClusterRoleBinding): ClusterRoleBinding {
+  const metadata = repairMetadata(wanted.metadata, current.metadata);
   const subjects = current.subjects ?? [];
-  const missing = (wanted.subjects ?? []).filter((subject) => !subjects.some((other) => isSame(subject, other)));
+  const missing = (wanted.subjects ?? []).filter((subject) => !subjects.some((other) => isSameSubject(subject, other)));
   return missing.length === 0
     ? { ...current, metadata }
     : { ...current, metadata, subjects: [...subjects, ...missing] };
 }
 
-function isSame(one: Subject, other: Subject): boolean {
+function isSameSubject(one: Subject, other: Subject): boolean {
   return one.kind === other.kind && one.name === other.name && one.namespace === other.namespace;
 }
 
-function mendedMetadata(wanted: ObjectMeta, current: ObjectMeta): ObjectMeta {
+function repairMetadata(wanted: ObjectMeta, current: ObjectMeta): ObjectMeta {
   return {
     ...current,
     labels: { ...current.labels, ...wanted.labels },

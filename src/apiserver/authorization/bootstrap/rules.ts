@@ -3,29 +3,29 @@ import type { ClusterRole } from "../../../api/kinds/rbac/cluster-role.ts";
 import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
 
 export const rbacApiVersion = "rbac.authorization.k8s.io/v1";
-/** Says that the fleet mends the object when it has lost what belongs to it; "false" keeps the fleet from it. */
+/** Lets the fleet restore missing parts of a default object; "false" turns that off. */
 export const autoUpdateAnnotation = "rbac.authorization.kubernetes.io/autoupdate";
 const labels = { "kubernetes.io/bootstrapping": "rbac-defaults" };
 
 export const readVerbs = ["get", "list", "watch"];
 export const writeVerbs = ["create", "delete", "deletecollection", "patch", "update"];
 
-/** `resources` with spaces between them. */
+/** Builds a rule; `resources` is a space-separated list. */
 export function rule(verbs: readonly string[], group: string, resources: string): PolicyRule {
   return { verbs: [...verbs], apiGroups: [group], resources: resources.split(" ") };
 }
 
-/** `paths` with spaces between them. */
+/** Builds a rule that allows GET on space-separated `paths`. */
 export function pathRule(paths: string): PolicyRule {
   return { verbs: ["get"], nonResourceURLs: paths.split(" ") };
 }
 
-/** Marks a default object, for people and for its repair. */
+/** The metadata that marks an object as a default and enables its repair. */
 export function defaultMetadata(name: string, ownLabels: Readonly<Record<string, string>> = {}) {
   return { name, labels: { ...labels, ...ownLabels }, annotations: { [autoUpdateAnnotation]: "true" } };
 }
 
-/** `joins` are the roles of people whose rules these become a part of. */
+/** Builds a ClusterRole; `joins` names the aggregated roles that include its rules. */
 export function clusterRole(name: string, rules: readonly PolicyRule[], joins: readonly string[] = []): ClusterRole {
   const joined = Object.fromEntries(joins.map((role) => [aggregationLabel(role), "true"]));
   return {

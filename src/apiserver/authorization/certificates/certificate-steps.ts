@@ -12,14 +12,14 @@ import type { ResourceAttributes } from "../request-attributes.ts";
 const { group, version } = certificateSigningRequestResource;
 
 /** The server replaces the client's own claims about its identity. */
-export const nameRequester: MutatingStep = (_context, { operation, subresource, object, identity }) => {
+export const setRequester: MutatingStep = (_context, { operation, subresource, object, identity }) => {
   if (operation !== "CREATE" || subresource !== undefined || !isSigningRequest(object)) return object;
   const { user, groups, uid, extra } = identity;
   const spec = { ...object.spec, username: user, groups: [...groups], uid, extra: mutableExtra(extra) };
   return { ...object, spec };
 };
 
-/** Approving and signing are rights to a signer, besides those to the request. */
+/** Requires the `approve` or `sign` right on the signer, in addition to the right to update the request. */
 export const requireSignerRight = ofKind(isSigningRequest, async (context, request, object) => {
   const { operation, subresource, oldObject } = request;
   if (operation !== "UPDATE" || oldObject === undefined || !isSigningRequest(oldObject)) return undefined;

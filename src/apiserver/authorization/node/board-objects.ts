@@ -53,7 +53,7 @@ export class BoardObjects {
     return this.#hiding.some((hides) => hides(found.object, { name: node, labels: own?.object.metadata.labels }));
   }
 
-  /** Whether a pod of the board is of the account. */
+  /** Whether a pod on the board runs as the ServiceAccount. */
   async runsAs(node: string, namespace: string, account: string): Promise<boolean> {
     const pods = await this.#podsOf(node, namespace);
     return pods.some(({ spec }) => spec.serviceAccountName === account);

@@ -27,35 +27,39 @@ export function nodeAuthorizer(objects: BoardObjects): Authorizer {
       const node = nodeOf(identity);
       if (node === undefined || asked.type === "path") return noOpinion;
       if (!nodeRules.some((rule) => ruleAllows(rule, asked))) return noOpinion;
-      const why = await foreign(objects, node, asked);
+      const why = await findRefusalReason(objects, node, asked);
       return why === undefined ? { type: "allowed", reason: "" } : { type: "noOpinion", reason: why };
     },
   };
 }
 
-/** Why the request goes beyond what is the board's own; undefined where it does not. */
-async function foreign(objects: BoardObjects, node: string, asked: ResourceAttributes): Promise<string | undefined> {
+/** Returns the reason if the request concerns objects that are not the board's own; otherwise undefined. */
+async function findRefusalReason(
+  objects: BoardObjects,
+  node: string,
+  asked: ResourceAttributes,
+): Promise<string | undefined> {
   const { group, resource } = asked;
-  if (group === "coordination.k8s.io" && resource === "leases") return foreignLease(node, asked);
+  if (group === "coordination.k8s.io" && resource === "leases") return checkLeaseAccess(node, asked);
   if (group !== "") return undefined;
   switch (resource) {
     case "nodes":
-      return foreignNode(node, asked);
+      return checkNodeAccess(node, asked);
     case "pods":
-      return foreignPod(objects, node, asked);
+      return checkPodAccess(objects, node, asked);
     case "secrets":
     case "configmaps":
     case "persistentvolumeclaims":
     case "persistentvolumes":
     case "serviceaccounts":
-      return (await isUsed(objects, node, asked)) ? undefined : unrelated(node);
+      return (await isUsedByBoard(objects, node, asked)) ? undefined : noRelationshipMessage(node);
     default:
       return undefined;
   }
 }
 
-/** A name is asked for in every case: a board has no business with all Secrets of a namespace. */
-async function isUsed(objects: BoardObjects, node: string, asked: ResourceAttributes): Promise<boolean> {
+/** Whether a pod on the board uses the named object. Requests without a name, such as lists, are refused. */
+async function isUsedByBoard(objects: BoardObjects, node: string, asked: ResourceAttributes): Promise<boolean> {
   const { resource, subresource, namespace, name } = asked;
   if (name === "") return false;
   if (resource === "serviceaccounts") return subresource === "token" && objects.runsAs(node, namespace, name);
@@ -66,23 +70,27 @@ async function isUsed(objects: BoardObjects, node: string, asked: ResourceAttrib
 }
 
 /** A board that registers names its Node in the body: `restrictNode` checks that. */
-function foreignNode(node: string, { verb, name }: ResourceAttributes): string | undefined {
+function checkNodeAccess(node: string, { verb, name }: ResourceAttributes): string | undefined {
   if (verb === "create" || name === node) return undefined;
   return `node '${node}' can only ${readVerbs.has(verb) ? "read" : "change"} its own Node object`;
 }
 
-async function foreignPod(objects: BoardObjects, node: string, asked: ResourceAttributes): Promise<string | undefined> {
+async function checkPodAccess(
+  objects: BoardObjects,
+  node: string,
+  asked: ResourceAttributes,
+): Promise<string | undefined> {
   const { namespace, name, fields } = asked;
   if (fields.get("spec.nodeName") === node) return undefined;
   const isOwn = namespace !== "" && name !== "" && (await objects.hasPod(node, namespace, name));
-  return isOwn ? undefined : `${unrelated(node)}: select spec.nodeName=${node}`;
+  return isOwn ? undefined : `${noRelationshipMessage(node)}: select spec.nodeName=${node}`;
 }
 
-function foreignLease(node: string, { verb, namespace, name }: ResourceAttributes): string | undefined {
+function checkLeaseAccess(node: string, { verb, namespace, name }: ResourceAttributes): string | undefined {
   const isOwn = namespace === leaseNamespace && (name === node || verb === "create");
   return isOwn ? undefined : `node '${node}' can only use its own lease in ${leaseNamespace}`;
 }
 
-function unrelated(node: string): string {
+function noRelationshipMessage(node: string): string {
   return `no relationship found between node '${node}' and this object`;
 }

@@ -4,7 +4,7 @@
 import type { PolicyRule } from "../../../api/kinds/rbac/policy-rule.ts";
 import { pathMatches } from "./rule-allows.ts";
 
-/** One verb on one resource, or on one path: what a rule is made of. */
+/** One verb on one resource or path: the smallest part of a rule. */
 export interface SingleRight {
   readonly verb: string;
   readonly group?: string;
@@ -16,12 +16,14 @@ export interface SingleRight {
 
 const everything = "*";
 
-/** The rights among those that `wanted` gives which `owned` does not. Pure. */
+/** Returns the rights in `wanted` that `owned` does not grant. */
 export function uncoveredRights(owned: readonly PolicyRule[], wanted: readonly PolicyRule[]): SingleRight[] {
-  return wanted.flatMap((rule) => [...rightsOf(rule)]).filter((right) => !owned.some((rule) => covers(rule, right)));
+  return wanted
+    .flatMap((rule) => [...expandRule(rule)])
+    .filter((right) => !owned.some((rule) => coversRight(rule, right)));
 }
 
-function* rightsOf(rule: PolicyRule): Generator<SingleRight> {
+function* expandRule(rule: PolicyRule): Generator<SingleRight> {
   const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
   for (const verb of verbs) {
     for (const path of nonResourceURLs) yield { verb, path };
@@ -34,22 +36,22 @@ function* rightsOf(rule: PolicyRule): Generator<SingleRight> {
   }
 }
 
-function covers(rule: PolicyRule, { verb, group, resource, resourceName, path }: SingleRight): boolean {
+function coversRight(rule: PolicyRule, { verb, group, resource, resourceName, path }: SingleRight): boolean {
   const { verbs, apiGroups = [], resources = [], resourceNames = [], nonResourceURLs = [] } = rule;
-  if (!holds(verbs, verb)) return false;
+  if (!includesOrWildcard(verbs, verb)) return false;
   if (path !== undefined) return nonResourceURLs.some((owned) => pathMatches(owned, path));
   if (group === undefined || resource === undefined) return false;
-  if (!holds(apiGroups, group) || !coversResource(resources, resource)) return false;
+  if (!includesOrWildcard(apiGroups, group) || !coversResource(resources, resource)) return false;
   return resourceNames.length === 0 || (resourceName !== undefined && resourceNames.includes(resourceName));
 }
 
-function holds(list: readonly string[], value: string): boolean {
+function includesOrWildcard(list: readonly string[], value: string): boolean {
   return list.includes(everything) || list.includes(value);
 }
 
-/** `*` covers all, `*` with a subresource that subresource of all. */
+/** Whether the list covers a resource. `*` covers all resources, also when a subresource follows it. */
 function coversResource(resources: readonly string[], resource: string): boolean {
-  if (holds(resources, resource)) return true;
+  if (includesOrWildcard(resources, resource)) return true;
   const [, subresource] = resource.split("/");
   return subresource !== undefined && resources.includes(`*/${subresource}`);
 }
@@ -60,13 +62,13 @@ export function rightsText(rights: readonly SingleRight[]): string {
   for (const { verb, group, resource, resourceName, path } of rights) {
     const what =
       path !== undefined
-        ? `NonResourceURLs:${quoted([path])}`
-        : `APIGroups:${quoted([group ?? ""])}, Resources:${quoted([resource ?? ""])}${resourceName === undefined ? "" : `, ResourceNames:${quoted([resourceName])}`}`;
+        ? `NonResourceURLs:${formatQuotedList([path])}`
+        : `APIGroups:${formatQuotedList([group ?? ""])}, Resources:${formatQuotedList([resource ?? ""])}${resourceName === undefined ? "" : `, ResourceNames:${formatQuotedList([resourceName])}`}`;
     verbsOf.set(what, [...(verbsOf.get(what) ?? []), verb]);
   }
-  return [...verbsOf].map(([what, verbs]) => `{${what}, Verbs:${quoted(verbs)}}`).join("\n");
+  return [...verbsOf].map(([what, verbs]) => `{${what}, Verbs:${formatQuotedList(verbs)}}`).join("\n");
 }
 
-function quoted(list: readonly string[]): string {
+function formatQuotedList(list: readonly string[]): string {
   return `[${list.map((text) => JSON.stringify(text)).join(" ")}]`;
 }

@@ -24,7 +24,7 @@ export class PolicyCache {
     this.#index = new FollowedIndex({ objects, prefix, empty: () => new Kept(), log });
   }
 
-  /** The current rights. Throws what the store throws if they cannot be read. */
+  /** Returns the current roles and bindings. Store errors propagate. */
   current(): Promise<Policy> {
     return this.#index.current();
   }
@@ -35,7 +35,7 @@ class Kept implements Index, Policy {
   readonly #clusterRoles = new Map<StoreKey, ClusterRole>();
   readonly #roles = new Map<StoreKey, Role>();
   readonly #clusterRoleBindings = new Map<StoreKey, ClusterRoleBinding>();
-  /** By namespace first: a request looks at those of one. */
+  /** Grouped by namespace, because a request needs the bindings of only one. */
   readonly #roleBindings = new Map<string, Map<StoreKey, RoleBinding>>();
 
   put(key: StoreKey, object: ApiObject): void {
@@ -78,7 +78,7 @@ class Kept implements Index, Policy {
   }
 }
 
-/** `/registry/<group>/rolebindings/<namespace>/<name>` */
+/** Extracts the namespace from `/registry/<group>/rolebindings/<namespace>/<name>`. */
 function namespaceOf(key: StoreKey): string {
   return key.slice(prefix.length).split("/")[1] ?? "";
 }

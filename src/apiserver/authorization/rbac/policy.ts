@@ -12,13 +12,12 @@ export interface Policy {
   clusterRole(name: string): ClusterRole | undefined;
   role(namespace: string, name: string): Role | undefined;
   clusterRoleBindings(): Iterable<ClusterRoleBinding>;
-  /** Those of one namespace. */
   roleBindings(namespace: string): Iterable<RoleBinding>;
 }
 
 type Binding = ClusterRoleBinding | RoleBinding;
 
-/** A role that is granted, through the binding that grants it. */
+/** The rules that one binding grants to a user. */
 export interface Grant {
   readonly rules: readonly PolicyRule[];
   /** `RBAC: allowed by ClusterRoleBinding "view" of ClusterRole "view" to Group "devs"` */
@@ -37,7 +36,7 @@ function* grantsThrough(policy: Policy, binding: Binding, identity: Identity, na
   const subject = subjects.find((candidate) => isSubject(candidate, identity, namespace));
   if (subject === undefined) return;
   const rules = rulesOf(policy, roleRef, namespace);
-  // A binding of a role that is not there grants nothing until it is.
+  // A binding grants nothing while its role does not exist.
   if (rules === undefined) return;
   const name = namespace === "" ? metadata.name : `${metadata.name}/${namespace}`;
   yield {

@@ -36,7 +36,7 @@ async function requireGranted(
   if (isRole(object)) await requireRights(context, request, "escalate", object.metadata.name, object.rules ?? []);
   if (isClusterRole(object)) {
     // The future rules of an aggregated role are unknown.
-    const collects = object.aggregationRule !== undefined || collected(request.oldObject);
+    const collects = object.aggregationRule !== undefined || isAggregatedRole(request.oldObject);
     const rules = collects ? everyRight : (object.rules ?? []);
     await requireRights(context, request, "escalate", object.metadata.name, rules);
   }
@@ -55,11 +55,11 @@ async function requireGranted(
   return undefined;
 }
 
-function collected(object: ApiObject | undefined): boolean {
+function isAggregatedRole(object: ApiObject | undefined): boolean {
   return object !== undefined && isClusterRole(object) && object.aggregationRule !== undefined;
 }
 
-/** Labels count: they are how a role joins another. */
+/** Whether an update grants the same rights. Labels are compared too, because they control role aggregation. */
 function grantsTheSame(next: ApiObject, current: ApiObject): boolean {
   const grant = ({ metadata, kind, apiVersion, ...rest }: ApiObject) => ({ ...rest, labels: metadata.labels });
   return sameJson(grant(next), grant(current));

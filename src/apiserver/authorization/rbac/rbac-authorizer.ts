@@ -5,7 +5,7 @@ import type { RequestAttributes } from "../request-attributes.ts";
 import { grantsOf, type Policy } from "./policy.ts";
 import { ruleAllows } from "./rule-allows.ts";
 
-/** Pure: the same policy gives the same answer. */
+/** Decides a request from the given roles and bindings. Pure. */
 export function decide(policy: Policy, identity: Identity, asked: RequestAttributes): Decision {
   const namespace = asked.type === "path" ? "" : asked.namespace;
   for (const { rules, reason } of grantsOf(policy, identity, namespace)) {

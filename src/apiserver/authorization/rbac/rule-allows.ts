@@ -4,7 +4,7 @@ import type { PathAttributes, RequestAttributes, ResourceAttributes } from "../r
 
 const everything = "*";
 
-/** Whether the rule allows the request. Nothing forbids: what no rule allows is not allowed. */
+/** Whether the rule allows the request. Rules never deny; a request that no rule allows is refused. */
 export function ruleAllows(rule: PolicyRule, asked: RequestAttributes): boolean {
   return asked.type === "path" ? allowsPath(rule, asked) : allowsResource(rule, asked);
 }
@@ -12,28 +12,28 @@ export function ruleAllows(rule: PolicyRule, asked: RequestAttributes): boolean 
 function allowsResource(rule: PolicyRule, asked: ResourceAttributes): boolean {
   const { verbs, apiGroups = [], resources = [], resourceNames = [] } = rule;
   return (
-    holds(verbs, asked.verb) &&
-    holds(apiGroups, asked.group) &&
-    holdsResource(resources, asked) &&
+    includesOrWildcard(verbs, asked.verb) &&
+    includesOrWildcard(apiGroups, asked.group) &&
+    matchesResource(resources, asked) &&
     (resourceNames.length === 0 || resourceNames.includes(asked.name))
   );
 }
 
 function allowsPath({ verbs, nonResourceURLs = [] }: PolicyRule, { verb, path }: PathAttributes): boolean {
-  return holds(verbs, verb) && nonResourceURLs.some((pattern) => pathMatches(pattern, path));
+  return includesOrWildcard(verbs, verb) && nonResourceURLs.some((pattern) => pathMatches(pattern, path));
 }
 
-function holds(list: readonly string[], value: string): boolean {
+function includesOrWildcard(list: readonly string[], value: string): boolean {
   return list.includes(everything) || list.includes(value);
 }
 
 /** `*` matches every resource and subresource; a rule for `pods` does not match `pods/log`. */
-function holdsResource(resources: readonly string[], { resource, subresource }: ResourceAttributes): boolean {
-  if (subresource === "") return holds(resources, resource);
-  return holds(resources, `${resource}/${subresource}`) || resources.includes(`*/${subresource}`);
+function matchesResource(resources: readonly string[], { resource, subresource }: ResourceAttributes): boolean {
+  if (subresource === "") return includesOrWildcard(resources, resource);
+  return includesOrWildcard(resources, `${resource}/${subresource}`) || resources.includes(`*/${subresource}`);
 }
 
-/** A star at the end stands for any rest; anywhere else it is a character like others. */
+/** Matches a path against a pattern. `*` is a wildcard only at the end. */
 export function pathMatches(pattern: string, path: string): boolean {
   if (pattern === everything || pattern === path) return true;
   return pattern.endsWith(everything) && path.startsWith(pattern.slice(0, -everything.length));

@@ -25,7 +25,7 @@ import { nodeOf } from "../../authentication/well-known-groups.ts";
 import type { VerbRequest } from "../../verbs/verb-context.ts";
 import type { Access } from "../create-access.ts";
 import { grantsOf, type Policy } from "../rbac/policy.ts";
-import { reviewAccess, subjectAsked } from "./review-access.ts";
+import { reviewAccess, reviewedIdentity } from "./review-access.ts";
 
 type Asked = Pick<VerbRequest, "resource" | "namespace" | "body" | "identity">;
 
@@ -35,25 +35,25 @@ export async function answerReview(access: Access, request: Asked): Promise<ApiO
   const { authorizer } = access;
   switch (qualifiedPlural(request.resource)) {
     case qualifiedPlural(selfSubjectReviewResource): {
-      const review = asked(selfSubjectReviewForVersion(request.resource.version), request);
+      const review = parseReview(selfSubjectReviewForVersion(request.resource.version), request);
       return { ...review, status: { userInfo: userInfo(identity) } };
     }
     case qualifiedPlural(tokenReviewResource):
-      return reviewToken(access, asked(tokenReviewResource, request));
+      return reviewToken(access, parseReview(tokenReviewResource, request));
     case qualifiedPlural(selfSubjectAccessReviewResource): {
-      const review = asked(selfSubjectAccessReviewResource, request);
+      const review = parseReview(selfSubjectAccessReviewResource, request);
       return { ...review, status: await reviewAccess(authorizer, identity, review.spec) };
     }
     case qualifiedPlural(subjectAccessReviewResource): {
-      const review = asked(subjectAccessReviewResource, request);
-      return { ...review, status: await reviewAccess(authorizer, subjectAsked(review.spec), review.spec) };
+      const review = parseReview(subjectAccessReviewResource, request);
+      return { ...review, status: await reviewAccess(authorizer, reviewedIdentity(review.spec), review.spec) };
     }
     case qualifiedPlural(localSubjectAccessReviewResource): {
-      const review = asked(localSubjectAccessReviewResource, request);
-      return { ...review, status: await reviewAccess(authorizer, subjectAsked(review.spec), review.spec) };
+      const review = parseReview(localSubjectAccessReviewResource, request);
+      return { ...review, status: await reviewAccess(authorizer, reviewedIdentity(review.spec), review.spec) };
     }
     case qualifiedPlural(selfSubjectRulesReviewResource): {
-      const review = asked(selfSubjectRulesReviewResource, request);
+      const review = parseReview(selfSubjectRulesReviewResource, request);
       const { namespace = "" } = review.spec;
       if (namespace === "") throw ApiError.badRequest("no namespace on request: set spec.namespace");
       return { ...review, status: reviewRules(await access.policy(), identity, namespace) };
@@ -63,8 +63,8 @@ export async function answerReview(access: Access, request: Asked): Promise<ApiO
   }
 }
 
-/** Reviews have no names; those of a namespace are in the one of the path. */
-function asked<T extends ApiObject>(resource: Resource<T>, { body, namespace }: Asked): T {
+/** Parses and validates a review. A namespaced review gets its namespace from the path. */
+function parseReview<T extends ApiObject>(resource: Resource<T>, { body, namespace }: Asked): T {
   const parsed = parseOrRefuse(resource, body);
   const { metadata } = parsed;
   if (resource.namespaced && metadata.namespace !== undefined && metadata.namespace !== namespace) {
@@ -110,7 +110,7 @@ function userInfo({ user, groups, uid, extra }: Identity): UserInfo {
 
 type RulesStatus = NonNullable<SelfSubjectRulesReview["status"]>;
 
-/** Pure. What a board may do depends on its pods besides, which no rule tells. */
+/** Lists a user's rules. For a board the list is incomplete, because its rights also depend on its pods. */
 function reviewRules(policy: Policy, identity: Identity, namespace: string): RulesStatus {
   const rules = [...grantsOf(policy, identity, namespace)].flatMap((grant) => grant.rules);
   const isIncomplete = nodeOf(identity) !== undefined;

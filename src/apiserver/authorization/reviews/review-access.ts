@@ -20,13 +20,13 @@ interface Subject {
   readonly extra?: Readonly<Record<string, readonly string[]>> | undefined;
 }
 
-/** The answer to a question that its kind has found valid. */
+/** Answers an access review that has passed validation. */
 export async function reviewAccess(
   authorizer: Authorizer,
   identity: Identity,
   question: Question,
 ): Promise<AccessReviewStatus> {
-  const { type, reason } = await authorizer.authorize(identity, attributesAsked(question));
+  const { type, reason } = await authorizer.authorize(identity, reviewedAttributes(question));
   return {
     allowed: type === "allowed",
     ...(type === "denied" && { denied: true }),
@@ -34,12 +34,12 @@ export async function reviewAccess(
   };
 }
 
-/** A user who is only named in the review: no groups are added to the given ones. */
-export function subjectAsked({ user = "", groups = [], uid, extra }: Subject): Identity {
+/** The identity that the review names, without any implicit groups. */
+export function reviewedIdentity({ user = "", groups = [], uid, extra }: Subject): Identity {
   return { user, groups, ...(uid !== undefined && { uid }), ...(extra !== undefined && { extra }) };
 }
 
-function attributesAsked({ resourceAttributes, nonResourceAttributes }: Question): RequestAttributes {
+function reviewedAttributes({ resourceAttributes, nonResourceAttributes }: Question): RequestAttributes {
   if (resourceAttributes === undefined) {
     const { verb = "", path = "" } = nonResourceAttributes ?? {};
     return { type: "path", verb, path };

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
-import { convertedObjects } from "./conversion-review.ts";
+import { parseConversionResponse } from "./conversion-review.ts";
 
 const before = {
   apiVersion: "example.com/v1",
@@ -22,7 +22,7 @@ const before = {
 function convert(after: object): ApiObject | undefined {
   const response = { uid: "r", result: { status: "Success" }, convertedObjects: [after] };
   const answer = JSON.stringify({ kind: "ConversionReview", apiVersion: "apiextensions.k8s.io/v1", response });
-  return convertedObjects(answer, { uid: "r", desiredAPIVersion: "example.com/v2", objects: [before] })[0];
+  return parseConversionResponse(answer, { uid: "r", desiredAPIVersion: "example.com/v2", objects: [before] })[0];
 }
 
 it("what a conversion loses of the metadata is kept, but for labels and annotations; other fields are its own matter", () => {

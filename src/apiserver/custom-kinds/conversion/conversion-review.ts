@@ -1,4 +1,4 @@
-/** ConversionReviews: objects that a webhook is to bring to another version, and its answer. Pure. */
+/** Builds ConversionReview requests for conversion webhooks, and parses their responses. Pure. */
 import { z } from "zod";
 import { chooseReviewVersion } from "../../../api/kinds/admissionregistration/review-versions.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
@@ -14,8 +14,8 @@ export interface ConversionRequest {
   readonly objects: readonly ApiObject[];
 }
 
-/** The review in the first version that the webhook reads and this server writes; undefined where there is none. */
-export function conversionReview(accepted: readonly string[], request: ConversionRequest): string | undefined {
+/** Encodes the request in the first of the `accepted` review versions that this server supports, if any. */
+export function encodeConversionReview(accepted: readonly string[], request: ConversionRequest): string | undefined {
   const version = chooseReviewVersion(accepted);
   return version && JSON.stringify({ kind, apiVersion: `${group}/${version}`, request });
 }
@@ -33,12 +33,15 @@ const answerSchema = z.object({
 });
 
 /** The converted objects, in the order of the request. Throws an error that says what is wrong, in Kubernetes' words. */
-export function convertedObjects(answer: string, { uid, desiredAPIVersion, objects }: ConversionRequest): ApiObject[] {
+export function parseConversionResponse(
+  answer: string,
+  { uid, desiredAPIVersion, objects }: ConversionRequest,
+): ApiObject[] {
   const parsed = answerSchema.safeParse(parseAnswer(answer));
   if (!parsed.success) throw new Error(z.prettifyError(parsed.error));
   const { response, apiVersion } = parsed.data;
   if (response === undefined) throw new Error("no response provided");
-  // Webhooks of v1beta1 need not repeat it.
+  // Only v1 requires the response to repeat the UID.
   if (apiVersion === `${group}/v1` && response.uid !== uid)
     throw new Error(`expected response.uid=${JSON.stringify(uid)}, got ${JSON.stringify(response.uid)}`);
   const { status, message } = response.result;
@@ -47,14 +50,14 @@ export function convertedObjects(answer: string, { uid, desiredAPIVersion, objec
   if (converted.length !== objects.length)
     throw new Error(`it returned ${converted.length} objects, expected ${objects.length}`);
   return objects.map((object, index) => {
-    const wrong = difference(object, converted[index], desiredAPIVersion);
+    const wrong = findConversionProblem(object, converted[index], desiredAPIVersion);
     if (wrong !== undefined) throw new Error(`it returned an invalid object at index ${index}: ${wrong}`);
     return withMetadataOf(object, converted[index] as ApiObject);
   });
 }
 
-/** What a conversion has changed and must not. */
-function difference(before: ApiObject, after: unknown, apiVersion: string): string | undefined {
+/** Describes a forbidden change or a wrong version in a converted object; undefined if there is none. */
+function findConversionProblem(before: ApiObject, after: unknown, apiVersion: string): string | undefined {
   if (!isPlainObject(after)) return "it is no object";
   if (after["apiVersion"] !== apiVersion)
     return `invalid groupVersion (expected ${apiVersion}, received ${after["apiVersion"]})`;
@@ -71,7 +74,7 @@ function difference(before: ApiObject, after: unknown, apiVersion: string): stri
   return undefined;
 }
 
-/** Of its metadata, a webhook may change labels and annotations alone. */
+/** Restores the original metadata, because a webhook may change only labels and annotations. */
 function withMetadataOf({ metadata: before }: ApiObject, after: ApiObject): ApiObject {
   const { labels: _, annotations: __, ...kept } = before;
   const { labels, annotations } = after.metadata;

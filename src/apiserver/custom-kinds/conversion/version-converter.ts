@@ -12,21 +12,21 @@ import { type Revision, revision } from "../../../store/types.ts";
 import type { Extensions } from "../../extensions/extensions.ts";
 import { callWebhook } from "../../extensions/webhook-call.ts";
 import { decodeObject, encodeObject } from "../../storage/object-codec.ts";
-import { conversionReview, convertedObjects } from "./conversion-review.ts";
+import { encodeConversionReview, parseConversionResponse } from "./conversion-review.ts";
 
 const timeoutSeconds = 30;
 /** Two of the largest objects: a webhook may double what it gets. */
 const answerBytesMax = 8 * 1024 * 1024;
-/** Characters of the objects that are remembered for each version, before and after. */
+/** The size limit of each version's cache in characters, counting both original and converted objects. */
 const knownLengthMax = 500_000;
 
-/** Objects as the store has them. Their revision is of no use to a webhook. */
+/** A placeholder revision, because conversion webhooks do not need the real one. */
 const noRevision: Revision = revision(0);
 
 export class VersionConverter {
   readonly #extensions: Extensions;
   readonly #newUid: () => string;
-  /** A definition that changes makes new resources. */
+  /** The cache of each version. A changed CRD creates new resources, and so starts with an empty cache. */
   readonly #known = new WeakMap<AnyResource, Known>();
 
   constructor(extensions: Extensions, newUid: () => string) {
@@ -43,8 +43,8 @@ export class VersionConverter {
     this.#known.set(to, known);
     const missing = [...new Set(values)].filter((value) => !isInVersion(value, to) && known.get(value) === undefined);
     if (missing.length > 0) {
-      const batch = this.#ask(to, missing);
-      for (const [index, value] of missing.entries()) known.put(value, elementOf(batch, index));
+      const batch = this.#callConversionWebhook(to, missing);
+      for (const [index, value] of missing.entries()) known.put(value, awaitBatchElement(batch, index));
     }
     const converted = values.map((value) => known.get(value) ?? value);
     if (converted.some((value) => typeof value !== "string")) stepAside();
@@ -64,20 +64,20 @@ export class VersionConverter {
     return { ...converted, metadata: { ...metadata, resourceVersion } };
   }
 
-  async #ask(to: AnyResource, values: readonly string[]): Promise<string[]> {
+  async #callConversionWebhook(to: AnyResource, values: readonly string[]): Promise<string[]> {
     const { converter } = to;
     const objects = values.map((value) => decodeObject(value, noRevision));
     const [first] = objects;
     if (converter === undefined || first === undefined) throw new Error("there is nothing to convert");
     try {
       const request = { uid: this.#newUid(), desiredAPIVersion: apiVersionOfResource(to), objects };
-      const review = conversionReview(converter.reviewVersions, request);
+      const review = encodeConversionReview(converter.reviewVersions, request);
       if (review === undefined) throw new Error("no supported conversion review versions");
       const call = { review, timeoutSeconds, answerBytesMax, userAgent: "kube-apiserver-conversion" };
       const answer = await callWebhook(this.#extensions, converter.clientConfig, call);
-      return convertedObjects(answer, request).map((object) => encodeObject(pruned(to, object)));
+      return parseConversionResponse(answer, request).map((object) => encodeObject(pruneUnknownFields(to, object)));
     } catch (cause) {
-      if (converter.isOptional) return objects.map((object) => encodeObject(renamed(to, object)));
+      if (converter.isOptional) return objects.map((object) => encodeObject(withApiVersion(to, object)));
       throw ApiError.internal(
         `conversion webhook for ${first.apiVersion}, Kind=${first.kind} failed: ${messageOf(cause)}`,
       );
@@ -86,41 +86,41 @@ export class VersionConverter {
 }
 
 /**
- * For a kind that is being deleted: its webhook is often gone already, and its objects must go, too, whatever they are
- * called.
+ * Changes only the `apiVersion`. This is the fallback for a kind that is being deleted: its webhook is often gone
+ * already, but its objects must still be removed.
  */
-function renamed(to: AnyResource, object: ApiObject): ApiObject {
+function withApiVersion(to: AnyResource, object: ApiObject): ApiObject {
   const next = { ...object, apiVersion: apiVersionOfResource(to) };
   const parsed = parseObject(to, next);
   return parsed.ok ? parsed.value : next;
 }
 
-/** Without fields that the version does not have. */
-function pruned(to: AnyResource, object: ApiObject): ApiObject {
+/** Removes the fields that the version does not have. */
+function pruneUnknownFields(to: AnyResource, object: ApiObject): ApiObject {
   const parsed = parseObject(to, object);
   if (!parsed.ok) throw new Error(causesText(parsed.causes));
   return parsed.value;
 }
 
-/** `encodeObject` begins every object with its type. Those of one line are of early releases, in another order. */
+/** Whether a stored value has the version `to`. Values begin with their type, except one-line ones of old releases. */
 function isInVersion(value: string, to: AnyResource): boolean {
   const apiVersion = apiVersionOfResource(to);
   if (value.startsWith(`${JSON.stringify({ kind: to.kind, apiVersion }).slice(0, -1)},`)) return true;
   return !value.includes("\n") && decodeObject(value, noRevision).apiVersion === apiVersion;
 }
 
-async function elementOf(batch: Promise<readonly string[]>, index: number): Promise<string> {
+async function awaitBatchElement(batch: Promise<readonly string[]>, index: number): Promise<string> {
   const element = (await batch)[index];
   if (element === undefined) throw new Error("a conversion returns as many objects as it gets");
   return element;
 }
 
-/** The latest conversions, by the object before. Failed ones are forgotten, so that the webhook is asked again. */
+/** Caches recent conversions by their input. Failed ones are dropped, so that the webhook is called again. */
 class Known {
   readonly #converted = new Map<string, Promise<string> | string>();
   #length = 0;
 
-  /** A promise as long as the webhook has not answered. */
+  /** Returns the converted text, or a promise while the webhook has not answered. */
   get(value: string): Promise<string> | string | undefined {
     return this.#converted.get(value);
   }

@@ -8,7 +8,7 @@ import type { Upgrade } from "../upgrade.ts";
 import { acceptWebSocket, negotiateWebSocket } from "../websocket/accept-websocket.ts";
 import { type LogClient, type LogSources, openLog } from "./serve-log.ts";
 
-/** The last is for clients that name none. */
+/** The WebSocket subprotocols for logs; the last one is the default. */
 const protocols = ["base64.binary.k8s.io", "binary.k8s.io"] as const;
 const normalClosure = 1000;
 const serverFailure = 1011;
@@ -33,7 +33,7 @@ function webSocketLogClient(socket: WebSocket, isBase64: boolean): LogClient {
   const send = (bytes: Uint8Array) =>
     new Promise<void>((resolve) => {
       const message = isBase64 ? Buffer.from(bytes).toString("base64") : bytes;
-      // Of a client that is gone `isGone` tells.
+      // Ignore send errors: `isGone` reports a disconnected client.
       socket.send(message, { binary: !isBase64 }, () => resolve());
     });
   return {
@@ -58,7 +58,7 @@ export function httpLogClient(response: ServerResponse): LogClient {
       if (!response.write(bytes)) await drained(response).catch(() => {});
     },
     end: () => response.end(),
-    // Words for people, and a body that is cut short for programs.
+    // Write the message for people, then break the connection so that programs see an error.
     fail: (lastWords) => response.write(lastWords, () => response.destroy()),
   };
 }

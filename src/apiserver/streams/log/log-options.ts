@@ -4,7 +4,7 @@ import { type Cause, forbidden, invalid } from "../../../api/validation/cause.ts
 import { parseGoBoolean } from "../../routing/query-options.ts";
 
 export interface LogOptions {
-  /** Empty where the client leaves the choice to us. */
+  /** The container's name; empty if the client names none. */
   readonly container: string;
   readonly follow: boolean;
   readonly previous: boolean;
@@ -17,7 +17,7 @@ export interface LogOptions {
 
 const kind = { group: "", kind: "PodLogOptions" };
 
-/** `insecureSkipTLSVerifyBackend` is taken and means nothing: boards are reached by their own connection. Throws `ApiError`. */
+/** Parses the options. `insecureSkipTLSVerifyBackend` is accepted but has no effect. Throws `ApiError`. */
 export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptions {
   const flag = (name: string) => {
     const value = parseGoBoolean(query.get(name) ?? undefined);
@@ -25,14 +25,14 @@ export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptio
     return value;
   };
   flag("insecureSkipTLSVerifyBackend");
-  const tailLines = integer(query, "tailLines");
-  const limitBytes = integer(query, "limitBytes");
-  const sinceSeconds = integer(query, "sinceSeconds");
-  const sinceTime = time(query, "sinceTime");
+  const tailLines = parseIntegerParameter(query, "tailLines");
+  const limitBytes = parseIntegerParameter(query, "limitBytes");
+  const sinceSeconds = parseIntegerParameter(query, "sinceSeconds");
+  const sinceTime = parseTimeParameter(query, "sinceTime");
   const causes = [
-    ...lowest("tailLines", tailLines, 0, "must be greater than or equal to 0"),
-    ...lowest("limitBytes", limitBytes, 1, "must be greater than 0"),
-    ...lowest("sinceSeconds", sinceSeconds, 1, "must be greater than 0"),
+    ...validateMinimum("tailLines", tailLines, 0, "must be greater than or equal to 0"),
+    ...validateMinimum("limitBytes", limitBytes, 1, "must be greater than 0"),
+    ...validateMinimum("sinceSeconds", sinceSeconds, 1, "must be greater than 0"),
     ...(sinceSeconds !== undefined && sinceTime !== undefined
       ? [forbidden("sinceTime", "at most one of `sinceTime` or `sinceSeconds` may be specified")]
       : []),
@@ -50,7 +50,7 @@ export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptio
   };
 }
 
-function integer(query: URLSearchParams, name: string): number | undefined {
+function parseIntegerParameter(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name) ?? "";
   if (text === "") return undefined;
   if (!/^[+-]?\d{1,15}$/u.test(text)) throw ApiError.badRequest(`${name}: "${text}" is not a whole number`);
@@ -58,7 +58,7 @@ function integer(query: URLSearchParams, name: string): number | undefined {
 }
 
 /** Milliseconds since 1970. */
-function time(query: URLSearchParams, name: string): number | undefined {
+function parseTimeParameter(query: URLSearchParams, name: string): number | undefined {
   const text = query.get(name) ?? "";
   if (text === "") return undefined;
   const isTime = /^\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2}(\.\d+)?(Z|[+-]\d{2}:\d{2})$/u.test(text);
@@ -67,6 +67,6 @@ function time(query: URLSearchParams, name: string): number | undefined {
   return ms;
 }
 
-function lowest(field: string, value: number | undefined, least: number, rule: string): readonly Cause[] {
+function validateMinimum(field: string, value: number | undefined, least: number, rule: string): readonly Cause[] {
   return value === undefined || value >= least ? [] : [invalid(field, value, rule)];
 }

@@ -17,7 +17,7 @@ import { readAnswer } from "../read-answer.ts";
 import { httpLogClient } from "./log-clients.ts";
 import { type LogSources, openBoardLog } from "./serve-log.ts";
 
-/** A voter has 128 streams for all of its clients. */
+/** How many boards are queried in parallel; a voter has only 128 streams for all of its clients. */
 const boardsAtOnce = 16;
 /** A board may have to list ten thousand files on an SD card. */
 const listMsMax = 10_000;
@@ -40,8 +40,8 @@ export async function serveLogRuns(
   { response, signal }: { readonly response: ServerResponse; readonly signal: AbortSignal },
 ): Promise<HttpReply | (() => Promise<void>)> {
   if (query["run"] === undefined)
-    return apiReply(200, await listRuns(sources, namespace, parsed(runFilterSchema, query), signal));
-  const { node, ...asked } = parsed(readSchema, query);
+    return apiReply(200, await listRuns(sources, namespace, parseQuery(runFilterSchema, query), signal));
+  const { node, ...asked } = parseQuery(readSchema, query);
   const write = await openBoardLog(sources.boards, node, { type: "logRun", namespace, ...asked }, signal);
   return () => write(httpLogClient(response));
 }
@@ -73,7 +73,7 @@ async function listRuns(
   return { runs: runs.slice(-runsMax), missing: missing.sort(), isCut: runs.length > runsMax };
 }
 
-function parsed<T>(schema: z.ZodType<T>, query: unknown): T {
+function parseQuery<T>(schema: z.ZodType<T>, query: unknown): T {
   const { data, error } = schema.safeParse(query);
   if (data !== undefined) return data;
   throw ApiError.badRequest(`the parameter ${error?.issues[0]?.path.join(".")} is missing or invalid`);

@@ -4,7 +4,7 @@ import type { Pod } from "../../../api/kinds/pod.ts";
 import type { Clock } from "../../../lib/clock.ts";
 import type { BoardStream, BoardStreams, StreamRequest } from "../../../protocol/board-stream.ts";
 import { asRefusal, boardRefusal } from "../board-refusal.ts";
-import { boardOf, containerStatus, findContainer } from "../find-container.ts";
+import { containerStatus, findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
 import { parseLogOptions } from "./log-options.ts";
 
@@ -27,18 +27,18 @@ export interface LogClient {
   /** Resolves when more may be written. */
   write(bytes: Uint8Array): Promise<void>;
   end(): void;
-  /** Programs must not take this for the container's end. */
+  /** Ends the log with an error message, in a way that programs can distinguish from a normal end. */
   fail(lastWords: string): void;
 }
 
-/** Returns what writes the log, which has begun by then. Throws `ApiError`. */
+/** Opens a container's log, and returns a function that streams it to a client. Throws `ApiError`. */
 export async function openLog(
   { objects, boards, clock }: LogSources,
   { namespace, pod: name, query, signal }: LogRequest,
 ): Promise<(client: LogClient) => Promise<void>> {
   const { container: asked, ...options } = parseLogOptions(query, clock.nowMs());
   const pod = await objects.pod({ namespace, name }, signal);
-  const board = boardOf(pod);
+  const board = requirePodBoard(pod);
   const container = findContainer(pod, asked);
   const why = logRefusal(pod, container, options.previous);
   if (why !== undefined) throw ApiError.badRequest(why);
@@ -56,7 +56,7 @@ export async function openBoardLog(
   const stream = await boards.open(board, request, signal).catch((thrown: unknown) => {
     throw asRefusal(thrown);
   });
-  // Also if the log is never written.
+  // Close the stream on abort, even if the log is never sent.
   signal.addEventListener("abort", () => stream.close(), { once: true });
   const chunks = stream.read(1)[Symbol.asyncIterator]();
   // A board without the log reports that before any data, so that the answer can still have an error code.
@@ -95,7 +95,7 @@ const waitingWords: Readonly<Record<string, string>> = {
   ImagePullBackOff: "trying and failing to pull image",
 };
 
-/** Undefined where there is a log to be read. */
+/** Explains why the container has no log to read; undefined if it has one. */
 function logRefusal(pod: Pod, container: string, previous: boolean): string | undefined {
   const { name } = pod.metadata;
   const status = containerStatus(pod, container);
@@ -104,16 +104,17 @@ function logRefusal(pod: Pod, container: string, previous: boolean): string | un
   const { waiting, running, terminated } = status.state;
   const last = status.lastState.terminated;
   if (previous) {
-    return hasBeen(last?.containerID)
+    return hasContainerId(last?.containerID)
       ? undefined
       : `previous terminated container "${container}" in pod "${name}" not found`;
   }
-  if (running !== undefined || hasBeen(terminated?.containerID) || hasBeen(last?.containerID)) return undefined;
+  if (running !== undefined || hasContainerId(terminated?.containerID) || hasContainerId(last?.containerID))
+    return undefined;
   const reason = waiting?.reason ?? terminated?.reason;
   if (reason === undefined) return `${what} is waiting to start - no logs yet`;
   return `${what} is waiting to start: ${waitingWords[reason] ?? reason}`;
 }
 
-function hasBeen(containerId: string | undefined): boolean {
+function hasContainerId(containerId: string | undefined): boolean {
   return containerId !== undefined && containerId !== "";
 }

@@ -4,7 +4,7 @@
  */
 import { messageOf } from "../../../lib/errors.ts";
 import type { BoardStream, StreamRequest } from "../../../protocol/board-stream.ts";
-import { failureOf } from "../board-refusal.ts";
+import { findStreamFailure } from "../board-refusal.ts";
 import { LinkClosedError } from "../byte-link.ts";
 import { type Channel, forwardToBoard } from "../channel.ts";
 
@@ -56,7 +56,7 @@ async function joinStreams(
     void forwardToBoard(stream, data);
     for await (const bytes of stream.read(0)) await data.write(bytes);
     data.finish();
-    const failure = await failureOf(stream);
+    const failure = await findStreamFailure(stream);
     if (failure !== undefined) return data.gone.aborted ? undefined : failure;
     // Older clients close their direction only after they know that there was no error, and others cannot signal it.
     error.finish();

@@ -1,7 +1,7 @@
 /** `portforward` over SPDY, over SPDY in a WebSocket, and over a WebSocket's own channels. */
 import type { Clock } from "../../../lib/clock.ts";
 import { type ByteLink, socketLink } from "../byte-link.ts";
-import { boardOf } from "../find-container.ts";
+import { requirePodBoard } from "../find-container.ts";
 import { acceptSpdy, negotiateSpdy } from "../spdy/negotiate-spdy.ts";
 import { SpdySession } from "../spdy/spdy-session.ts";
 import type { StreamSources, Upgrade } from "../upgrade.ts";
@@ -26,7 +26,7 @@ export interface ForwardPlace {
   readonly pod: string;
 }
 
-/** Returns what serves the connections to the end of the client's. Throws `ApiError`. */
+/** Prepares port forwarding, and returns a function that serves it until the client leaves. Throws `ApiError`. */
 export async function openPortForward(
   sources: StreamSources,
   place: ForwardPlace,
@@ -69,7 +69,7 @@ async function forwardedPod(
   signal: AbortSignal,
 ): Promise<ForwardedPod> {
   const pod = await objects.pod({ namespace, name }, signal);
-  const board = boardOf(pod);
+  const board = requirePodBoard(pod);
   const { uid = "" } = pod.metadata;
   return { namespace, name, uid, open: (request, gone) => boards.open(board, request, gone) };
 }

@@ -6,7 +6,7 @@ import { type ForwardedPod, forwardConnection } from "./forward-connection.ts";
 import { parsePort } from "./parse-port.ts";
 
 export const portForwardProtocol = "portforward.k8s.io";
-/** As long as Kubernetes waits for the other half. */
+/** How long to wait for the second stream of a pair, as in Kubernetes. */
 const pairingMsMax = 30_000;
 
 interface Pair {
@@ -30,12 +30,12 @@ export class SpdyPortForward {
   add(stream: SpdyStream): void {
     const type = stream.headers.get("streamtype");
     const port = parsePort(stream.headers.get("port") ?? "");
-    const isPaired = (type === "data" || type === "error") && port !== undefined && this.#pair(stream, type, port);
+    const isPaired = (type === "data" || type === "error") && port !== undefined && this.#addToPair(stream, type, port);
     if (!isPaired) stream.reset(resetStatus.protocolError);
   }
 
-  /** Whether the stream is half of a pair; the second half sets it going. */
-  #pair(stream: SpdyStream, type: "data" | "error", port: number): boolean {
+  /** Adds a stream to its pair, and starts forwarding when both are there. Returns false if it does not fit. */
+  #addToPair(stream: SpdyStream, type: "data" | "error", port: number): boolean {
     const id = stream.headers.get("requestid") ?? olderRequestId(type, stream.id);
     const pair = this.#pairs.get(id) ?? this.#openPair(id, port);
     if (pair[type] !== undefined || pair.port !== port) return false;
@@ -47,7 +47,7 @@ export class SpdyPortForward {
     return true;
   }
 
-  /** The session is over. */
+  /** Drops all incomplete pairs when the session ends. */
   close(): void {
     for (const id of [...this.#pairs.keys()]) this.#forget(id);
   }

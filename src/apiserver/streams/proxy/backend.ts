@@ -1,7 +1,7 @@
 /** The backend of a proxy path: a port of a pod, which only the pod's own board can reach. */
 import { ApiError } from "../../../api/api-error.ts";
 import type { Pod } from "../../../api/kinds/pod.ts";
-import { boardOf } from "../find-container.ts";
+import { requirePodBoard } from "../find-container.ts";
 import { parsePort } from "../port-forward/parse-port.ts";
 import { requireProxyable } from "./proxyable-address.ts";
 
@@ -11,7 +11,7 @@ export interface Backend {
   readonly namespace: string;
   readonly pod: string;
   readonly uid: string;
-  /** The pod's. */
+  /** The pod's IP address. */
   readonly address: string;
   readonly port: number;
 }
@@ -21,7 +21,7 @@ const schemePorts = { http: 80, https: 443 };
 /** Throws `ApiError`. */
 export function podBackend(pod: Pod, scheme: "http" | "https", port: number): Backend {
   const { name, namespace = "", uid = "" } = pod.metadata;
-  const board = boardOf(pod);
+  const board = requirePodBoard(pod);
   const address = pod.status.podIP ?? "";
   if (address === "") {
     throw ApiError.serviceUnavailable(`pod "${name}" has no address yet: try again when it is running`);
@@ -30,7 +30,7 @@ export function podBackend(pod: Pod, scheme: "http" | "https", port: number): Ba
   return { scheme, board, namespace, pod: name, uid, address, port };
 }
 
-/** Without a port, the first that a container names. Throws `ApiError` (400). */
+/** Resolves a port name or number; by default the pod's first declared port. Throws `ApiError` (400). */
 export function portOfPod(pod: Pod, port: string, scheme: "http" | "https"): number {
   const ports = pod.spec.containers.flatMap((container) => container.ports ?? []);
   if (port === "") return ports[0]?.containerPort ?? schemePorts[scheme];

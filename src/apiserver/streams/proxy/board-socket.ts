@@ -1,13 +1,13 @@
 /** A connection to a pod's port as a Node.js socket, for HTTP. */
 import { Duplex } from "node:stream";
 import type { BoardStream } from "../../../protocol/board-stream.ts";
-import { failureOf } from "../board-refusal.ts";
+import { findStreamFailure } from "../board-refusal.ts";
 
 export function boardSocket(stream: BoardStream): Duplex {
   const chunks = stream.read(0)[Symbol.asyncIterator]();
   return new Duplex({
     read() {
-      void next(this, stream, chunks);
+      void pushNextChunk(this, stream, chunks);
     },
     write(chunk: Uint8Array, _, done) {
       stream.write(0, chunk).then(() => done(), done);
@@ -23,14 +23,14 @@ export function boardSocket(stream: BoardStream): Duplex {
   });
 }
 
-async function next(socket: Duplex, stream: BoardStream, chunks: AsyncIterator<Uint8Array>): Promise<void> {
+async function pushNextChunk(socket: Duplex, stream: BoardStream, chunks: AsyncIterator<Uint8Array>): Promise<void> {
   try {
     const { done, value } = await chunks.next();
     if (done !== true) {
       socket.push(value);
       return;
     }
-    const failure = await failureOf(stream);
+    const failure = await findStreamFailure(stream);
     if (failure === undefined) socket.push(null);
     else socket.destroy(new Error(failure));
   } catch (error) {

@@ -1,4 +1,4 @@
-/** `…/proxy/…` of pods, services and nodes. */
+/** Serves the `proxy` subresource of pods, Services and nodes. */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { BoardStreams } from "../../../protocol/board-stream.ts";
 import { sendReply } from "../../http/send-reply.ts";
@@ -7,7 +7,7 @@ import type { FleetObjects } from "../fleet-objects.ts";
 import type { StreamPlace } from "../stream-place.ts";
 import type { Upgrade } from "../upgrade.ts";
 import { type Backend, podBackend, portOfPod } from "./backend.ts";
-import { type BoardQuery, replyOfNode } from "./node-proxy.ts";
+import { type BoardQuery, serveNodeProxy } from "./node-proxy.ts";
 import { parseProxyName } from "./proxy-name.ts";
 import { proxyUpgrade } from "./proxy-upgrade.ts";
 import { openBackendRequest, type ProxiedRequest, proxyRequest } from "./serve-proxy.ts";
@@ -27,7 +27,7 @@ export class FleetProxy {
     this.#queries = queries;
   }
 
-  /** Returns what writes the answer, which the backend has begun by then. Throws `ApiError`. */
+  /** Proxies a request. Resolves when the response begins, with a function that streams it. Throws `ApiError`. */
   async respond(
     request: IncomingMessage,
     response: ServerResponse,
@@ -36,7 +36,7 @@ export class FleetProxy {
   ): Promise<() => Promise<void>> {
     const { to, name, prefix, rest } = place;
     if (to === "nodes") {
-      const reply = await replyOfNode(
+      const reply = await serveNodeProxy(
         { objects: this.#objects, boards: this.#boards, queries: this.#queries },
         name,
         request.method,
@@ -47,24 +47,24 @@ export class FleetProxy {
     }
     // Relative links of the backend's pages do not resolve from a path without its slash.
     if (rest === "" && (request.method === "GET" || request.method === "HEAD")) {
-      return async () => void response.writeHead(301, { location: `${prefix}/${searchOf(request)}` }).end();
+      return async () => void response.writeHead(301, { location: `${prefix}/${queryString(request)}` }).end();
     }
-    const backend = await this.#backend(place, signal);
+    const backend = await this.#findBackend(place, signal);
     const proxied = proxiedRequest(request, place, signal);
     return proxyRequest(await openBackendRequest(this.#boards, backend, proxied), backend, proxied, response);
   }
 
-  /** Returns what serves the connection to its end. Throws `ApiError`. */
+  /** Proxies an upgrade. Returns a function that serves the connection until it ends. Throws `ApiError`. */
   async upgrade(upgrade: Upgrade, place: ProxyPlace): Promise<() => Promise<void>> {
     const { request, signal } = upgrade;
     if (place.to === "nodes") throw refusal(501, "NotImplemented", "boards serve no HTTP: proxy to a pod of the node");
-    const backend = await this.#backend(place, signal);
+    const backend = await this.#findBackend(place, signal);
     const proxied = proxiedRequest(request, place, signal);
     const outgoing = await openBackendRequest(this.#boards, backend, proxied, request.headers.upgrade);
     return proxyUpgrade(outgoing, backend, place.prefix, upgrade);
   }
 
-  async #backend({ to, namespace, name: text }: ProxyPlace, signal: AbortSignal): Promise<Backend> {
+  async #findBackend({ to, namespace, name: text }: ProxyPlace, signal: AbortSignal): Promise<Backend> {
     const asked = parseProxyName(text);
     if (to === "services") {
       this.#turns += 1;
@@ -76,10 +76,10 @@ export class FleetProxy {
 }
 
 function proxiedRequest(request: IncomingMessage, { prefix, rest }: ProxyPlace, signal: AbortSignal): ProxiedRequest {
-  return { request, prefix, target: `${rest === "" ? "/" : rest}${searchOf(request)}`, signal };
+  return { request, prefix, target: `${rest === "" ? "/" : rest}${queryString(request)}`, signal };
 }
 
-function searchOf({ url = "" }: IncomingMessage): string {
+function queryString({ url = "" }: IncomingMessage): string {
   const start = url.indexOf("?");
   return start < 0 ? "" : url.slice(start);
 }

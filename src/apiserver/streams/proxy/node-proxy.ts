@@ -41,7 +41,7 @@ const ownQueries: ReadonlyMap<string, BoardQuery> = new Map([
 ]);
 
 /** Throws `ApiError`: 404 without the node, 501 for paths that are not served. */
-export async function replyOfNode(
+export async function serveNodeProxy(
   { objects, boards, queries }: NodeSources,
   text: string,
   method: string | undefined,

@@ -29,7 +29,7 @@ const linksOf: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 /** Elements whose content is text, even if it looks like a tag. */
 const textElements = new Set(["script", "style", "textarea", "title"]);
-/** No tag is so long: what seems to be one is passed on as it is. */
+/** The longest tag that is rewritten; anything longer is passed on unchanged. */
 const tagLengthMax = 65_536;
 const attribute = /(\s)([^\s"'>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g;
 const decoders = { gzip: createGunzip, deflate: createInflate, br: createBrotliDecompress };
@@ -47,12 +47,12 @@ export function pageLinks(
     : undefined;
 }
 
-/** Passes bytes on as they come, but for a tag of which the end is still to come. */
+/** Rewrites links in streamed HTML, buffering only an incomplete tag. */
 class PageLinks extends Transform {
   readonly #proxied: (link: string) => string;
-  /** One character a byte, so that text of any encoding stays as it is. */
+  /** The unprocessed input as Latin-1, so that text of any encoding stays unchanged. */
   #rest = "";
-  /** The element whose text this is. */
+  /** The raw-text element, such as `script`, that the parser is inside. */
   #textOf: string | undefined;
 
   constructor(proxied: (link: string) => string) {
@@ -63,7 +63,7 @@ class PageLinks extends Transform {
   override _transform(chunk: Buffer, _: BufferEncoding, done: TransformCallback): void {
     this.#rest += chunk.toString("latin1");
     let passed = "";
-    for (let part = this.#next(); part !== ""; part = this.#next()) passed += part;
+    for (let part = this.#nextPiece(); part !== ""; part = this.#nextPiece()) passed += part;
     done(null, Buffer.from(passed, "latin1"));
   }
 
@@ -72,8 +72,8 @@ class PageLinks extends Transform {
   }
 
   /** The next piece that is complete; empty where there is none yet. */
-  #next(): string {
-    if (this.#textOf !== undefined) return this.#text(`</${this.#textOf}`);
+  #nextPiece(): string {
+    if (this.#textOf !== undefined) return this.#takeRawText(`</${this.#textOf}`);
     const start = this.#rest.indexOf("<");
     if (start !== 0) return this.#take(start < 0 ? this.#rest.length : start);
     if (this.#rest.startsWith("<!--")) return this.#take(this.#rest.indexOf("-->") + 1);
@@ -85,11 +85,11 @@ class PageLinks extends Transform {
     return this.#rewrite(tag, linksOf.get(name) ?? []);
   }
 
-  #text(end: string): string {
+  #takeRawText(end: string): string {
     const at = this.#rest.toLowerCase().indexOf(end);
     if (at < 0) return this.#take(Math.max(0, this.#rest.length - end.length));
     this.#textOf = undefined;
-    // The end itself is no element's beginning.
+    // Also consume the `<` of the closing tag, so that it is not parsed as an opening tag.
     return this.#take(at + 1);
   }
 
@@ -111,7 +111,7 @@ class PageLinks extends Transform {
   }
 }
 
-/** Behind the `>` that closes the tag at the beginning of `text`; 0 where it is still to come. */
+/** The index after the `>` that closes the tag at the start of `text`; 0 if the tag is incomplete. */
 function tagEnd(text: string): number {
   let quote = "";
   let before = "";

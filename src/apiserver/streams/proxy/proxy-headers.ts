@@ -27,11 +27,11 @@ export function forwardedHeaders(
   prefix: string,
 ): OutgoingHttpHeaders {
   const { headers, socket } = request;
-  const kept = endToEnd(headers).filter(([name]) => !credentials.test(name) && !name.startsWith("x-forwarded-"));
+  const kept = endToEndHeaders(headers).filter(([name]) => !credentials.test(name) && !name.startsWith("x-forwarded-"));
   const before = headers["x-forwarded-for"];
   return {
     ...Object.fromEntries(kept),
-    // Node would send such a body without saying where it ends, if the method seldom has one.
+    // Without this header, Node would not frame the body for methods that rarely have one.
     ...(headers["transfer-encoding"] !== undefined && { "transfer-encoding": "chunked" }),
     host: address.includes(":") ? `[${address}]:${port}` : `${address}:${port}`,
     "x-forwarded-for": [before, socket.remoteAddress].filter((each) => each !== undefined).join(", "),
@@ -44,20 +44,20 @@ export function forwardedHeaders(
 /** A backend's redirect to itself is rewritten to go through the proxy. The proxy follows no redirects. */
 export function returnedHeaders(response: IncomingMessage, backend: Address, prefix: string): OutgoingHttpHeaders {
   const { location } = response.headers;
-  const kept = Object.fromEntries(endToEnd(response.headers));
+  const kept = Object.fromEntries(endToEndHeaders(response.headers));
   if (location === undefined) return kept;
-  return { ...kept, location: throughProxy(location, backend, prefix) };
+  return { ...kept, location: rewriteLinkForProxy(location, backend, prefix) };
 }
 
 /** Rewrites a backend's link to itself, so that it goes through the proxy. */
-export function throughProxy(link: string, { address, port }: Address, prefix: string): string {
+export function rewriteLinkForProxy(link: string, { address, port }: Address, prefix: string): string {
   if (link.startsWith(`${prefix}/`)) return link;
   if (link.startsWith("/") && !link.startsWith("//")) return `${prefix}${link}`;
   const url = URL.parse(link);
   return url?.host === `${address}:${port}` ? `${prefix}${url.pathname}${url.search}${url.hash}` : link;
 }
 
-function endToEnd(headers: IncomingHttpHeaders): [string, string | string[] | undefined][] {
+function endToEndHeaders(headers: IncomingHttpHeaders): [string, string | string[] | undefined][] {
   const named = (headers.connection ?? "").split(",").map((name) => name.trim().toLowerCase());
   return Object.entries(headers).filter(([name]) => !hopByHop.includes(name) && !named.includes(name));
 }

@@ -4,7 +4,7 @@ import { ApiError } from "../../../api/api-error.ts";
 export interface ProxyName {
   readonly scheme: "http" | "https";
   readonly name: string;
-  /** A number or a port's name; empty where the client leaves the choice to us. */
+  /** A port number or name; empty if the client names none. */
   readonly port: string;
 }
 

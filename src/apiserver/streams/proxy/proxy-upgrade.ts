@@ -1,17 +1,17 @@
-/** An upgrade passed on to a pod: once both have agreed, bytes both ways; otherwise the backend's answer, and the end. */
+/** Proxies a protocol upgrade to a pod. If the pod refuses, its response is relayed and the connection closed. */
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Duplex } from "node:stream";
 import type { Upgrade } from "../upgrade.ts";
 import { writeHead } from "../upgrade-answer.ts";
 import type { Backend } from "./backend.ts";
 import { returnedHeaders } from "./proxy-headers.ts";
-import { unreachable } from "./serve-proxy.ts";
+import { backendUnreachableError } from "./serve-proxy.ts";
 
 type Answer =
   | { readonly type: "upgraded"; readonly response: IncomingMessage; readonly peer: Duplex; readonly head: Buffer }
   | { readonly type: "refused"; readonly response: IncomingMessage };
 
-/** Returns what serves the connection to its end. Throws `ApiError` (503). */
+/** Sends the upgrade, and returns a function that serves the connection until it ends. Throws `ApiError` (503). */
 export async function proxyUpgrade(
   outgoing: ClientRequest,
   backend: Pick<Backend, "address" | "port">,
@@ -23,7 +23,7 @@ export async function proxyUpgrade(
     answered.resolve({ type: "upgraded", response, peer, head: first }),
   );
   outgoing.on("response", (response) => answered.resolve({ type: "refused", response }));
-  outgoing.on("error", (error) => answered.reject(unreachable(error)));
+  outgoing.on("error", (error) => answered.reject(backendUnreachableError(error)));
   outgoing.end();
   const answer = await answered.promise;
   const { response } = answer;
@@ -32,8 +32,8 @@ export async function proxyUpgrade(
   socket.once("close", () => outgoing.destroy());
   return async () => {
     if (answer.type === "refused") {
-      // Without an upgrade this is a connection for requests again: what follows on it is not the backend's to judge.
-      writeHead(socket, response.statusCode ?? 502, { ...lines(headers), connection: "close" });
+      // The upgrade failed, so close the connection: later requests on it must not reach the backend unchecked.
+      writeHead(socket, response.statusCode ?? 502, { ...toHeaderValues(headers), connection: "close" });
       response.on("error", () => socket.destroy());
       response.pipe(socket, { end: false });
       response.once("end", () => socket.end(() => socket.destroySoon()));
@@ -41,7 +41,11 @@ export async function proxyUpgrade(
       return;
     }
     const { peer } = answer;
-    writeHead(socket, 101, { ...lines(headers), connection: "Upgrade", upgrade: response.headers.upgrade ?? "" });
+    writeHead(socket, 101, {
+      ...toHeaderValues(headers),
+      connection: "Upgrade",
+      upgrade: response.headers.upgrade ?? "",
+    });
     peer.on("error", () => socket.destroy()).once("close", () => socket.destroySoon());
     socket.once("close", () => peer.destroy());
     socket.write(answer.head);
@@ -52,7 +56,7 @@ export async function proxyUpgrade(
   };
 }
 
-function lines(headers: OutgoingHttpHeaders): Record<string, string | readonly string[]> {
+function toHeaderValues(headers: OutgoingHttpHeaders): Record<string, string | readonly string[]> {
   const kept: Record<string, string | readonly string[]> = {};
   for (const [name, value] of Object.entries(headers)) {
     if (value !== undefined) kept[name] = typeof value === "number" ? String(value) : value;

@@ -28,7 +28,7 @@ for (const [network, bits] of [
   refused.addSubnet(network, bits, "ipv6");
 }
 
-/** `address` as a pod's status or Endpoints show it. IPv4 within IPv6 is judged as what it is. */
+/** Whether the proxy may connect to an IP address. IPv4-mapped IPv6 addresses are checked as IPv4. */
 export function isProxyable(address: string): boolean {
   const family = isIP(address);
   return family !== 0 && !refused.check(address, family === 4 ? "ipv4" : "ipv6");

@@ -1,4 +1,4 @@
-/** Requests passed on to a pod over its board's streams: HTTP/1.1 both ways, nothing followed, nothing kept. */
+/** Proxies HTTP/1.1 requests to a pod over its board's streams, without following redirects or caching. */
 import { type ClientRequest, request as httpRequest, type IncomingMessage, type ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
 import { connect as tlsConnect } from "node:tls";
@@ -8,11 +8,11 @@ import { BoardStreamError, type BoardStreams } from "../../../protocol/board-str
 import type { Backend } from "./backend.ts";
 import { boardSocket } from "./board-socket.ts";
 import { pageLinks } from "./page-links.ts";
-import { forwardedHeaders, returnedHeaders, throughProxy } from "./proxy-headers.ts";
+import { forwardedHeaders, returnedHeaders, rewriteLinkForProxy } from "./proxy-headers.ts";
 
 export interface ProxiedRequest {
   readonly request: IncomingMessage;
-  /** The connection to the backend. */
+  /** The proxy's path for the backend's root. */
   readonly prefix: string;
   /** Path and query, as the backend shall see them. */
   readonly target: string;
@@ -30,7 +30,7 @@ export async function openBackendRequest(
   const stream = await boards
     .open(board, { type: "connect", namespace, pod, uid, port }, signal)
     .catch((thrown: unknown) => {
-      throw thrown instanceof BoardStreamError ? unreachable(thrown) : thrown;
+      throw thrown instanceof BoardStreamError ? backendUnreachableError(thrown) : thrown;
     });
   const socket = boardSocket(stream);
   // A pod's certificate is not checked: the connection through its board identifies the pod.
@@ -48,7 +48,7 @@ export async function openBackendRequest(
   });
 }
 
-/** Answers with what the backend answers. Throws `ApiError` (503) as long as it has not begun to. */
+/** Relays the backend's response. Throws `ApiError` (503) if it fails before the response begins. */
 export async function proxyRequest(
   outgoing: ClientRequest,
   backend: Backend,
@@ -57,23 +57,23 @@ export async function proxyRequest(
 ) {
   const answered = Promise.withResolvers<IncomingMessage>();
   outgoing.on("response", answered.resolve);
-  outgoing.on("error", (error) => answered.reject(unreachable(error)));
+  outgoing.on("error", (error) => answered.reject(backendUnreachableError(error)));
   proxied.request.pipe(outgoing);
   const incoming = await answered.promise;
   return async () => {
     const headers = returnedHeaders(incoming, backend, proxied.prefix);
-    const links = pageLinks(incoming, (link) => throughProxy(link, backend, proxied.prefix));
+    const links = pageLinks(incoming, (link) => rewriteLinkForProxy(link, backend, proxied.prefix));
     // A page whose links change is longer, and is no longer compressed.
     const { "content-length": _, "content-encoding": __, ...changed } = headers;
     response.writeHead(incoming.statusCode ?? 502, links === undefined ? headers : changed);
     const ended = new Promise<void>((resolve) => response.once("close", resolve));
     response.once("close", () => outgoing.destroy());
-    // An error ends the response, cut short as the backend's was.
+    // If the backend's response breaks off, the client's does too.
     pipeline([incoming, ...(links ?? []), response], () => {});
     await ended;
   };
 }
 
-export function unreachable(error: unknown): ApiError {
+export function backendUnreachableError(error: unknown): ApiError {
   return ApiError.serviceUnavailable(`error trying to reach service: ${messageOf(error)}`);
 }

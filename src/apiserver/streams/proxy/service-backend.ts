@@ -1,4 +1,4 @@
-/** The pod that a proxied request to a service goes to: one of those that can serve, in turn. */
+/** Chooses the pod for a proxied request to a Service, round-robin among the ready ones. */
 import { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
 import { type EndpointSubset, type Endpoints, endpointsResource } from "../../../api/kinds/endpoints.ts";
@@ -30,13 +30,13 @@ export async function serviceBackend(
   const endpoints = await findEndpoints(objects, { namespace, name }, signal);
   if (endpoints !== undefined) {
     const { address, number } = chooseAddress(endpoints, name, wanted, turn);
-    const pod = await podAt(objects, namespace, address, signal);
+    const pod = await findEndpointPod(objects, namespace, address, signal);
     return podBackend(pod, scheme, number);
   }
   // The Service has no EndpointSlices yet: the pods that match its selector are used.
   const ready = (await selectedPods(objects, namespace, service, signal)).filter(isPodReady);
   const pod = ready[turn % ready.length];
-  if (pod === undefined) throw nobody(name);
+  if (pod === undefined) throw noEndpointsError(name);
   return podBackend(pod, scheme, portOfPod(pod, String(wanted.targetPort ?? wanted.port), scheme));
 }
 
@@ -54,7 +54,6 @@ export function findPort(service: Service, asked: string): ServicePort {
   );
 }
 
-/** Undefined where there are none. */
 async function findEndpoints(
   objects: FleetObjects,
   name: ObjectName,
@@ -81,12 +80,12 @@ export function chooseAddress(
     return port === undefined ? [] : addresses.map((address) => ({ address, number: port.port }));
   });
   const chosen = choices[turn % choices.length];
-  if (chosen === undefined) throw nobody(service);
+  if (chosen === undefined) throw noEndpointsError(service);
   requireProxyable(chosen.address.ip);
   return chosen;
 }
 
-async function podAt(
+async function findEndpointPod(
   objects: FleetObjects,
   namespace: string,
   { ip, targetRef }: Address,
@@ -110,11 +109,11 @@ async function selectedPods(
   signal: AbortSignal,
 ): Promise<readonly Pod[]> {
   const labels = Object.entries(spec.selector ?? {});
-  if (labels.length === 0) throw nobody(metadata.name);
+  if (labels.length === 0) throw noEndpointsError(metadata.name);
   const labelSelector = labels.map(([name, value]) => `${name}=${value}`).join(",");
   return podListSchema.parse(await objects.list(podResource, namespace, { labelSelector }, signal)).items;
 }
 
-function nobody(service: string): ApiError {
+function noEndpointsError(service: string): ApiError {
   return ApiError.serviceUnavailable(`no endpoints available for service "${service}"`);
 }

@@ -3,11 +3,11 @@ import { ApiError } from "../../../api/api-error.ts";
 import { parseGoBoolean } from "../../routing/query-options.ts";
 
 export interface CommandOptions {
-  /** Empty where the client leaves the choice to us. */
+  /** The container's name; empty if the client names none. */
   readonly container: string;
   readonly stdin: boolean;
   readonly stdout: boolean;
-  /** Never with a terminal, which has but one output. */
+  /** Always false with a TTY, which has only one output. */
   readonly stderr: boolean;
   readonly tty: boolean;
 }

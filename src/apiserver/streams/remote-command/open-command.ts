@@ -1,7 +1,7 @@
 /** Has a board start a command, or attach to a container's own, before the client's connection changes protocol. */
 import type { BoardStream, BoardStreams } from "../../../protocol/board-stream.ts";
 import { asRefusal } from "../board-refusal.ts";
-import { boardOf, findContainer } from "../find-container.ts";
+import { findContainer, requirePodBoard } from "../find-container.ts";
 import type { FleetObjects } from "../fleet-objects.ts";
 import { type CommandOptions, parseCommand, parseCommandOptions } from "./command-options.ts";
 
@@ -18,7 +18,7 @@ export interface OpenCommand {
   readonly stream: BoardStream;
 }
 
-/** Throws `ApiError`: a client learns of it as the answer to its request. */
+/** Starts or attaches to the command. Throws `ApiError`, which becomes the HTTP response. */
 export async function openCommand(
   { objects, boards }: { readonly objects: FleetObjects; readonly boards: BoardStreams },
   { type, namespace, pod: name, query, signal }: CommandRequest,
@@ -26,7 +26,7 @@ export async function openCommand(
   const options = parseCommandOptions(query);
   const command = type === "exec" ? parseCommand(query) : undefined;
   const pod = await objects.pod({ namespace, name }, signal);
-  const board = boardOf(pod);
+  const board = requirePodBoard(pod);
   const container = findContainer(pod, options.container);
   const { stdin, stdout, stderr, tty } = options;
   const target = { namespace, pod: name, uid: pod.metadata.uid ?? "", container, stdin, stdout, stderr, tty };

@@ -28,17 +28,17 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
   if (gone.aborted) abandon();
   try {
     if (stdin !== undefined) void forwardToBoard(stream, stdin);
-    if (resize !== undefined) void followSize(stream, resize);
+    if (resize !== undefined) void forwardTerminalSizes(stream, resize);
     error.ignore();
-    await Promise.all([tell(stream, 1, stdout), tell(stream, 2, stderr)]);
+    await Promise.all([forwardOutput(stream, 1, stdout), forwardOutput(stream, 2, stderr)]);
     const end = await stream.ended;
-    // Clients take the end of the error stream for the end of everything: what was said comes before it.
+    // Finish the output first, because clients treat the end of the error stream as the end of the command.
     stdout?.finish();
     stderr?.finish();
     await error.write(commandEnd(end, endForm));
     error.finish();
   } catch (reason) {
-    // A client that gives up what it asked for has no use for the rest.
+    // Ignore errors caused by a client that has closed its streams.
     if (!gone.aborted && !(reason instanceof LinkClosedError)) throw reason;
   } finally {
     gone.removeEventListener("abort", abandon);
@@ -48,11 +48,11 @@ export async function runRemoteCommand(stream: BoardStream, channels: CommandCha
   }
 }
 
-async function followSize(stream: BoardStream, resize: Channel): Promise<void> {
+async function forwardTerminalSizes(stream: BoardStream, resize: Channel): Promise<void> {
   for await (const { columns, rows } of terminalSizes(resize.read())) stream.resize(columns, rows);
 }
 
-async function tell(stream: BoardStream, channel: StreamChannel, output: Channel | undefined): Promise<void> {
+async function forwardOutput(stream: BoardStream, channel: StreamChannel, output: Channel | undefined): Promise<void> {
   if (output === undefined) return;
   output.ignore();
   for await (const bytes of stream.read(channel)) await output.write(bytes);

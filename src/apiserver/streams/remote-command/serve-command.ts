@@ -23,7 +23,7 @@ export interface CommandPlace {
   readonly pod: string;
 }
 
-/** Resolves when the command runs: what it returns serves it to its end. Throws `ApiError`. */
+/** Starts the command, and returns a function that serves it until it ends. Throws `ApiError`. */
 export async function openRemoteCommand(
   sources: StreamSources,
   place: CommandPlace,

@@ -5,12 +5,12 @@ import type { SpdyStream } from "../spdy/spdy-stream.ts";
 import type { CommandOptions } from "./command-options.ts";
 import type { CommandChannels } from "./run-remote-command.ts";
 
-/** As long as Kubernetes waits. */
+/** How long to wait for the client to open its streams, as in Kubernetes. */
 const creationMsMax = 30_000;
 const types = ["error", "stdin", "stdout", "stderr", "resize"] as const;
 type StreamType = (typeof types)[number];
 
-/** The newest first; a client that names none is older than the choice. */
+/** The protocol versions, newest first. A client that names none gets the oldest. */
 export const spdyCommandProtocols = [
   "v4.channel.k8s.io",
   "v3.channel.k8s.io",
@@ -19,7 +19,7 @@ export const spdyCommandProtocols = [
 ] as const;
 export type SpdyCommandProtocol = (typeof spdyCommandProtocols)[number];
 
-/** Gathers a session's streams until all that the options promise are there. */
+/** Collects a session's streams until all that the options require are open. */
 export class SpdyCommandStreams {
   readonly #wanted: ReadonlySet<StreamType>;
   readonly #streams = new Map<StreamType, SpdyStream>();

@@ -1,9 +1,9 @@
-/** The sizes that a client's terminal takes: JSON objects one behind the other, cut anywhere. */
+/** Parses terminal resize messages: consecutive JSON objects, which chunks may split anywhere. */
 import { z } from "zod";
 import { jsonAs } from "../../../lib/json-of.ts";
 
 const sizeSchema = z.object({ Width: z.int().min(0).max(65_535), Height: z.int().min(0).max(65_535) });
-/** A size is two short numbers. */
+/** The most text to buffer; a size message has only two short numbers. */
 const textMax = 1024;
 
 export interface TerminalSize {

@@ -21,7 +21,7 @@ const versions = {
 } as const;
 
 export type WebSocketCommandProtocol = keyof typeof versions;
-/** The last is for clients that name none. */
+/** The supported subprotocols; the last one is the default. */
 export const webSocketCommandProtocols: readonly WebSocketCommandProtocol[] = [
   "v5.channel.k8s.io",
   "v4.channel.k8s.io",
@@ -39,7 +39,7 @@ export function webSocketVersion(protocol: WebSocketCommandProtocol): Version {
   return versions[protocol];
 }
 
-/** Tells the client by an empty message that everything stands. */
+/** Sets up the command's channels, and sends an empty message to signal that they are ready. */
 export async function webSocketCommandChannels(
   channels: WebSocketChannels,
   { stdin, stdout, stderr, tty }: CommandOptions,
@@ -53,7 +53,7 @@ export async function webSocketCommandChannels(
     stderr: stderr ? errors : undefined,
     resize: tty ? sizes : undefined,
   };
-  // A client that has gone by now is heard by its channels' signal.
+  // Ignore a failed write: the `gone` signal reports a disconnected client.
   await (used.stdout ?? used.stderr ?? error).write(new Uint8Array()).catch(() => {});
   return { ...used, error, endForm, gone: channels.gone };
 }

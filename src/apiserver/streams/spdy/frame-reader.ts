@@ -23,9 +23,9 @@ const wordBytes = 4;
 
 interface Head {
   readonly isControl: boolean;
-  /** Of a control frame. */
+  /** The frame type, for a control frame. */
   readonly type: number;
-  /** Of a data frame. */
+  /** The stream ID, for a data frame. */
   readonly streamId: number;
   readonly flags: number;
   readonly length: number;
@@ -56,13 +56,12 @@ export class SpdyFrameReader {
       this.#heldBytes += taken.length;
       rest = rest.subarray(taken.length);
       if (taken.length < wanted) return;
-      const frame = this.#head === undefined ? this.#begin() : this.#finish(this.#head);
+      const frame = this.#head === undefined ? this.#onHeadComplete() : this.#onControlBodyComplete(this.#head);
       if (frame !== undefined) yield frame;
     }
   }
 
-  /** A frame's head has arrived. */
-  #begin(): undefined {
+  #onHeadComplete(): undefined {
     const head = readHead(this.#held);
     if (head.isControl && head.length > controlBytesMax) {
       throw new SpdyError(`a control frame of ${head.length} bytes is longer than ${controlBytesMax}`);
@@ -72,8 +71,7 @@ export class SpdyFrameReader {
     this.#hold(head.isControl ? head.length : frameHeaderBytes);
   }
 
-  /** A control frame's body has arrived. */
-  #finish(head: Head): SpdyFrame | undefined {
+  #onControlBodyComplete(head: Head): SpdyFrame | undefined {
     const body = this.#held;
     this.#head = undefined;
     this.#hold(frameHeaderBytes);

@@ -24,7 +24,7 @@ export class HeaderPacker {
   pack(headers: SpdyHeaders): Uint8Array {
     const block = encodeHeaders(headers);
     const packed = deflateRawSync(block, { dictionary: this.#window, finishFlush: constants.Z_SYNC_FLUSH });
-    this.#window = slid(this.#window, block);
+    this.#window = slideWindow(this.#window, block);
     if (!this.#isFirst) return packed;
     this.#isFirst = false;
     return concatenate([zlibPreamble(), packed]);
@@ -40,7 +40,7 @@ export class HeaderUnpacker {
     const body = this.#isFirst ? withoutPreamble(packed) : packed;
     this.#isFirst = false;
     const block = inflate(body, this.#window);
-    this.#window = slid(this.#window, block);
+    this.#window = slideWindow(this.#window, block);
     return decodeHeaders(block);
   }
 }
@@ -73,7 +73,7 @@ function withoutPreamble(packed: Uint8Array): Uint8Array {
 
 function encodeHeaders(headers: SpdyHeaders): Uint8Array {
   const texts = [...headers].flat().map((text) => new TextEncoder().encode(text));
-  return concatenate([word(headers.size), ...texts.flatMap((text) => [word(text.length), text])]);
+  return concatenate([encodeWord(headers.size), ...texts.flatMap((text) => [encodeWord(text.length), text])]);
 }
 
 function decodeHeaders(block: Uint8Array): SpdyHeaders {
@@ -101,11 +101,11 @@ function decodeHeaders(block: Uint8Array): SpdyHeaders {
   return headers;
 }
 
-function slid(window: Uint8Array, block: Uint8Array): Uint8Array {
+function slideWindow(window: Uint8Array, block: Uint8Array): Uint8Array {
   return concatenate([window, block]).slice(-windowBytesMax);
 }
 
-function word(value: number): Uint8Array {
+function encodeWord(value: number): Uint8Array {
   const bytes = new Uint8Array(wordBytes);
   new DataView(bytes.buffer).setUint32(0, value);
   return bytes;

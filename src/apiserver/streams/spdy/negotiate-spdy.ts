@@ -6,7 +6,7 @@ import { acceptUpgrade } from "../upgrade-answer.ts";
 
 const protocolHeader = "x-stream-protocol-version";
 
-/** The client's first that is among `served`; the last of these for clients that name none. Throws `ApiError` (403). */
+/** Picks the client's first protocol that is in `served`, by default the last served. Throws `ApiError` (403). */
 export function negotiateSpdy<P extends string>(request: IncomingMessage, served: readonly [P, ...P[]]): P {
   const offered = offeredProtocols(request);
   const chosen = offered.map((offer) => served.find((each) => each === offer)).find((each) => each !== undefined);

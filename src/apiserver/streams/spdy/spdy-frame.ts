@@ -8,7 +8,7 @@ export type SpdyFrame =
       readonly type: "synStream";
       readonly streamId: number;
       readonly associatedId: number;
-      /** 0 is the highest of 8. */
+      /** The priority, from 0 (highest) to 7. */
       readonly priority: number;
       readonly isFinal: boolean;
       readonly isUnidirectional: boolean;
@@ -48,7 +48,6 @@ export const unidirectionalFlag = 0x02;
 export const frameHeaderBytes = 8;
 export const dataBytesMax = 0xff_ffff;
 
-/** Why a stream was reset. */
 export const resetStatus = { protocolError: 1, refusedStream: 3, cancel: 5 } as const;
 
 /** The other end has violated the protocol; the session cannot continue. */

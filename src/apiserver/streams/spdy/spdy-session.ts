@@ -6,13 +6,13 @@
  */
 import type { Clock } from "../../../lib/clock.ts";
 import { type ByteLink, LinkClosedError } from "../byte-link.ts";
-import { probe } from "../probe.ts";
+import { startProbing } from "../probe.ts";
 import { SpdyFrameReader } from "./frame-reader.ts";
 import { SpdyFrameWriter } from "./frame-writer.ts";
 import { resetStatus, SpdyError, type SpdyFrame } from "./spdy-frame.ts";
 import { SpdyStream, type SpdyStreamOwner } from "./spdy-stream.ts";
 
-/** Of one session; a port-forward needs two a connection. */
+/** The most streams in one session; port forwarding needs two per connection. */
 const streamsMax = 512;
 /** The maximum number of unread bytes over all streams of a session. */
 const unreadBytesMax = 256 * 1024;
@@ -40,7 +40,7 @@ export class SpdySession {
     this.#onStream = onStream;
     this.#owner = {
       send: (frame) => this.#send(frame),
-      onTaken: (cost) => this.#took(cost),
+      onTaken: (cost) => this.#releaseUnread(cost),
       onClosed: (streamId) => this.#streams.delete(streamId),
     };
   }
@@ -55,7 +55,7 @@ export class SpdySession {
     try {
       let lateBytes = 0;
       for await (const bytes of this.#link.read()) {
-        if (!this.signal.aborted) await this.#take(bytes);
+        if (!this.signal.aborted) await this.#receiveBytes(bytes);
         else lateBytes += bytes.length;
         if (lateBytes > lateBytesMax) return;
       }
@@ -75,13 +75,13 @@ export class SpdySession {
     this.#link.end();
   }
 
-  async #take(bytes: Uint8Array): Promise<void> {
+  async #receiveBytes(bytes: Uint8Array): Promise<void> {
     try {
       for (const frame of this.#reader.read(bytes)) {
         if (this.signal.aborted) return;
         await this.#handle(frame);
       }
-      await this.#untilSpace();
+      await this.#waitForSpace();
     } catch (error) {
       if (error instanceof SpdyError) {
         this.#goAway();
@@ -144,14 +144,14 @@ export class SpdySession {
     this.#send({ type: "goAway", lastStreamId: this.#lastStreamId, status: goAwayProtocolError }).catch(() => {});
   }
 
-  #took(cost: number): void {
+  #releaseUnread(cost: number): void {
     this.#unreadBytes -= cost;
     if (this.#unreadBytes < unreadBytesMax) this.#onSpace();
   }
 
-  async #untilSpace(): Promise<void> {
+  async #waitForSpace(): Promise<void> {
     if (this.#unreadBytes < unreadBytesMax) return;
-    const endProbe = probe(this.#clock, () => {
+    const endProbe = startProbing(this.#clock, () => {
       this.#send({ type: "ping", id: serverPing }).catch(() => this.#end());
     });
     while (this.#unreadBytes >= unreadBytesMax && !this.signal.aborted) {

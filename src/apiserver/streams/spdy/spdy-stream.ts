@@ -4,17 +4,17 @@ import type { Channel } from "../channel.ts";
 import { Inbox } from "../inbox.ts";
 import { resetStatus, type SpdyFrame, type SpdyHeaders } from "./spdy-frame.ts";
 
-/** Frames of other streams go in between. */
+/** The largest data frame, so that other streams' frames can be interleaved. */
 const frameBytesMax = 32 * 1024;
-/** A window of 64 KiB is the protocol's own: half of it read is worth telling. */
+/** Send a window update after half of the protocol's default 64 KiB window has been read. */
 const windowUpdateBytes = 32 * 1024;
 
 export interface SpdyStreamOwner {
   /** Resolves when there is space for more; rejects when the session has ended. */
   send(frame: SpdyFrame): Promise<void>;
-  /** All received bytes have been read. */
+  /** Called when received bytes have been read, with their memory cost. */
   onTaken(cost: number): void;
-  /** Both sides have said that they are done, or one has reset it. */
+  /** Called when both sides have finished the stream, or one has reset it. */
   onClosed(streamId: number): void;
 }
 
@@ -32,7 +32,7 @@ export class SpdyStream implements Channel {
     this.id = id;
     this.headers = headers;
     this.#owner = owner;
-    this.#inbox = new Inbox((bytes, cost) => this.#took(bytes.length, cost));
+    this.#inbox = new Inbox((bytes, cost) => this.#onBytesRead(bytes.length, cost));
     this.#isReceiving = !isFinal;
     if (isFinal) this.#inbox.end();
   }
@@ -61,11 +61,11 @@ export class SpdyStream implements Channel {
   finish(): void {
     if (!this.#isSending) return;
     this.#isSending = false;
-    this.#sendLast({ type: "data", streamId: this.id, isFinal: true, bytes: new Uint8Array() });
+    this.#sendIgnoringErrors({ type: "data", streamId: this.id, isFinal: true, bytes: new Uint8Array() });
     this.#closeWhenDone();
   }
 
-  /** Its end is not awaited either: a client that never sends it keeps nothing here. */
+  /** Discards the input without waiting for its end, so that a client that never ends it holds no memory. */
   ignore(): void {
     this.#isReceiving = false;
     this.#inbox.ignore();
@@ -74,7 +74,7 @@ export class SpdyStream implements Channel {
 
   reset(status: number = resetStatus.cancel): void {
     if (!this.#isSending && !this.#isReceiving) return;
-    this.#sendLast({ type: "rstStream", streamId: this.id, status });
+    this.#sendIgnoringErrors({ type: "rstStream", streamId: this.id, status });
     this.onReset();
   }
 
@@ -98,17 +98,17 @@ export class SpdyStream implements Channel {
     this.onFinal();
   }
 
-  #took(bytes: number, cost: number): void {
+  #onBytesRead(bytes: number, cost: number): void {
     this.#owner.onTaken(cost);
     if (!this.#isReceiving) return;
     this.#takenBytes += bytes;
     if (this.#takenBytes < windowUpdateBytes) return;
-    this.#sendLast({ type: "windowUpdate", streamId: this.id, delta: this.#takenBytes });
+    this.#sendIgnoringErrors({ type: "windowUpdate", streamId: this.id, delta: this.#takenBytes });
     this.#takenBytes = 0;
   }
 
-  /** After the end of the session there is no client to notify. */
-  #sendLast(frame: SpdyFrame): void {
+  /** Sends a frame and ignores errors, which only mean that the session has ended. */
+  #sendIgnoringErrors(frame: SpdyFrame): void {
     this.#owner.send(frame).catch(() => {});
   }
 

@@ -7,7 +7,7 @@ import { ApiError } from "../../../api/api-error.ts";
 /** Clients send what they read from files and pipes, mostly 32 to 64 KiB; a message is held until it is whole. */
 const messageBytesMax = 4 * 1024 * 1024;
 
-/** The client's first protocol that is among `served`. Without any, the client leaves it to us: the last one. */
+/** Picks the client's first subprotocol that is in `served`; the last served one if the client offers none. */
 export function negotiateWebSocket<P extends string>(request: IncomingMessage, served: readonly P[]): P {
   const offered = offeredProtocols(request);
   const chosen = offered.map((offer) => served.find((each) => each === offer)).find((each) => each !== undefined);
@@ -21,7 +21,7 @@ export function negotiateWebSocket<P extends string>(request: IncomingMessage, s
   return protocol;
 }
 
-/** A page of another site would act with the certificate that its reader's browser shows. Throws `ApiError` (403). */
+/** Refuses cross-origin pages, which would use the browser's client certificate. Throws `ApiError` (403). */
 export function refuseForeignOrigin({ headers }: IncomingMessage): void {
   const { origin, host = "" } = headers;
   if (origin === undefined || hostOf(origin) === host.toLowerCase()) return;
@@ -36,8 +36,8 @@ export function refuseForeignOrigin({ headers }: IncomingMessage): void {
 const browserHeaders = ["accept-language", "sec-fetch-mode", "sec-fetch-site"];
 
 /**
- * As `refuseForeignOrigin`, but programs may name any origin, as Go's WebSocket package makes them: they show a certificate
- * because they mean to.
+ * Like `refuseForeignOrigin`, but only for browsers. Other programs present their certificate on purpose, and Go's
+ * WebSocket package makes them send some origin.
  */
 export function refuseForeignPage(request: IncomingMessage): void {
   const { headers } = request;
@@ -56,7 +56,7 @@ export async function acceptWebSocket(
 ): Promise<WebSocket | undefined> {
   const { WebSocketServer } = await import("./ws-package.ts");
   if (socket.destroyed) return undefined;
-  // Unpacking is what makes a small message large, so packed ones are not taken.
+  // Compression is off, because a small compressed message can expand to a huge one.
   const server = new WebSocketServer({ noServer: true, clientTracking: false, maxPayload, perMessageDeflate: false });
   // Kubernetes names a protocol with a slash, which is no token and which ws refuses to read or write.
   const isOffered = request.headers["sec-websocket-protocol"] !== undefined;

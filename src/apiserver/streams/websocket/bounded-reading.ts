@@ -1,7 +1,7 @@
-/** Stops and resumes reading of a WebSocket by what waits to be read of it. */
+/** Pauses a WebSocket while too many received bytes are unread. */
 import type { WebSocket } from "ws";
 import type { Clock } from "../../../lib/clock.ts";
-import { probe } from "../probe.ts";
+import { startProbing } from "../probe.ts";
 
 export class BoundedReading {
   readonly #socket: WebSocket;
@@ -21,7 +21,7 @@ export class BoundedReading {
     this.#unreadBytes += cost;
     if (this.#unreadBytes < this.#bytesMax || this.#endProbe !== undefined) return;
     this.#socket.pause();
-    this.#endProbe = probe(this.#clock, () => this.#socket.ping(undefined, undefined, this.#probed));
+    this.#endProbe = startProbing(this.#clock, () => this.#socket.ping(undefined, undefined, this.#probed));
   }
 
   taken(cost: number): void {

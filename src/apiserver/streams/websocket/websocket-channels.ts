@@ -8,7 +8,7 @@ import { BoundedReading } from "./bounded-reading.ts";
 import { messageBytes } from "./message-bytes.ts";
 
 export interface ChannelForm {
-  /** Text for clients that cannot do bytes: the channel's digit, and the rest in base64. */
+  /** Whether messages are text: the channel's digit, then the data in Base64. */
   readonly isBase64: boolean;
   /** Whether a client may finish a channel, which version 5 of the protocol brought. */
   readonly hasClose: boolean;
@@ -47,7 +47,7 @@ export class WebSocketChannels {
     return {
       read: () => inbox.read(),
       write: (bytes) => this.#send(number, bytes),
-      // The client learns of the end by the socket's.
+      // Channels have no end message; the client sees the socket close.
       finish: () => {},
       ignore: () => inbox.ignore(),
       gone: this.gone,
@@ -56,7 +56,7 @@ export class WebSocketChannels {
 
   close(): void {
     this.#socket.close(normalClosure);
-    // So that the answer to the close is read, whatever waits before it.
+    // Discard unread input, so that the client's close frame can be read.
     for (const inbox of this.#inboxes) inbox.ignore();
   }
 

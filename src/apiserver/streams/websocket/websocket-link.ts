@@ -1,4 +1,4 @@
-/** A byte connection through a WebSocket, its messages' borders meaning nothing: what SPDY is tunnelled in. */
+/** A byte stream over a WebSocket that ignores message boundaries, for tunnelling SPDY. */
 import type { WebSocket } from "ws";
 import type { Clock } from "../../../lib/clock.ts";
 import { type ByteLink, LinkClosedError } from "../byte-link.ts";
