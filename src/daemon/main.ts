@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { BoardActions, CliActions, CliContext } from "../cli/cli-actions.ts";
 import { runCli } from "../cli/run-cli.ts";
 import { Interruption } from "../lib/errors.ts";
-import { boardOnly } from "../platform/host/board-only.ts";
+import { restrictToLinux } from "../platform/host/board-only.ts";
 import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts";
 import { bramble } from "../platform/host/release.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
@@ -60,7 +60,7 @@ const boardActions: BoardActions = {
 };
 
 const actions: CliActions = {
-  ...boardOnly(boardActions),
+  ...restrictToLinux(boardActions),
   hasFleet: async (dataDir) => (await import("./commands/join.ts")).hasFleet(dataDir),
   boardOfFleet: async (files) =>
     process.platform !== "linux"

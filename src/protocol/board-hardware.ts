@@ -23,7 +23,7 @@ export const boardHardwareSchema = z.object({
 });
 export type BoardHardware = z.infer<typeof boardHardwareSchema>;
 
-export function wifiText({ interface: name, network, signalDbm, megahertz }: BoardHardware["wifi"][number]): string {
+export function formatWifi({ interface: name, network, signalDbm, megahertz }: BoardHardware["wifi"][number]): string {
   const figures = [signalDbm ? `${signalDbm} dBm` : [], megahertz ? `${megahertz} MHz` : []].flat();
   return [`${network} on ${name}`, ...figures].join(", ");
 }

@@ -26,28 +26,28 @@ const timeMs = z.int().nonnegative().optional();
 /** The board's version of the fleet part; see `fleet-part.ts`. */
 export const fleetHeldSchema = z.object({
   digest,
-  /** Up to where the board followed which voter's stream; absent where it does not hold all of that. */
+  /** The board's position in a voter's sequence of changes; absent unless it holds everything up to there. */
   position: z.object({ epoch: z.string().max(64), sequence }).optional(),
-  /** By kind, the last `resourceVersion` that what it holds follows from: a voter that is behind must wait. */
+  /** The last `resourceVersion` that the board's data reflects, by kind. A voter that is behind must wait. */
   revisions: z.record(z.string(), z.string()),
-  /** Every byte costs: changes that do not concern the board's pods may be gathered. */
+  /** Whether the link is metered. Changes that do not concern the board's pods may then be batched. */
   metered: z.boolean().optional(),
 });
 export type FleetHeld = z.infer<typeof fleetHeldSchema>;
 
-/** `up/hello` */
+/** The message `up/hello`, with which a board starts a session. */
 export const helloSchema = z.object({
   session,
   digest,
   version: z.string(),
   /** Absent from an older board, which gets no fleet part. */
   fleet: fleetHeldSchema.optional(),
-  /** Large slices may come in parts (`slice-parts.ts`); absent from an older board, which takes them whole. */
+  /** Whether the board accepts large slices in parts (`slice-parts.ts`). Older boards need them whole. */
   takesParts: z.boolean().optional(),
 });
 export type Hello = z.infer<typeof helloSchema>;
 
-/** `down/slice` */
+/** The message `down/slice`, which confirms, replaces or changes a board's slice. */
 export const sliceMessageSchema = z.discriminatedUnion("type", [
   /** The board's slice is current. */
   z.object({ type: z.literal("current"), session, sequence, digest, timeMs }),
@@ -58,7 +58,7 @@ export const sliceMessageSchema = z.discriminatedUnion("type", [
     sequence,
     digest,
     upserts: z.array(apiObject),
-    /** `<kind> <namespace>/<name>`, see `sliceKey`. */
+    /** The keys of the removed objects; see `sliceKey`. */
     removes: z.array(z.string()),
   }),
 ]);
@@ -67,21 +67,21 @@ export type SliceMessage = z.infer<typeof sliceMessageSchema>;
 const podRef = { namespace: z.string(), name: z.string(), uid: z.string() };
 
 const reportItemSchema = z.discriminatedUnion("type", [
-  /** The board as it is: labels, annotations (WireGuard key and endpoint), capacity, addresses, conditions. */
+  /** The board's actual state: labels, annotations (WireGuard key and endpoint), capacity, addresses, conditions. */
   z.object({
     type: z.literal("node"),
     node: z.looseObject({ metadata: z.looseObject({ name: z.string() }) }),
-    /** For a Node that is not there yet; from then on its labels are other people's to change. */
+    /** Labels that apply only when the Node is created. After that, users manage them. */
     firstLabels: z.record(z.string(), z.string()).optional(),
   }),
   z.object({
     type: z.literal("podStatus"),
     ...podRef,
     status: z.looseObject({}),
-    /** The pod itself, if the board has it from a manifest of its own: the API shows a copy. Older voters ignore it. */
+    /** A static pod, for the API's mirror pod. Older voters ignore this field. */
     mirror: z.looseObject({}).optional(),
   }),
-  /** Every container of a pod that was to be deleted is gone from the board; or the API's copy of a pod is outdated. */
+  /** All containers of a deleted pod are gone from the board, or a mirror pod is outdated. */
   z.object({ type: z.literal("podGone"), ...podRef }),
   /** The directory of a released volume is gone from the board, or has been emptied there. */
   z.object({ type: z.literal("volumeGone"), name: z.string(), uid: z.string() }),
@@ -89,7 +89,7 @@ const reportItemSchema = z.discriminatedUnion("type", [
 ]);
 export type ReportItem = z.infer<typeof reportItemSchema>;
 
-/** `up/report`; repeated until acknowledged. */
+/** The message `up/report`, which a board repeats until it is acknowledged. */
 export const reportSchema = z.object({ session, sequence, items: z.array(reportItemSchema).max(1000) });
 export type Report = z.infer<typeof reportSchema>;
 
@@ -97,19 +97,19 @@ export type Report = z.infer<typeof reportSchema>;
 export const ackSchema = z.object({ session, sequence });
 export type Ack = z.infer<typeof ackSchema>;
 
-/** `up/token`: a pod of the board needs a token of its service account. Unanswered ones are asked again in time. */
+/** The message `up/token`, which requests a service account token for a pod. Repeated if unanswered. */
 export const tokenRequestSchema = z.object({
-  /** Made by the board for this question. */
+  /** A request id, chosen by the board. */
   id: z.string().max(64),
   ...podRef,
   serviceAccount: z.string(),
-  /** For whom the token is; the API server itself where it is empty. */
+  /** The token's audience. Empty means the API server. */
   audience: z.string(),
   expirationSeconds: z.int().positive(),
 });
 export type TokenRequest = z.infer<typeof tokenRequestSchema>;
 
-/** `down/token` */
+/** The message `down/token`, which grants or refuses a token request. */
 export const tokenAnswerSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("granted"), id: z.string(), token: z.string() }),
   z.object({ type: z.literal("refused"), id: z.string(), why: z.string() }),
@@ -150,14 +150,14 @@ export type DownKind = (typeof downKinds)[number];
 
 /** The board's end of its one connection; the home voter behind it may change at any time. */
 export interface AgentLink {
-  /** Resolves when the broker took it; rejects when the link is down. */
+  /** Resolves when the broker has acknowledged the message. Rejects if the link is down. */
   send(kind: UpKind, payload: Uint8Array): Promise<void>;
   onMessage(handler: (kind: DownKind, payload: Uint8Array) => void): void;
   /** Called with true at every (re)connection, possibly to another voter, and with false at every loss. */
   onConnection(handler: (connected: boolean) => void): void;
   /**
-   * Addresses of the voters' control brokers, `10.99.0.1:8883`; the link moves among them. At those that were `found` there
-   * may be voters, and they are tried last.
+   * Sets the addresses of the voters' control brokers, such as `10.99.0.1:8883`. The addresses in `found` are
+   * unverified, and are tried last.
    */
   setVoters(addresses: readonly string[], found?: readonly string[]): void;
 }

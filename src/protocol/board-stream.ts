@@ -23,7 +23,7 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     sinceMs: z.number().optional(),
     limitBytes: z.int().positive().optional(),
   }),
-  /** The runs that the board has logs of, as JSON on channel 1; see `log-runs.ts`. */
+  /** Lists the container runs whose logs the board has, as JSON on channel 1; see `log-runs.ts`. */
   z.object({ type: z.literal("logRuns"), namespace: z.string(), filter: runFilterSchema }),
   /** The log of one run. */
   z.object({
@@ -58,23 +58,23 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
   z.object({ type: z.literal("connect"), ...podTarget, port: z.int().min(1).max(65_535) }),
   /** Resource usage of the board and its containers; see `board-usage.ts`. */
   z.object({ type: z.literal("usage") }),
-  /** The board's own figures, as one text in Prometheus' form on channel 1. */
+  /** The board's own metrics, in Prometheus text format on channel 1. */
   z.object({ type: z.literal("metrics") }),
-  /** JSON on channel 1; see `board-hardware.ts`. */
+  /** The board's hardware, as JSON on channel 1; see `board-hardware.ts`. */
   z.object({ type: z.literal("hardware") }),
-  /** JSON on channel 1; see `board-devices.ts`. */
+  /** The board's devices, as JSON on channel 1; see `board-devices.ts`. */
   z.object({ type: z.literal("devices") }),
-  /** JSON on channel 1; see `uplinkUseSchema`. */
+  /** The board's uplink traffic, as JSON on channel 1; see `uplinkUseSchema`. */
   z.object({ type: z.literal("uplink") }),
-  /** Requests on channel 0, and answers on channel 1; see `image-upload.ts`. */
+  /** Uploads an image: requests on channel 0, answers on channel 1; see `image-upload.ts`. */
   z.object({ type: z.literal("imageUpload") }),
-  /** See `backup-jobs.ts`. */
+  /** Runs a backup job; see `backup-jobs.ts`. */
   z.object({ type: z.literal("backup") }),
   /** The content of a volume as an archive on channel 1, with notes (`volume-copy.ts`) on channel 2. `live`: pods may use it. */
   z.object({ type: z.literal("volumeRead"), ...volumeTarget, partial: z.boolean(), live: z.boolean() }),
   /** An archive on channel 0 that replaces the content, with notes of the board on 1 and of the voter on 2. */
   z.object({ type: z.literal("volumeWrite"), ...volumeTarget, sizeBytes: z.number().nonnegative() }),
-  /** Accepted when the data of a volume that has moved away is removed. */
+  /** Removes the data of a volume that has moved away. The board accepts the stream once that is done. */
   z.object({ type: z.literal("volumeRemove"), ...volumeTarget }),
 ]);
 export type StreamRequest = z.infer<typeof streamRequestSchema>;
@@ -85,7 +85,7 @@ export type StreamChannel = 0 | 1 | 2;
 const streamFailureSchema = z.object({
   type: z.literal("failed"),
   reason: z.enum(["NotFound", "BadRequest", "Unavailable", "Internal"]),
-  /** For the user. */
+  /** The error message for the user. */
   message: z.string().max(8_192),
 });
 export type StreamFailure = Readonly<z.infer<typeof streamFailureSchema>>;
@@ -112,7 +112,7 @@ export class BoardStreamError extends Error {
 export interface BoardStream {
   /** Rejects with `BoardStreamError` when the stream has ended. */
   write(channel: StreamChannel, bytes: Uint8Array): Promise<void>;
-  /** No more will be written on the channel: half-close. */
+  /** Half-closes the channel: no more data will be written to it. */
   finish(channel: StreamChannel): void;
   /** A terminal's new size. */
   resize(columns: number, rows: number): void;

@@ -12,8 +12,8 @@ export const arcCount = 64;
 const arcLength = ringLength / arcCount;
 
 /** The position of an entry on the ring. `key` is its `sliceKey`. */
-export function placeOf(key: string): number {
-  return mix(fnv1a(key));
+export function ringPositionOf(key: string): number {
+  return mixHashBits(fnv1a(key));
 }
 
 export function arcOf(place: number): number {
@@ -26,18 +26,18 @@ export function arcStart(arc: number): number {
 }
 
 export class FleetDigest {
-  /** Two halves for each arc: the entries' hashes, combined by exclusive or, which knows no order. */
+  /** Two 32-bit halves per arc: the XOR of its entries' hashes, which does not depend on their order. */
   readonly #halves = new Uint32Array(2 * arcCount);
 
-  /** Adds the entry where it is not counted, and takes it out where it is. */
+  /** Adds an entry to the digest, or removes it if it is already included. */
   toggle(key: string, version: string): void {
-    const at = 2 * arcOf(placeOf(key));
+    const at = 2 * arcOf(ringPositionOf(key));
     const text = `${key} ${version}`;
-    this.#halves[at] = (this.#halves[at] ?? 0) ^ mix(fnv1a(text));
-    this.#halves[at + 1] = (this.#halves[at + 1] ?? 0) ^ mix(fnv1a(`${text.length} ${text}`));
+    this.#halves[at] = (this.#halves[at] ?? 0) ^ mixHashBits(fnv1a(text));
+    this.#halves[at + 1] = (this.#halves[at + 1] ?? 0) ^ mixHashBits(fnv1a(`${text.length} ${text}`));
   }
 
-  /** Over everything. */
+  /** The digest of all entries. */
   get whole(): string {
     let first = 0;
     let second = 0;
@@ -45,23 +45,23 @@ export class FleetDigest {
       first ^= this.#halves[at] ?? 0;
       second ^= this.#halves[at + 1] ?? 0;
     }
-    return hex(first) + hex(second);
+    return toHex32(first) + toHex32(second);
   }
 
   get arcs(): readonly string[] {
     return Array.from({ length: arcCount }, (_, arc) => {
-      return hex(this.#halves[2 * arc] ?? 0) + hex(this.#halves[2 * arc + 1] ?? 0);
+      return toHex32(this.#halves[2 * arc] ?? 0) + toHex32(this.#halves[2 * arc + 1] ?? 0);
     });
   }
 }
 
-/** MurmurHash3's last step: FNV-1a alone leaves hashes of like texts alike, which exclusive or would cancel out. */
-function mix(hash: number): number {
+/** MurmurHash3's finalizer. FNV-1a alone gives similar texts similar hashes, which XOR would cancel out. */
+function mixHashBits(hash: number): number {
   let mixed = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   mixed = Math.imul(mixed ^ (mixed >>> 13), 0xc2b2ae35);
   return (mixed ^ (mixed >>> 16)) >>> 0;
 }
 
-function hex(half: number): string {
+function toHex32(half: number): string {
   return (half >>> 0).toString(16).padStart(8, "0");
 }

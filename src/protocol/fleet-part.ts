@@ -11,28 +11,28 @@ import { apiObject, fleetHeldSchema, type SliceObject } from "./board-link.ts";
 import { arcCount, ringLength } from "./fleet-digest.ts";
 
 /**
- * No message is made larger, unless a single object is. Brokers that people run take a megabyte and more, but Node's TLS
- * keeps for each connection as much memory as its largest write took.
+ * The maximum message size, unless a single object is larger. Common brokers accept a megabyte, but Node's TLS keeps a
+ * buffer per connection as large as its largest write.
  */
 export const fleetMessageBytesMax = 64 << 10;
 
-/** A piece of the ring: from `from` to before `to`. */
+/** A range of ring positions, including `from` and excluding `to`. */
 const rangeSchema = z.object({ from: z.int().min(0).max(ringLength), to: z.int().min(0).max(ringLength) });
 export type RingRange = z.infer<typeof rangeSchema>;
 const ranges = z.array(rangeSchema).min(1).max(arcCount);
 const digest = z.string().max(64);
 
-/** `up/fleet` */
+/** The message `up/fleet`, with which a board asks for fleet data. */
 export const fleetQuestionSchema = z.discriminatedUnion("type", [
-  /** As in `hello`, where the board has missed something. */
+  /** Asks to compare digests, as `hello` does, after the board has missed a change. */
   z.object({ type: z.literal("compare"), held: fleetHeldSchema }),
-  /** Everything that lies there. */
+  /** Asks for all objects in these ranges of the ring. */
   z.object({ type: z.literal("ranges"), epoch: z.string().max(64), ranges }),
 ]);
 export type FleetQuestion = z.infer<typeof fleetQuestionSchema>;
 
 const common = {
-  /** New at each start of the voter: numbers of different epochs have nothing to do with each other. */
+  /** Changes at each start of the voter. Sequence numbers of different epochs cannot be compared. */
   epoch: z.string().max(64),
   /** The number of the voter's last change when it sent this. */
   sequence: z.int().nonnegative(),
@@ -40,29 +40,29 @@ const common = {
   revisions: z.record(z.string(), z.string()),
 };
 
-/** `down/fleet` */
+/** The message `down/fleet`, with which a voter sends fleet data. */
 export const fleetMessageSchema = z.discriminatedUnion("type", [
   /** The board has the voter's current state. */
   z.object({ type: z.literal("current"), ...common, digest }),
-  /** It is not, and this is how the voter's arcs look. */
+  /** The board's state differs; these are the digests of the voter's arcs. */
   z.object({ type: z.literal("arcs"), ...common, arcs: z.array(digest).length(arcCount) }),
-  /** The answer to `ranges`, or to as many of the first as it takes: there lie these objects, and no others. */
+  /** All objects in `ranges`, which may be only the first of the requested ranges. */
   z.object({ type: z.literal("ranges"), ...common, ranges, objects: z.array(apiObject) }),
   z.object({
     type: z.literal("change"),
     ...common,
-    /** The changes from this number on are in it. */
+    /** The sequence number that these changes follow. */
     after: z.int().nonnegative(),
-    /** Of everything, once this is applied; absent where more changes follow at once. */
+    /** The digest of all entries after this change; absent if more changes follow immediately. */
     digest: digest.optional(),
     upserts: z.array(apiObject),
-    /** `sliceKey`s. */
+    /** The keys of the removed objects; see `sliceKey`. */
     removes: z.array(z.string()),
   }),
 ]);
 export type FleetMessage = z.infer<typeof fleetMessageSchema>;
 
-/** Entries that came or changed, and the keys of those that went. */
+/** Added or changed entries, and the keys of removed ones. */
 export interface FleetChange {
   readonly upserts: readonly SliceObject[];
   readonly removes: readonly string[];

@@ -7,7 +7,7 @@ export const joinPath = "/bramble/v1/join";
 /** Default port of the telemetry broker. */
 export const defaultTelemetryPort = 8884;
 
-/** A DNS label, as a Node's name is one. */
+/** A Node's name must be a DNS label. */
 export const nodeNamePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 const csrLengthMax = 4096;
 
@@ -22,7 +22,7 @@ export const joinRequestSchema = z
     /** `<id>.<secret>`; sent only to a server whose CA the token's holder has checked. */
     token: z.string().regex(/^[a-z0-9]{6}\.[a-z0-9]{16}$/, "must be <6 characters>.<16 characters>"),
     node: z.string().regex(nodeNamePattern, "must be a DNS label: lower-case letters, digits and hyphens"),
-    /** PKCS #10, of which only the key is taken. */
+    /** A certificate signing request (PKCS #10). Only its public key is used. */
     csrPem: z.string().max(csrLengthMax),
     /** The board's address for the other boards. */
     address: z.ipv4(),
@@ -39,7 +39,7 @@ const memberSchema = z.object({
 
 /** The one broker that the whole fleet uses, where the voters have none of their own. */
 export const sharedBrokerSchema = z.object({
-  /** `mqtts://broker.home:8883` */
+  /** The broker's URL, such as `mqtts://broker.home:8883`. */
   url: z.string().regex(/^mqtts:\/\/[A-Za-z0-9.-]+:\d{1,5}$/, "must be mqtts://<host>:<port>"),
   /** The CA of the broker's certificate, if it is not the fleet's. */
   caPem: z.string().optional(),
@@ -50,7 +50,7 @@ export const joinAnswerSchema = z.object({
   fleet: z.string(),
   node: z.string(),
   caPem: z.string(),
-  /** The board's own, without the CA's. */
+  /** The board's certificate, without the CA's. */
   certificatePem: z.string(),
   /** The fleet's range of pod addresses. */
   podCidr: z.cidrv4().optional(),

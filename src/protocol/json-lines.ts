@@ -1,15 +1,15 @@
 /** Writes and reads streams that carry one JSON value a line. */
 import { concatenate } from "../lib/byte-arrays.ts";
 
-export function jsonLine(value: unknown): Uint8Array {
+export function encodeJsonLine(value: unknown): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(value)}\n`);
 }
 
 /**
- * The JSON values of a stream that carries one a line. A last line without its newline was cut off and is left out.
- * Throws `SyntaxError` for a line that is no JSON, and `RangeError` for one of more than `lineBytesMax`.
+ * Parses a stream with one JSON value per line. Ignores an incomplete last line. Throws `SyntaxError` for invalid JSON,
+ * and `RangeError` for a line longer than `lineBytesMax`.
  */
-export async function* jsonLines(stream: AsyncIterable<Uint8Array>, lineBytesMax: number): AsyncIterable<unknown> {
+export async function* readJsonLines(stream: AsyncIterable<Uint8Array>, lineBytesMax: number): AsyncIterable<unknown> {
   let pending: Uint8Array[] = [];
   let pendingBytes = 0;
   for await (const chunk of stream) {

@@ -9,7 +9,7 @@ export function logRunsPath(namespace: string): string {
   return `/bramble/v1/namespaces/${encodeURIComponent(namespace)}/logs`;
 }
 
-/** Undefined for another path. */
+/** Extracts the namespace from a `logRunsPath`. Returns undefined for any other path. */
 export function namespaceOfLogRuns(path: string): string | undefined {
   return /^\/bramble\/v1\/namespaces\/([a-z0-9-]{1,63})\/logs$/.exec(path)?.[1];
 }
@@ -21,7 +21,7 @@ const name = z.string().max(253);
 
 export const runFilterSchema = z.object({
   pod: name.optional(),
-  /** With `name`, a workload: `deployments`. */
+  /** The workload's resource, such as `deployments`. Used together with `name`. */
   resource: name.optional(),
   name: name.optional(),
   /** Milliseconds since 1970. All times here use the clock of the run's board. */
@@ -46,7 +46,7 @@ export type BoardRun = z.infer<typeof boardRunSchema>;
 export const boardRunsSchema = z.array(boardRunSchema);
 
 export const logRunsSchema = z.object({
-  /** The oldest first. */
+  /** The runs of all boards, oldest first. */
   runs: z.array(boardRunSchema.extend({ node: z.string() })),
   /** Boards that have not answered. */
   missing: z.array(z.string()),

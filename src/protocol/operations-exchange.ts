@@ -3,13 +3,13 @@ import { z } from "zod";
 import { voterIdPattern } from "../lib/voter-id.ts";
 import { nodeNamePattern } from "./join-exchange.ts";
 
-/** GET: the administrator asks for who votes. */
+/** GET: the administrator lists the voters. */
 export const votersPath = "/bramble/v1/voters";
 /** POST: the administrator asks a board of the fleet to become a voter. */
 export const inviteVoterPath = "/bramble/v1/voters/invite";
-/** POST: the administrator takes a voter out. */
+/** POST: the administrator removes a voter. */
 export const removeVoterPath = "/bramble/v1/voters/remove";
-/** POST: the administrator makes another voter lead. */
+/** POST: the administrator transfers leadership to another voter. */
 export const transferPath = "/bramble/v1/voters/transfer";
 /** POST: the administrator removes a board for good. */
 export const removeBoardPath = "/bramble/v1/boards/remove";
@@ -17,17 +17,17 @@ export const removeBoardPath = "/bramble/v1/boards/remove";
 export const leavePath = "/bramble/v1/leave";
 /** POST: a board asks to become a voter, authenticated by its certificate. The response is the same as for a join. */
 export const rejoinPath = "/bramble/v1/rejoin";
-/** POST: a board asks whether a voter of its own still counts. */
+/** POST: a board asks whether its voter id is still a member. */
 export const standingPath = "/bramble/v1/standing";
-/** POST: a board asks for its next certificate, by the one that it has, even if that has ended. */
+/** POST: a board renews its certificate, authenticated by the current one, even if that has expired. */
 export const renewPath = "/bramble/v1/renew";
 /** GET: the administrator asks for the whole state, in the form of `snapshotContentType`. */
 export const snapshotPath = "/bramble/v1/snapshot";
 export const snapshotContentType = "application/vnd.bramble.snapshot";
 
-/** POST: the administrator asks for a new key that the fleet's secrets are encrypted with. */
+/** POST: the administrator rotates the key that encrypts the fleet's secrets. */
 export const rotateKeyPath = "/bramble/v1/encryption/rotate";
-/** GET: the administrator asks which key that is, and whether all of them are. */
+/** GET: the administrator asks for the current encryption key's id, and whether all secrets use it. */
 export const encryptionPath = "/bramble/v1/encryption";
 /** GET: the administrator gets the encryption keys, without which a snapshot is useless. */
 export const encryptionKeysPath = "/bramble/v1/encryption/keys";
@@ -37,7 +37,7 @@ export const signInPath = "/bramble/v1/sign-in";
 
 const voterId = z.string().regex(voterIdPattern, "must be <node>.<8 hex digits>");
 
-/** Names a voter by its board, or by its id where a board's old self is meant. */
+/** Names a voter by its board, or by its id to select an earlier voter of the same board. */
 export const voterReferenceSchema = z.object({
   voter: z.string().regex(/^[a-z0-9-]{1,63}(\.[0-9a-f]{8})?$/, "must be a board's name or a voter's id"),
 });
@@ -45,7 +45,7 @@ export const invitationSchema = z.object({
   node: z.string().regex(nodeNamePattern, "must be a board's name"),
 });
 export const rejoinRequestSchema = z.object({
-  /** New, and never used before. */
+  /** A new voter id that has never been used. */
   voterId,
   /** The board's address for the other boards. */
   address: z.ipv4(),
@@ -58,7 +58,7 @@ export const signInRequestSchema = z.object({ token: z.string().optional() });
 export const signInReportSchema = z.object({
   /** `fault` says why the keys of a provider cannot be fetched. */
   providers: z.array(z.object({ issuer: z.string(), audiences: z.array(z.string()), fault: z.string().optional() })),
-  /** Whose the token is, or why it is refused. */
+  /** The token's user and groups, or the reason why it is refused. */
   token: z
     .union([z.object({ user: z.string(), groups: z.array(z.string()) }), z.object({ refusal: z.string() })])
     .optional(),
@@ -74,7 +74,7 @@ export const renewRequestSchema = z.object({
 export type RenewRequest = z.infer<typeof renewRequestSchema>;
 
 export const renewAnswerSchema = z.object({
-  /** Without the CA's. */
+  /** The renewed certificate, without the CA's. */
   certificatePem: z.string(),
 });
 export type RenewAnswer = z.infer<typeof renewAnswerSchema>;
@@ -102,15 +102,15 @@ export const standingSchema = z
 const voterStatusSchema = z.object({
   id: z.string(),
   node: z.string(),
-  /** Of its control broker. */
+  /** The address of the voter's control broker. */
   address: z.string(),
   role: z.enum(["voter", "learner"]),
   leader: z.boolean(),
   /** The Bramble version of a voter-only machine, which has no Node to show it. */
   voterOnly: z.object({ version: z.string() }).optional(),
-  /** The last entry that it is known to hold; only the leader knows. */
+  /** The index of the last log entry that the voter is known to have. Only the leader reports it. */
   matchIndex: z.int().optional(),
-  /** Entries between that and the end of the leader's log. */
+  /** How many log entries the voter is behind the leader. */
   lag: z.int().optional(),
 });
 export type VoterStatus = z.infer<typeof voterStatusSchema>;
@@ -134,14 +134,14 @@ export const rotationSchema = z.object({
 export type Rotation = z.infer<typeof rotationSchema>;
 
 export const encryptionStatusSchema = z.object({
-  /** Of the key that is written with; absent where the fleet does not encrypt. */
+  /** The id of the key for new writes; absent if the fleet does not encrypt. */
   keyId: z.string().optional(),
-  /** A new key is on its way to the voters, or its way was interrupted. */
+  /** Whether a key rotation is in progress, or was interrupted. */
   isRotating: z.boolean(),
   /** The number of confidential values, and of those that are not encrypted with that key. */
   values: z.int(),
   outdated: z.int(),
-  /** Which key each voter has taken over last; absent where it has the one that it began with. */
+  /** `tookOver` is the last key that each voter has adopted; absent while it has its original key. */
   voters: z.array(z.object({ id: z.string(), node: z.string(), tookOver: z.string().optional() })),
 });
 export type EncryptionStatus = z.infer<typeof encryptionStatusSchema>;

@@ -1,6 +1,6 @@
 /**
- * A pod that NetworkPolicies name as a peer, in the fleet part. Boards ignore those on themselves: they know their own
- * pods earlier, and also offline.
+ * A pod that NetworkPolicies select as a peer, sent in the fleet part. A board ignores the entries for its own pods,
+ * because it has their data earlier, and also while offline.
  */
 import { z } from "zod";
 

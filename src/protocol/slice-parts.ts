@@ -5,15 +5,15 @@
  * A part is a header line of JSON, followed by bytes of the message as it would be in `down/slice`.
  */
 import { z } from "zod";
-import { jsonLine } from "./json-lines.ts";
+import { encodeJsonLine } from "./json-lines.ts";
 
 /** Far below the message size limit of any broker. */
 export const partBytesMax = 64 << 10;
 
-/** Which part of which message of the session. The board's question is the same without `count`. */
+/** Identifies one part of one message of the session. */
 const place = { session: z.string().max(64), sequence: z.int().nonnegative(), index: z.int().nonnegative() };
 
-/** `up/part` */
+/** The message `up/part`, with which a board requests the next part. */
 export const partQuestionSchema = z.object(place);
 export type PartQuestion = z.infer<typeof partQuestionSchema>;
 
@@ -29,11 +29,11 @@ export function partCount(message: Pieces): number {
   return Math.ceil(byteLengthOf(message) / partBytesMax);
 }
 
-/** The part of `message` that is asked for, as it travels. */
+/** Encodes the requested part of `message`, with its header line. */
 export function encodePart(message: Pieces, question: PartQuestion): Uint8Array {
   const { session, sequence, index } = question;
   const head: PartHead = { session, sequence, index, count: partCount(message) };
-  const line = jsonLine(head);
+  const line = encodeJsonLine(head);
   let start = index * partBytesMax;
   const part = new Uint8Array(line.byteLength + Math.min(partBytesMax, byteLengthOf(message) - start));
   part.set(line);
@@ -49,7 +49,7 @@ function byteLengthOf(message: Pieces): number {
   return message.reduce((sum, piece) => sum + piece.byteLength, 0);
 }
 
-/** Throws where the head is none. */
+/** Splits a part into header and bytes. Throws if the header is invalid. */
 export function decodePart(part: Uint8Array): { readonly head: PartHead; readonly bytes: Uint8Array } {
   const end = part.indexOf(lineFeed);
   const head = partHeadSchema.parse(JSON.parse(new TextDecoder().decode(part.subarray(0, Math.max(0, end)))));

@@ -10,15 +10,15 @@ import { peerOf } from "./membership.ts";
 import type { Member } from "./ports.ts";
 
 /**
- * More revisions than a fleet makes between a snapshot and its use: a thousand a second for eleven days, ten a second
- * for three years. Clients that saw any of them must list again, because everything before is compacted.
+ * How far a restore raises the revision: more than a fleet makes after a snapshot (1,000 a second for eleven days).
+ * Clients that saw lost revisions must list again, because all earlier ones are compacted.
  */
 const lostRevisionsMax = 1_000_000_000;
 
 export interface BootstrapFromSnapshotOptions {
-  /** Empty. */
+  /** The disk for the log. It must be empty. */
   readonly disk: Disk;
-  /** Empty. */
+  /** The backend for the state. It must be empty. */
   readonly stateBackend: StateBackend;
   /** From `StateMachine.dump`. */
   readonly snapshot: Uint8Array;

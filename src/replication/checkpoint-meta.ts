@@ -5,7 +5,7 @@ import { TerminalError } from "../lib/errors.ts";
 const metaSchema = z.object({
   /** The term of the last applied entry. */
   term: z.int().nonnegative(),
-  /** The configuration in effect there. */
+  /** The Raft configuration at the last applied entry. */
   peers: z.array(z.object({ id: z.string(), role: z.enum(["voter", "learner"]), context: z.string() })).readonly(),
 });
 
@@ -15,7 +15,7 @@ export function encodeCheckpointMeta(meta: CheckpointMeta): string {
   return JSON.stringify(meta);
 }
 
-/** Throws `TerminalError`. */
+/** Parses a checkpoint's metadata. Throws `TerminalError` if the format is unknown. */
 export function decodeCheckpointMeta(text: string | undefined): CheckpointMeta {
   if (text === undefined) return { term: 0, peers: [] };
   const parsed = metaSchema.safeParse(JSON.parse(text));

@@ -41,7 +41,7 @@ export class DiskSpace {
   }
 }
 
-/** If every disk is full, leadership must not circle among the voters. */
+/** The minimum ticks between handovers, so that leadership does not keep moving when every disk is full. */
 const handoverEveryTicks = 3_000;
 
 /** Refuses writes while free space is short, and hands leadership to another voter. */
@@ -75,7 +75,7 @@ export class DiskPressure {
   /** `bytesWritten` is the total written to the log; free space is not checked while it stays the same. */
   tick(bytesWritten: number): void {
     this.#tick += 1;
-    if (this.#diskSpace.isShort) this.#handOver();
+    if (this.#diskSpace.isShort) this.#handOverLeadership();
     const isDue =
       this.#tick % this.#checkTicks === 0 && (this.#diskSpace.isShort || bytesWritten !== this.#writtenAtCheck);
     if (!isDue) return;
@@ -103,7 +103,7 @@ export class DiskPressure {
     } else this.#logger.info("the disk has free space again: this voter accepts writes");
   }
 
-  #handOver(): void {
+  #handOverLeadership(): void {
     const raft = this.#raft;
     if (raft.role !== "leader" || this.#tick - this.#handedOverAtTick < handoverEveryTicks) return;
     const successor = bestSuccessor(raft);

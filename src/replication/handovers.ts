@@ -52,24 +52,24 @@ export class Handovers {
     });
   }
 
-  /** Whether nobody waits. */
+  /** Whether no handover is pending. */
   get isIdle(): boolean {
     return this.#waiting.length === 0;
   }
 
   /** Settles the handovers that are decided. */
   update(raft: Readonly<Raft>): void {
-    if (this.#waiting.length > 0) this.#settle(({ to }) => outcomeOf(raft, to));
+    if (this.#waiting.length > 0) this.#settle(({ to }) => handoverOutcomeOf(raft, to));
   }
 
   tick(): void {
     this.#tick += 1;
-    this.#settle(({ to, expiresAtTick }) => (expiresAtTick <= this.#tick ? notElected(to) : "pending"));
+    this.#settle(({ to, expiresAtTick }) => (expiresAtTick <= this.#tick ? notElectedError(to) : "pending"));
   }
 
-  /** This voter stops. */
+  /** Rejects all pending handovers when this voter stops. */
   close(): void {
-    this.#settle(({ to }) => notElected(to));
+    this.#settle(({ to }) => notElectedError(to));
   }
 
   #settle(decide: (waiting: Waiting) => HandoverOutcome): void {
@@ -84,13 +84,13 @@ export class Handovers {
 
 type HandoverOutcome = "pending" | "done" | OperationalError;
 
-function outcomeOf({ role, leader, handover }: Readonly<Raft>, to: VoterId): HandoverOutcome {
+function handoverOutcomeOf({ role, leader, handover }: Readonly<Raft>, to: VoterId): HandoverOutcome {
   if (leader === to) return "done";
   const isUndecided = role === "leader" ? handover?.to === to : leader === undefined;
-  return isUndecided ? "pending" : notElected(to);
+  return isUndecided ? "pending" : notElectedError(to);
 }
 
-function notElected(to: VoterId): OperationalError {
+function notElectedError(to: VoterId): OperationalError {
   return new OperationalError(
     `${to} did not become leader in time: check that it is up and has caught up, then try again`,
   );

@@ -33,7 +33,7 @@ export class LeaderCalls {
     return lastIndex(raft.log) - raft.commitIndex >= this.#uncommittedEntriesMax;
   }
 
-  /** Returns undefined where no answer is possible. */
+  /** Appends the proposals that another voter has forwarded. Returns the answer, or undefined if none is possible. */
   propose(from: string, call: CallOf<"propose">): CallOf<"proposeAnswer"> | undefined {
     const { term, incarnation, proposals } = call;
     const raft = this.#raft;
@@ -47,7 +47,7 @@ export class LeaderCalls {
     }));
     const known = countersOf(admissions, "seen");
     if (!leads) return { type: "proposeAnswer", incarnation, accepted: known, refused: countersOf(admissions, "new") };
-    // The new ones get no answer, so the other voter sends them again.
+    // Leave the new proposals unanswered, so that the other voter sends them again.
     if (this.isFull) return { type: "proposeAnswer", incarnation, accepted: known, refused: [] };
     const fresh = new Map(
       admissions.filter((each) => each.admission === "new").map(({ proposal }) => [proposal.counter, proposal]),
@@ -60,12 +60,12 @@ export class LeaderCalls {
     return { type: "proposeAnswer", incarnation, accepted: [...known, ...fresh.keys()], refused: [] };
   }
 
-  /** `takeReads` returns the answer. */
+  /** Starts a read for another voter. Raft's `takeReads` returns the result later. */
   read(from: string, call: CallOf<"read">): void {
     requestRead(this.#raft, `${from} ${call.id}`);
   }
 
-  /** Does nothing if it is too early or already done; the caller watches the configuration and asks again. */
+  /** Proposes a membership change, unless it is too early or already done. The caller retries until it takes effect. */
   changeMembers(term: number, change: MemberChange): void {
     const peers = peersOf(this.#raft);
     if (this.#raft.term !== term || isInEffect(peers, change)) return;

@@ -38,7 +38,7 @@ export class LeaderDuties {
     if (peers !== undefined) proposeConfiguration(raft, peers);
   }
 
-  /** Call this after every change, on followers too: they may lead later. */
+  /** Records when a revision was reached. Call this after every change, also on followers, which may lead later. */
   noteChange(current: Revision, nowMs: number): void {
     this.#times.note(current, nowMs);
   }
@@ -106,7 +106,7 @@ const samplesPerAge = 16;
 /** Remembers roughly when each revision was reached. */
 export class RevisionTimes {
   readonly #ageMs: number;
-  /** Ascending. Of the samples that have exceeded the age, only the newest is kept. */
+  /** The samples, oldest first. Of those past the maximum age, only the newest is kept. */
   #samples: Sample[] = [];
 
   constructor(ageMs: number) {

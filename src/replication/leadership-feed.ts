@@ -35,7 +35,7 @@ export class LeadershipFeed {
   }
 
   update(view: LeadershipView): void {
-    if (isSame(this.#current, view)) return;
+    if (isSameLeadership(this.#current, view)) return;
     this.#leading?.abort(new Error(`this voter is no longer the leader of term ${this.#current.term}`));
     this.#leading = undefined;
     if (view.role === "leader") {
@@ -51,7 +51,7 @@ export class LeadershipFeed {
   }
 }
 
-function isSame(current: Leadership, view: LeadershipView): boolean {
+function isSameLeadership(current: Leadership, view: LeadershipView): boolean {
   if (current.role !== view.role || current.term !== view.term) return false;
   if (current.role === "leader" || view.role === "leader") return true;
   return current.leader?.id === view.leader?.id && current.leader?.address === view.leader?.address;

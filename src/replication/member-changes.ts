@@ -22,12 +22,12 @@ export class MemberChanges {
     this.#limits = limits;
   }
 
-  /** Whether nobody waits. */
+  /** Whether no membership change is pending. */
   get isIdle(): boolean {
     return this.#waiting.length === 0;
   }
 
-  /** Rejects with `NoLeaderError`, `OutcomeUnknownError`, or the signal's reason. */
+  /** Waits until the change is applied. Rejects with `NoLeaderError`, `OutcomeUnknownError`, or the signal's reason. */
   wait(change: MemberChange, signal?: AbortSignal): Promise<void> {
     return abortablePromise<void>(signal, (settle) => {
       const expiresAtTick = this.#tick + this.#limits.callTimeoutTicks;
@@ -60,7 +60,7 @@ export class MemberChanges {
     this.#expire((waiting) => waiting.expiresAtTick <= this.#tick);
   }
 
-  /** This voter stops. */
+  /** Rejects all pending changes when this voter stops. */
   close(): void {
     this.#expire(() => true);
   }

@@ -2,7 +2,7 @@
 import type { Peer } from "../raft/message.ts";
 import { peersOf, type Raft } from "../raft/raft.ts";
 import type { MemberChange } from "./encoding/call-codec.ts";
-import { contextOf, memberOf, parseContext } from "./membership.ts";
+import { encodePeerContext, memberOf, parseContext } from "./membership.ts";
 import type { Member, VoterId, VoterTransport } from "./ports.ts";
 
 export interface MembershipFeedOptions {
@@ -21,12 +21,12 @@ export class MembershipFeed {
   readonly #addresses = new VoterAddresses();
   readonly #listeners = new Set<() => void>();
   #announcedPeers: readonly Peer[] | undefined;
-  /** Of the configuration that was asked for last, because it is needed after every message and rarely changes. */
+  /** Caches the members of the last configuration, which are needed after every message and rarely change. */
   #parsed: { readonly peers: readonly Peer[]; readonly members: readonly Member[] } | undefined;
 
   constructor(options: MembershipFeedOptions) {
     this.#options = options;
-    for (const contact of options.contacts) this.#addresses.note(contact.id, contextOf(contact));
+    for (const contact of options.contacts) this.#addresses.note(contact.id, encodePeerContext(contact));
   }
 
   get members(): readonly Member[] {
@@ -71,7 +71,7 @@ export class MembershipFeed {
   }
 }
 
-/** Far above the number of voters of a fleet, and of its changes while one voter is away. */
+/** The maximum number of remembered addresses: far more than a fleet has voters, even counting recent changes. */
 const knownVotersMax = 16;
 
 /**
@@ -80,7 +80,7 @@ const knownVotersMax = 16;
  * voter has no log yet, and one that was away during changes of the membership has an old one.
  */
 class VoterAddresses {
-  /** As the voters themselves give them, oldest first. */
+  /** The address that each voter has reported for itself, oldest first. */
   readonly #contexts = new Map<VoterId, string>();
   #peers: readonly Peer[] = [];
 
@@ -95,7 +95,7 @@ class VoterAddresses {
     return true;
   }
 
-  /** Where the membership gives a voter another address than before, that is newer than what the voter last sent. */
+  /** Sets the peers. If the membership changes a voter's address, it overrides the one that the voter reported. */
   setPeers(peers: readonly Peer[]): void {
     for (const { id, context } of peers) {
       const former = this.#peers.find((peer) => peer.id === id);
@@ -107,8 +107,8 @@ class VoterAddresses {
   /** `members` at their current addresses, followed by the other voters that have been heard. */
   locate(members: readonly Member[]): Member[] {
     const named = new Set(members.map(({ id }) => id));
-    const current = members.map((member) => ({ ...member, ...this.#placeOf(member.id) }));
-    const others = Array.from(this.#contexts.keys(), (id) => ({ id, place: this.#placeOf(id) }));
+    const current = members.map((member) => ({ ...member, ...this.#reportedAddressOf(member.id) }));
+    const others = Array.from(this.#contexts.keys(), (id) => ({ id, place: this.#reportedAddressOf(id) }));
     return [
       ...current,
       ...others.flatMap(({ id, place }): Member[] =>
@@ -125,7 +125,7 @@ class VoterAddresses {
     });
   }
 
-  #placeOf(id: VoterId): Pick<Member, "node" | "address"> | undefined {
+  #reportedAddressOf(id: VoterId): Pick<Member, "node" | "address"> | undefined {
     const context = this.#contexts.get(id);
     return context === undefined ? undefined : parseContext(context);
   }

@@ -11,19 +11,19 @@ import type { Member, MemberProgress, VoterId } from "./ports.ts";
 const contextSchema = z.object({ node: z.string(), address: z.string() });
 
 export function peerOf({ id, role, node, address }: Member): Peer {
-  return { id, role, context: contextOf({ node, address }) };
+  return { id, role, context: encodePeerContext({ node, address }) };
 }
 
-export function contextOf({ node, address }: Pick<Member, "node" | "address">): string {
+export function encodePeerContext({ node, address }: Pick<Member, "node" | "address">): string {
   return JSON.stringify({ node, address });
 }
 
-/** Undefined for a text that `contextOf` did not write. */
+/** Parses a peer's context into node and address. Returns undefined if it is invalid. */
 export function parseContext(context: string): Pick<Member, "node" | "address"> | undefined {
   return jsonAs(contextSchema, context);
 }
 
-/** Throws for a context that `contextOf` did not write. */
+/** Converts a Raft peer to a member. Throws if the peer's context is invalid. */
 export function memberOf({ id, role, context }: Peer): Member {
   return { id: id as VoterId, role, ...contextSchema.parse(JSON.parse(context)) };
 }

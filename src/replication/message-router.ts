@@ -19,7 +19,7 @@ export interface MessageHandlers {
   readonly agreement: StateAgreement;
   readonly membership: MembershipFeed;
   readonly send: SendCall;
-  /** This voter must stop. */
+  /** Called when this voter is damaged and must stop. */
   readonly fail: (error: DamagedVoterError) => void;
 }
 

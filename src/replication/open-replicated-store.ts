@@ -11,7 +11,7 @@ import { Applier } from "./applier.ts";
 import { DiskSpace } from "./disk-space.ts";
 import type { Disk } from "./log/disk.ts";
 import { SegmentLog } from "./log/segment-log.ts";
-import { contextOf, peerOf } from "./membership.ts";
+import { encodePeerContext, peerOf } from "./membership.ts";
 import { DamagedVoterError, type Member, type VoterId, type VoterTransport } from "./ports.ts";
 import { ReplicatedVoter } from "./replicated-voter.ts";
 import { restart } from "./restart.ts";
@@ -36,7 +36,7 @@ export interface ReplicatedStoreOptions {
   readonly stateBackend: StateBackend;
   readonly transport: VoterTransport;
   readonly clock: Clock;
-  /** Must differ from start to start, because it also makes the id of this start. */
+  /** The random source. It must differ at each start, because it also generates the id of this start. */
   readonly random: Random;
   readonly log: Logger;
   readonly tuning?: Partial<ReplicationTuning>;
@@ -84,9 +84,9 @@ export async function openReplicatedStore(options: ReplicatedStoreOptions): Prom
     clock,
     logger,
     tuning,
-    incarnation: drawIncarnation(random),
+    incarnation: randomIncarnationId(random),
     contacts,
-    context: options.place === undefined ? undefined : contextOf(options.place),
+    context: options.place === undefined ? undefined : encodePeerContext(options.place),
     meters,
     onFailure: options.onFailure,
   });
@@ -95,6 +95,6 @@ export async function openReplicatedStore(options: ReplicatedStoreOptions): Prom
 }
 
 /** 64 random bits, so that no two starts of a voter mistake each other's proposals for their own. */
-function drawIncarnation(random: Random): string {
+function randomIncarnationId(random: Random): string {
   return Array.from({ length: 4 }, () => random.below(0x1_0000).toString(16).padStart(4, "0")).join("");
 }

@@ -4,7 +4,7 @@ import type { Ready } from "../raft/ready.ts";
 import type { Applier } from "./applier.ts";
 import type { SegmentLog } from "./log/segment-log.ts";
 
-/** Durable when it resolves. `last` is the last entry of the log on disk before this write. */
+/** Writes a `Ready` durably. `last` is the last entry of the log on disk before this write. */
 export async function persistReady(
   log: SegmentLog,
   applier: Applier,

@@ -123,7 +123,7 @@ export interface VoterOperations {
   readonly progress: MemberProgress | undefined;
   /** Works on the leader only. Resolves once `to` leads, and throws if that fails. */
   transferLeadership(to: VoterId, signal?: AbortSignal): Promise<void>;
-  /** The state as of this call. */
+  /** Takes a snapshot of the state at the time of this call. */
   snapshot(): Promise<StateSnapshot>;
 }
 
@@ -141,6 +141,6 @@ export interface StateSnapshot {
   readonly appliedIndex: number;
   readonly term: number;
   readonly revision: Revision;
-  /** For `StateMachine.restore`. */
+  /** The serialized state, for `StateMachine.restore`. */
   readonly bytes: Uint8Array;
 }

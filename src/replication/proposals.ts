@@ -55,12 +55,12 @@ export class Proposals {
     return this.#waiting.length;
   }
 
-  /** Whether no proposal is without an outcome. */
+  /** Whether no proposal is pending. */
   get isIdle(): boolean {
     return this.#waiting.length === 0 && this.#sent.size === 0;
   }
 
-  /** Rejects with `NoLeaderError`, `OutcomeUnknownError`, or the signal's reason. */
+  /** Submits a command. Rejects with `NoLeaderError`, `OutcomeUnknownError`, or the signal's reason. */
   submit(command: Uint8Array, signal?: AbortSignal): Promise<TxnResult> {
     return abortablePromise<TxnResult>(signal, (settle) => {
       const expiresAtTick = this.#tick + this.#limits.callTimeoutTicks;
@@ -97,7 +97,7 @@ export class Proposals {
     return overdue;
   }
 
-  /** These are in the leader's log, which decides their outcome. */
+  /** Marks proposals as accepted. They are in the leader's log, which decides their outcome. */
   noteAccepted(counters: readonly number[]): void {
     for (const counter of counters) {
       const sent = this.#sent.get(counter);
@@ -105,11 +105,11 @@ export class Proposals {
     }
   }
 
-  /** These will never be in the log, so they are proposed again. */
+  /** Queues refused proposals again, because the refused attempt will never be in the log. */
   noteRefused(counters: readonly number[]): void {
     for (const counter of counters) {
       const sent = this.#sent.get(counter);
-      if (sent !== undefined && !sent.isAccepted) this.#waitAgain(sent);
+      if (sent !== undefined && !sent.isAccepted) this.#requeue(sent);
     }
   }
 
@@ -122,7 +122,7 @@ export class Proposals {
         .values()
         .filter((each) => each.term < term)
         .toArray())
-        this.#waitAgain(sent);
+        this.#requeue(sent);
     }
     if (proposal?.origin !== this.#origin || proposal.incarnation !== this.incarnation) return;
     const sent = this.#sent.get(proposal.counter);
@@ -137,32 +137,32 @@ export class Proposals {
       .values()
       .filter((each) => each.term <= term)
       .toArray())
-      this.#giveUp(sent);
+      this.#rejectAsUnknown(sent);
     this.#lastAppliedTerm = Math.max(this.#lastAppliedTerm, term);
   }
 
   tick(): void {
     this.#tick += 1;
     const isExpired = (proposal: Proposal) => proposal.expiresAtTick <= this.#tick;
-    for (const sent of this.#sent.values().filter(isExpired).toArray()) this.#giveUp(sent);
+    for (const sent of this.#sent.values().filter(isExpired).toArray()) this.#rejectAsUnknown(sent);
     const expired = this.#waiting.filter(isExpired);
     this.#waiting = this.#waiting.filter((proposal) => !isExpired(proposal));
-    for (const proposal of expired) proposal.settle(noLeader());
+    for (const proposal of expired) proposal.settle(noLeaderError());
   }
 
-  /** This voter stops. */
+  /** Rejects all pending proposals when this voter stops. */
   close(): void {
-    for (const sent of Array.from(this.#sent.values())) this.#giveUp(sent);
-    for (const proposal of this.#waiting.splice(0)) proposal.settle(noLeader());
+    for (const sent of Array.from(this.#sent.values())) this.#rejectAsUnknown(sent);
+    for (const proposal of this.#waiting.splice(0)) proposal.settle(noLeaderError());
   }
 
-  #waitAgain(sent: SentProposal): void {
+  #requeue(sent: SentProposal): void {
     this.#sent.delete(sent.counter);
     const { command, expiresAtTick, settle } = sent;
     this.#waiting.push({ command, expiresAtTick, settle, notBeforeTick: this.#tick + 1 });
   }
 
-  #giveUp(sent: SentProposal): void {
+  #rejectAsUnknown(sent: SentProposal): void {
     this.#sent.delete(sent.counter);
     sent.settle(
       new OutcomeUnknownError(
@@ -179,6 +179,6 @@ export class Proposals {
   }
 }
 
-function noLeader(): NoLeaderError {
+function noLeaderError(): NoLeaderError {
   return new NoLeaderError("the fleet has no leader: a majority of the voters must be up and reach one another");
 }

@@ -27,7 +27,7 @@ import { DiskFullError, type VoterId, type VoterTransport } from "./ports.ts";
 import type { ReplicationTuning } from "./tuning.ts";
 
 export interface DriverEvents {
-  /** Before Raft's decisions are carried out: the time to propose entries and to request reads. */
+  /** Called before Raft's decisions are carried out, so that the handler can propose entries and request reads. */
   beforePump(): void;
   applied(applied: Applied): void;
   /** A snapshot has replaced everything through `position`. */
@@ -115,7 +115,7 @@ export class RaftDriver {
     return this.#stalled !== undefined;
   }
 
-  /** The number of ticks until one may have an effect if nothing else happens before. */
+  /** The number of ticks until the next one that may have an effect, if nothing else happens first. */
   get ticksToEffect(): number {
     if (this.isStalled) return 1;
     const { markAfterTicks, restAfterTicks, restOverlaySize } = this.#tuning;
@@ -127,7 +127,7 @@ export class RaftDriver {
   }
 
   receive(message: Message): void {
-    // Dropped as if the network had lost it, because the answer could not be sent.
+    // Drop the message as if the network had lost it, because a stalled voter cannot answer.
     if (this.isStalled) return;
     this.#guard(() => step(this.raft, message));
     this.schedule();
@@ -255,7 +255,7 @@ export class RaftDriver {
     this.#events.snapshotInstalled({ index: snapshot.index, term: snapshot.term });
   }
 
-  /** Later, so that callers who waited for the commit can propose more; those entries then carry the commit index. */
+  /** Sends the commit index after a zero delay, so that entries proposed in the meantime can carry it instead. */
   #broadcastCommitSoon(): void {
     const { role, commitIndex } = this.raft;
     if (role !== "leader" || commitIndex === this.#broadcastIndex) return;
@@ -287,7 +287,7 @@ export class RaftDriver {
         }
         this.schedule();
       },
-      // Raft asks again after a while.
+      // Raft will request the snapshot again later.
       (error: unknown) => this.#logger.warn("cannot make a snapshot, will retry", { error }),
     );
   }

@@ -43,12 +43,12 @@ export class ReadBarriers {
     return this.#waiting.length > 0 && !this.#rounds.values().some((round) => this.#isFresh(round));
   }
 
-  /** Whether nobody waits. */
+  /** Whether no reader is waiting. */
   get isIdle(): boolean {
     return this.#waiting.length === 0 && this.#rounds.size === 0;
   }
 
-  /** Rejects with `NoLeaderError` or the signal's reason. */
+  /** Waits until this voter is up to date. Rejects with `NoLeaderError` or the signal's reason. */
   wait(signal?: AbortSignal): Promise<void> {
     return abortablePromise<void>(signal, (settle) => {
       this.#waiting.push({ expiresAtTick: this.#tick + this.#limits.callTimeoutTicks, settle });
@@ -104,7 +104,7 @@ export class ReadBarriers {
     }
   }
 
-  /** This voter stops. */
+  /** Rejects all waiting readers when this voter stops. */
   close(): void {
     for (const round of this.#rounds.values()) settleExpired(round.waiters, () => true);
     this.#rounds.clear();
@@ -116,7 +116,7 @@ export class ReadBarriers {
   }
 }
 
-/** Returns the waiters that remain. */
+/** Rejects the expired waiters, and returns the others. */
 function settleExpired(waiters: readonly Waiter[], isExpired: (waiter: Waiter) => boolean): Waiter[] {
   for (const waiter of waiters.filter(isExpired)) {
     waiter.settle(new NoLeaderError("no leader confirmed in time that this voter is up to date: try again"));

@@ -16,7 +16,7 @@ import { LeaderCalls } from "./leader-calls.ts";
 import { LeaderDuties } from "./leader-duties.ts";
 import { LeadershipFeed, leadershipOf } from "./leadership-feed.ts";
 import type { SegmentLog } from "./log/segment-log.ts";
-import { contextOf, isInEffect, memberProgress } from "./membership.ts";
+import { encodePeerContext, isInEffect, memberProgress } from "./membership.ts";
 import { MembershipFeed } from "./membership-feed.ts";
 import { MessageRouter } from "./message-router.ts";
 import {
@@ -174,7 +174,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     return { index: appliedIndex, digest };
   }
 
-  /** For checkers and metrics, which must not change it. */
+  /** The Raft state, read-only, for invariant checks and metrics. */
   get raft(): Readonly<Raft> {
     return this.#options.raft;
   }
@@ -194,7 +194,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   readBarrier(signal?: AbortSignal): Promise<void> {
-    if (!this.#isOpen) return Promise.reject(stopping());
+    if (!this.#isOpen) return Promise.reject(stoppingError());
     this.#ticks.catchUp();
     const done = this.#requests.read(signal);
     this.#driver.schedule();
@@ -206,7 +206,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   async transact(txn: Txn, signal?: AbortSignal): Promise<TxnResult> {
-    if (!this.#isOpen) throw stopping();
+    if (!this.#isOpen) throw stoppingError();
     const command: Command = { type: "txn", txn };
     assert(isCommand(command), "callers make transactions that the store can hold");
     const refusal = this.#diskPressure.refusal(this.#driver.isStalled);
@@ -222,7 +222,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 
   addMember(member: Omit<Member, "role">, signal?: AbortSignal): Promise<void> {
-    return this.#changeMembers({ type: "add", id: member.id, context: contextOf(member) }, signal);
+    return this.#changeMembers({ type: "add", id: member.id, context: encodePeerContext(member) }, signal);
   }
 
   removeMember(id: VoterId, signal?: AbortSignal): Promise<void> {
@@ -236,7 +236,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
    */
   async transferLeadership(to: VoterId, signal?: AbortSignal): Promise<void> {
     const { raft } = this.#options;
-    if (!this.#isOpen) throw stopping();
+    if (!this.#isOpen) throw stoppingError();
     if (raft.role === "leader" && to === raft.id) return;
     this.#ticks.catchUp();
     const done = this.#handovers.start(raft, to, signal);
@@ -305,7 +305,7 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
     if (command?.type !== "txn") return;
     const nowMs = this.#options.clock.monotonicMs();
     this.#duties.noteChange(this.reader.revision, nowMs);
-    // Not while an old log is replayed: until the leader has caught up it cannot tell what is due.
+    // Do not compact while an old log is replayed: the leader must catch up to decide what is due.
     if (this.leadership.role === "leader") this.#duties.compactIfDue(this.reader.revision, nowMs);
   }
 
@@ -337,6 +337,6 @@ export class ReplicatedVoter implements ReplicatedStore, VoterOperations {
   }
 }
 
-function stopping(): NoLeaderError {
+function stoppingError(): NoLeaderError {
   return new NoLeaderError("this voter is stopping: ask another one");
 }

@@ -41,7 +41,7 @@ export class Requests {
     this.#callRepeatTicks = tuning.callRepeatTicks;
   }
 
-  /** Whether nobody waits for an outcome. */
+  /** Whether no request is pending. */
   get isIdle(): boolean {
     return this.#proposals.isIdle && this.#reads.isIdle && this.#memberChanges.isIdle;
   }
@@ -61,12 +61,12 @@ export class Requests {
   /** Sends the requests that are due, if there is a leader. */
   ask(): void {
     const { role, leader } = this.#raft;
-    if (role === "leader") this.#askSelf();
-    else if (leader !== undefined) this.#askLeader(leader as VoterId);
+    if (role === "leader") this.#handleAsLeader();
+    else if (leader !== undefined) this.#forwardToLeader(leader as VoterId);
   }
 
   noteProposeAnswer(answer: Extract<Call, { readonly type: "proposeAnswer" }>): void {
-    // An answer to an earlier start of this voter.
+    // Ignore an answer that was meant for an earlier start of this voter.
     if (answer.incarnation !== this.#proposals.incarnation) return;
     this.#proposals.noteAccepted(answer.accepted);
     this.#proposals.noteRefused(answer.refused);
@@ -101,14 +101,14 @@ export class Requests {
     this.#memberChanges.tick();
   }
 
-  /** This voter stops: settles everything that waits. */
+  /** Rejects all pending requests when this voter stops. */
   close(): void {
     this.#proposals.close();
     this.#reads.close();
     this.#memberChanges.close();
   }
 
-  #askSelf(): void {
+  #handleAsLeader(): void {
     const raft = this.#raft;
     // While a write is in progress, proposals gather for the next group.
     const commands = raft.persisting || this.#leaderCalls.isFull ? [] : this.#proposals.takeWaiting(raft.term);
@@ -123,11 +123,11 @@ export class Requests {
     else if (leader !== undefined) this.#send(leader as VoterId, { type: "changeMembers", term, change });
   }
 
-  #askLeader(leader: VoterId): void {
+  #forwardToLeader(leader: VoterId): void {
     const { term } = this.#raft;
     const { incarnation } = this.#proposals;
     const proposals = [...this.#proposals.takeUnanswered(term), ...this.#proposals.takeWaiting(term)];
-    for (const packet of inPackets(proposals)) {
+    for (const packet of splitIntoPackets(proposals)) {
       this.#send(leader, { type: "propose", term, incarnation, proposals: packet });
     }
     for (const id of this.#dueRounds()) this.#send(leader, { type: "read", id });
@@ -151,7 +151,7 @@ export class Requests {
   }
 }
 
-function inPackets(proposals: readonly NumberedCommand[]): NumberedCommand[][] {
+function splitIntoPackets(proposals: readonly NumberedCommand[]): NumberedCommand[][] {
   const packets: NumberedCommand[][] = [];
   let packet: NumberedCommand[] = [];
   let bytes = 0;

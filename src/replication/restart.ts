@@ -20,15 +20,15 @@ export async function restart(
   founders: readonly Peer[] | undefined,
 ): Promise<RestoredState> {
   if (replayed.recordCount === 0) {
-    if (applier.position.index > 0) throw disagreement("its log is missing");
+    if (applier.position.index > 0) throw logStateMismatchError("its log is missing");
     if (founders !== undefined) await writeFirstEntry(log, replayed, founders);
   }
   await settleOpenSnapshot(log, replayed, applier);
   const { index, term } = applier.position;
-  if (index < replayed.base.index) throw disagreement("its state is older than its log");
-  if (index > replayed.last.index) throw disagreement("its log ends before its state");
-  const logTerm = index === replayed.base.index ? replayed.base.term : termIn(replayed, index);
-  if (logTerm !== term) throw disagreement("its log and its state belong to different fleets");
+  if (index < replayed.base.index) throw logStateMismatchError("its state is older than its log");
+  if (index > replayed.last.index) throw logStateMismatchError("its log ends before its state");
+  const logTerm = index === replayed.base.index ? replayed.base.term : termAtIndex(replayed, index);
+  if (logTerm !== term) throw logStateMismatchError("its log and its state belong to different fleets");
   const { hardState, base, entries } = replayed;
   return { hardState, base, entries, appliedIndex: index, peers: applier.peers };
 }
@@ -62,10 +62,10 @@ async function settleOpenSnapshot(log: SegmentLog, replayed: ReplayedLog, applie
   }
 }
 
-function termIn(replayed: ReplayedLog, index: number): number | undefined {
+function termAtIndex(replayed: ReplayedLog, index: number): number | undefined {
   return replayed.entries[index - replayed.base.index - 1]?.term;
 }
 
-function disagreement(what: string): DamagedVoterError {
+function logStateMismatchError(what: string): DamagedVoterError {
   return new DamagedVoterError(`this voter's log and state do not match: ${what}`);
 }

@@ -33,20 +33,20 @@ const rememberedMax = 32;
 export class StateAgreement {
   readonly #options: StateAgreementOptions;
   readonly #own = new Map<number, string>();
-  /** By entry and voter. */
+  /** The digests that other voters have reported, by entry index and voter. */
   readonly #heard = new Map<number, Map<VoterId, string>>();
 
   constructor(options: StateAgreementOptions) {
     this.#options = options;
   }
 
-  /** Call this after every applied entry. */
+  /** Reports the state's digest at regular entries. Call this after every applied entry. */
   noteApplied(index: number, state: { readonly digest: string }): void {
     if (index % this.#options.everyEntries !== 0) return;
     const { digest } = state;
     remember(this.#own, index, digest);
     this.#options.send({ index, digest }, "everyone", false);
-    this.#judge(index, digest);
+    this.#failIfDiverged(index, digest);
   }
 
   noteReport(from: VoterId, { index, digest }: StateReport, isAnswer: boolean): void {
@@ -64,10 +64,10 @@ export class StateAgreement {
       others: digest,
     });
     if (!isAnswer) send({ index, digest: own }, from, true);
-    this.#judge(index, own);
+    this.#failIfDiverged(index, own);
   }
 
-  #judge(index: number, own: string): void {
+  #failIfDiverged(index: number, own: string): void {
     const { self, voters, fail } = this.#options;
     const digests = new Map(this.#heard.get(index)).set(self, own);
     if (!isContradicted(own, digests, voters())) return;

@@ -8,7 +8,7 @@ export interface TickTimerOptions {
   readonly clock: Clock;
   readonly tickMs: number;
   readonly tick: () => void;
-  /** The number of ticks, at least 1, until one may have an effect if nothing else happens before. */
+  /** The number of ticks, at least 1, until the next one that may have an effect, if nothing else happens first. */
   readonly ticksToEffect: () => number;
 }
 
@@ -32,14 +32,14 @@ export class TickTimer {
    * left to the timer: after a pause of the whole process, messages that arrived meanwhile come first.
    */
   catchUp(): void {
-    if (this.#awaited > 1) this.#count(Math.min(this.#uncounted(), this.#awaited - 1));
+    if (this.#awaited > 1) this.#runTicks(Math.min(this.#uncountedTicks(), this.#awaited - 1));
   }
 
   /** Call this after anything that may bring the next effect forward. */
   update(): void {
     if (this.#isStopped || this.#awaited === 1) return;
     const { clock, tickMs, ticksToEffect } = this.#options;
-    const needed = this.#uncounted() + ticksToEffect();
+    const needed = this.#uncountedTicks() + ticksToEffect();
     if (this.#awaited > 0 && this.#awaited <= needed) return;
     this.#awaited = needed;
     this.#cancel();
@@ -52,18 +52,18 @@ export class TickTimer {
   }
 
   #fire(): void {
-    this.#count(this.#awaited);
+    this.#runTicks(this.#awaited);
     // A late timer does not make the following ticks shorter.
     this.#countedMs = this.#options.clock.monotonicMs();
     this.update();
   }
 
-  #uncounted(): number {
+  #uncountedTicks(): number {
     const { clock, tickMs } = this.#options;
     return Math.floor((clock.monotonicMs() - this.#countedMs) / tickMs);
   }
 
-  #count(ticks: number): void {
+  #runTicks(ticks: number): void {
     for (let counted = 0; counted < ticks && !this.#isStopped; counted += 1) {
       this.#awaited -= 1;
       this.#countedMs += this.#options.tickMs;

@@ -8,7 +8,7 @@ import { MeasuredDisk } from "./log/measured-disk.ts";
 import type { ReplicatedStore } from "./ports.ts";
 import type { DriverCounts } from "./raft-driver.ts";
 
-/** From a fast SSD to a busy SD card. */
+/** Histogram buckets in seconds, covering a fast SSD as well as a busy SD card. */
 const durationBounds = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 export interface VoterMetrics extends DriverCounts {
@@ -74,11 +74,11 @@ export class VoterMeters {
       known = leader;
       this.#leaderChanges.add();
     });
-    this.#showRaft(voter);
-    this.#showDisk(voter);
+    this.#registerRaftMetrics(voter);
+    this.#registerDiskMetrics(voter);
   }
 
-  #showRaft(voter: MeteredVoter): void {
+  #registerRaftMetrics(voter: MeteredVoter): void {
     const registry = this.#registry;
     registry.gauge("bramble_raft_term", "The term this voter is in.", () => voter.metrics.term);
     registry.gauge("bramble_raft_is_leader", "1 where this voter leads.", () =>
@@ -100,7 +100,7 @@ export class VoterMeters {
     );
   }
 
-  #showDisk(voter: MeteredVoter): void {
+  #registerDiskMetrics(voter: MeteredVoter): void {
     const registry = this.#registry;
     registry.gauge("bramble_log_bytes", "Size of the Raft log on the disk.", () => this.disk.bytes);
     registry.gauge("bramble_log_segments", "Files of the Raft log.", () => this.disk.segments);

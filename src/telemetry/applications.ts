@@ -27,9 +27,9 @@ import { autoscalerTelemetry } from "./topics/autoscaler.ts";
 import { type DaemonSetView, daemonSetTelemetry, type TargetBoards } from "./topics/daemon-set.ts";
 import { type FleetView, isOfflineIn } from "./topics/fleet-view.ts";
 import { cronJobTelemetry, deploymentTelemetry, jobTelemetry, statefulSetTelemetry } from "./topics/workload.ts";
-import { type Application, selects } from "./verdicts/application.ts";
+import { type Application, serviceSelectsLabels } from "./verdicts/application.ts";
 import { failedRun } from "./verdicts/failed-run.ts";
-import { isKnownToRun, type JudgedWorkload, judge } from "./verdicts/judge.ts";
+import { isKnownToRun, type JudgedWorkload, judgeWorkload } from "./verdicts/judge.ts";
 
 export const workloadResources = ["daemonsets", "deployments", "statefulsets", "jobs", "cronjobs"] as const;
 
@@ -117,7 +117,7 @@ export class Applications {
       rollout,
       pods,
       failedRun: described.failedRun,
-      ...judge({ ...described, rollout, resource }, isOfflineIn(view), view.nowMs),
+      ...judgeWorkload({ ...described, rollout, resource }, isOfflineIn(view), view.nowMs),
       podLabels: template.metadata?.labels ?? {},
       conditions: ("conditions" in object.status && object.status.conditions) || [],
       canUndo: hasEarlierRevision(resource, object.metadata),
@@ -140,7 +140,7 @@ export class Applications {
 
   addresses({ namespace, podLabels, pods }: Application, view: FleetView): string[] {
     const isOffline = isOfflineIn(view);
-    const services = this.#servicesIn.get(namespace).filter((service) => selects(service, podLabels));
+    const services = this.#servicesIn.get(namespace).filter((service) => serviceSelectsLabels(service, podLabels));
     return applicationAddresses({
       services,
       ingresses: services.length === 0 ? [] : this.#ingressesIn.get(namespace),

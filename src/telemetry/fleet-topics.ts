@@ -32,7 +32,7 @@ import { fleetSummary } from "./topics/fleet-summary.ts";
 import type { FleetView, FleetVoter } from "./topics/fleet-view.ts";
 import { nodeStatus } from "./topics/node-status.ts";
 import { podTelemetry } from "./topics/pod.ts";
-import { claimTopic, place, podTopic } from "./topics/topic-of.ts";
+import { claimTopic, namespacedName, podTopic } from "./topics/topic-of.ts";
 
 export type FleetFacts = Pick<FleetView, "leadership" | "voters">;
 
@@ -94,14 +94,16 @@ export class FleetTopics {
         return metrics && { metrics, heardMs };
       },
       isVoter: (node) => view.voters.some((voter) => voter.node === node),
-      voterOnly: view.voters.flatMap((voter) => this.#voterOnly(voter) ?? []),
+      voterOnly: view.voters.flatMap((voter) => this.#findVoterOnlyView(voter) ?? []),
       pods: Array.from(pods.cache.values()),
       applications: this.applications.all(view),
       services: Array.from(services.cache.values()),
       volumes: Array.from(volumes.cache.values()),
       claims: Array.from(claims.cache.values()).flatMap((claim) => {
         const use = uses.get(this.volumeOf(claim)?.metadata.name ?? "");
-        return use === undefined ? [] : [{ ...this.#claim(claim), ...place(claim.metadata), ...use }];
+        return use === undefined
+          ? []
+          : [{ ...this.#buildClaimTelemetry(claim), ...namespacedName(claim.metadata), ...use }];
       }),
       allClaims: claims.cache.list(),
     };
@@ -139,7 +141,7 @@ export class FleetTopics {
           return this.#nodePayload(topic.node, topic.what, view);
         case "pod": {
           const pod = informers.pods.cache.get(objectKey({ metadata: topic }));
-          return json(pod && this.#pod(pod));
+          return json(pod && this.#buildPodTelemetry(pod));
         }
         case "claim": {
           const claim = informers.claims.cache.get(objectKey({ metadata: topic }));
@@ -147,7 +149,7 @@ export class FleetTopics {
           const volume = this.volumeOf(claim);
           uses ??= this.#volumeUses();
           return json({
-            ...this.#claim(claim),
+            ...this.#buildClaimTelemetry(claim),
             ...addedFields(additions, (each) => each.claimFields?.(claim, volume)),
             usedBytes: uses.get(volume?.metadata.name ?? "")?.usedBytes,
           });
@@ -164,7 +166,7 @@ export class FleetTopics {
     };
   }
 
-  #voterOnly({ id, node }: FleetVoter): VoterOnlyView | undefined {
+  #findVoterOnlyView({ id, node }: FleetVoter): VoterOnlyView | undefined {
     const stored = this.informers.configMaps.cache.get(objectKey({ metadata: voterOnlyRecordName(node) }));
     const record = stored && parseVoterOnlyRecord(stored);
     if (record === undefined || record.voterId !== id) return undefined;
@@ -175,13 +177,13 @@ export class FleetTopics {
     return volumeOfClaim(claim, (name) => this.informers.volumes.cache.get(name));
   }
 
-  #claim(claim: PersistentVolumeClaim): ClaimTelemetry {
+  #buildClaimTelemetry(claim: PersistentVolumeClaim): ClaimTelemetry {
     const { volumeName = "", storageClassName = "" } = claim.spec;
     const { volumes, storageClasses } = this.informers;
     return claimTelemetry(claim, volumes.cache.get(volumeName), storageClasses.cache.get(storageClassName));
   }
 
-  #pod(pod: Pod): PodTelemetry {
+  #buildPodTelemetry(pod: Pod): PodTelemetry {
     const downloads = this.#boards.telemetry(pod.spec.nodeName ?? "")?.downloads;
     return { ...podTelemetry(pod, downloads), ...addedFields(this.additions, (each) => each.podFields?.(pod)) };
   }

@@ -8,7 +8,7 @@ import { messageOf } from "../lib/errors.ts";
 
 const retry: BackoffLimits = { delayMsMin: 100, delayMsMax: 5_000 };
 
-/** Keeps none of them. Ends with the signal; never rejects. */
+/** Calls `onEvent` for each new event until the signal aborts, without caching any. Never rejects. */
 export async function followEvents(
   client: ApiClient,
   { clock, random, log }: Environment,

@@ -10,7 +10,7 @@ import { planAttention } from "./attention/plan.ts";
 import { addedFields } from "./extension.ts";
 import type { FleetTopics } from "./fleet-topics.ts";
 import type { FleetView } from "./topics/fleet-view.ts";
-import { place } from "./topics/topic-of.ts";
+import { namespacedName } from "./topics/topic-of.ts";
 import { isOwnApplication } from "./verdicts/application.ts";
 
 /** `known` has the dates of lasting problems. A `board` that is not a voter sees only its own pods and problems. */
@@ -53,7 +53,7 @@ function claimsOf(topics: FleetTopics, view: FleetView): ClaimOverview[] {
       const volume = topics.volumeOf(claim);
       if (volume === undefined || (volume.spec.local ?? volume.spec.hostPath) === undefined) return [];
       const entry = {
-        ...place(claim.metadata),
+        ...namespacedName(claim.metadata),
         node: volume.metadata.labels?.[boardLabel],
         copies: [],
         ...addedFields(topics.additions, (each) => each.claimOverviewFields?.(claim, volume, view)),
@@ -68,7 +68,7 @@ export function offlineAge(node: string | undefined, view: FleetView): Pick<Clai
   return state === "offline" ? { offlineMs: ageOf(since, view) } : {};
 }
 
-/** 0 if the time is unknown, or in the future. */
+/** Returns the milliseconds since `time`, or 0 if it is unknown or in the future. */
 export function ageOf(time: string | undefined, { nowMs }: FleetView): number {
   return Math.max(0, nowMs - (parseTime(time ?? "") ?? nowMs));
 }

@@ -12,6 +12,6 @@ export interface TelemetryOutlet {
    * Never waits: a slow reader gets only the latest state.
    */
   retain(topic: string, payload: string | undefined): void;
-  /** Sent only to current readers. */
+  /** Publishes a message to the current readers, without retaining it. */
   publish(topic: string, payload: string): void;
 }

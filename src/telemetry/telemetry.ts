@@ -17,7 +17,7 @@ import { Outlets } from "./outlets.ts";
 import { overviewOf } from "./overview.ts";
 import { applicationDiscovery, boardDiscovery, discoveryTopic, fleetDiscovery } from "./topics/discovery.ts";
 import { eventNews } from "./topics/event-news.ts";
-import { claimTopic, place } from "./topics/topic-of.ts";
+import { claimTopic, namespacedName } from "./topics/topic-of.ts";
 import { createFollow, followObjects } from "./touched-topics.ts";
 
 export interface TelemetryOptions extends Environment, FleetTopicsOptions {
@@ -35,7 +35,7 @@ const gatherMs = 50;
 
 const historySeconds = 5 * 60;
 
-/** Must be made before the informers run. Publishes at its `outlets` until the signal aborts. */
+/** Publishes the fleet's topics on its `outlets` until the signal aborts. Create it before the informers run. */
 export class Telemetry {
   readonly outlets = new Outlets((begins) => this.#readersChanged(begins));
   readonly #options: TelemetryOptions;
@@ -60,20 +60,20 @@ export class Telemetry {
       {
         ...options,
         onPresence: (node) => this.#presenceChanged(node),
-        onTelemetry: (node) => this.#measured(node),
+        onTelemetry: (node) => this.#onMeasurement(node),
         onCopies: (copies) => this.#touchClaims(copies),
         onDownloads: (downloads) =>
-          this.#touch(downloads.map(({ namespace, pod }) => ({ about: "pod", namespace, name: pod }))),
+          this.#schedulePublish(downloads.map(({ namespace, pod }) => ({ about: "pod", namespace, name: pod }))),
       },
       signal,
     );
-    const touch = (touched: Iterable<TelemetryTopic>) => this.#touch(touched);
+    const touch = (touched: Iterable<TelemetryTopic>) => this.#schedulePublish(touched);
     this.#topics = new FleetTopics(options, this.#boards, createFollow(options.informers, touch));
     this.#attention = new AttentionWatch({
       clock: options.clock,
       view: () => this.#topics.troubleView(),
       sources: this.#topics.additions,
-      onCheck: (view, before) => this.#checked(view, before),
+      onCheck: (view, before) => this.#onAttentionChecked(view, before),
     });
     followObjects(this.#topics, touch);
     this.#followNodes();
@@ -109,40 +109,42 @@ export class Telemetry {
   #followNodes(): void {
     const { nodes, daemonsets, configMaps } = this.#topics.informers;
     configMaps.onChange(({ object }) => {
-      if (parseVoterOnlyRecord(object) !== undefined) this.#touch([{ about: "fleet" }]);
+      if (parseVoterOnlyRecord(object) !== undefined) this.#schedulePublish([{ about: "fleet" }]);
     });
     nodes.onChange(({ type, object: { metadata, status } }) => {
       if (type === "deleted") {
         this.#boards.forget(metadata.name);
         this.#historyPublished.delete(metadata.name);
       } else this.#boards.setReady(metadata.name, findCondition(status.conditions, "Ready")?.status);
-      this.#touch([...nodeTopics(metadata.name), { about: "fleet" }]);
+      this.#schedulePublish([...nodeTopics(metadata.name), { about: "fleet" }]);
       this.#touchClaims(this.#boards.copyAges(metadata.name));
-      this.#touch(
+      this.#schedulePublish(
         Iterator.from(daemonsets.cache.values()).map((set) => ({
           about: "workload",
           resource: "daemonsets",
-          ...place(set.metadata),
+          ...namespacedName(set.metadata),
         })),
       );
     });
     const endFacts = this.#options.onFactsChange(() => {
-      this.#touch([{ about: "fleet" }]);
+      this.#schedulePublish([{ about: "fleet" }]);
       for (const { metadata } of nodes.cache.values())
-        this.#touch([{ about: "node", node: metadata.name, what: "status" }]);
+        this.#schedulePublish([{ about: "node", node: metadata.name, what: "status" }]);
     });
     this.#signal.addEventListener("abort", endFacts, { once: true });
   }
 
   #presenceChanged(node: string): void {
-    this.#touch([...nodeTopics(node), { about: "fleet" }]);
+    this.#schedulePublish([...nodeTopics(node), { about: "fleet" }]);
     // Counts and addresses depend on which boards are online.
-    this.#touch(Iterator.from(this.#topics.applications.places()).map((each) => ({ about: "workload", ...each })));
+    this.#schedulePublish(
+      Iterator.from(this.#topics.applications.places()).map((each) => ({ about: "workload", ...each })),
+    );
   }
 
-  #measured(node: string): void {
+  #onMeasurement(node: string): void {
     const { history, volumes = [] } = this.#boards.telemetry(node) ?? {};
-    this.#touch([
+    this.#schedulePublish([
       { about: "node", node, what: "metrics" },
       { about: "node", node, what: "mesh" },
       { about: "node", node, what: "uplink" },
@@ -152,19 +154,19 @@ export class Telemetry {
     const last = history?.samples.at(-1)?.[0] ?? 0;
     if (Math.abs(last - (this.#historyPublished.get(node) ?? 0)) < historySeconds) return;
     this.#historyPublished.set(node, last);
-    this.#touch([{ about: "node", node, what: "history" }]);
+    this.#schedulePublish([{ about: "node", node, what: "history" }]);
   }
 
   #touchClaims(volumes: readonly { readonly volume: string }[]): void {
     for (const { volume } of volumes) {
       const { name, namespace } = this.#topics.informers.volumes.cache.get(volume)?.spec.claimRef ?? {};
-      if (name !== undefined) this.#touch([claimTopic({ name, namespace })]);
+      if (name !== undefined) this.#schedulePublish([claimTopic({ name, namespace })]);
     }
   }
 
   #readersChanged(begins: boolean): void {
     if (this.#hasReaders) {
-      if (begins) this.#begin();
+      if (begins) this.#startPublishing();
       return;
     }
     this.#cancelFlush?.();
@@ -176,9 +178,9 @@ export class Telemetry {
   }
 
   /** Called for new readers. Publishes every topic before it returns. */
-  #begin(): void {
+  #startPublishing(): void {
     const { client, clock, random, log } = this.#options;
-    this.#mark(this.#topics.all());
+    this.#markDue(this.#topics.all());
     this.#attention.look();
     this.#flush();
     this.#endEvents();
@@ -195,34 +197,34 @@ export class Telemetry {
     );
   }
 
-  #checked(view: TroubleView, before: Attentions): void {
+  #onAttentionChecked(view: TroubleView, before: Attentions): void {
     const { attentions } = this.#attention;
     for (const listener of this.#listeners) listener(attentions, view);
     if (!this.#hasReaders) return;
-    this.#mark([...before.keys(), ...attentions.keys()].map((id) => ({ about: "attention", id })));
-    this.#mark([{ about: "fleet" }]);
+    this.#markDue([...before.keys(), ...attentions.keys()].map((id) => ({ about: "attention", id })));
+    this.#markDue([{ about: "fleet" }]);
     // Verdicts also change with time, and with the runs of a CronJob.
     const judged = new Map<string, string>();
     for (const { resource, namespace, name, verdict, running } of view.applications) {
       const topic = { about: "workload", resource, namespace, name } as const;
       const key = this.#topics.name(topic);
       const text = `${running} ${verdictText(verdict)}`;
-      if (this.#judged.get(key) !== text) this.#mark([topic]);
+      if (this.#judged.get(key) !== text) this.#markDue([topic]);
       judged.set(key, text);
     }
     this.#judged = judged;
     this.#flush();
   }
 
-  #touch(touched: Iterable<TelemetryTopic>): void {
+  #schedulePublish(touched: Iterable<TelemetryTopic>): void {
     if (this.#signal.aborted) return;
     if (this.#listeners.size > 0 || this.#hasReaders) this.#attention.touch();
     if (!this.#hasReaders) return;
-    this.#mark(touched);
+    this.#markDue(touched);
     this.#cancelFlush ??= this.#options.clock.after(gatherMs, () => this.#flush());
   }
 
-  #mark(topics: Iterable<TelemetryTopic>): void {
+  #markDue(topics: Iterable<TelemetryTopic>): void {
     for (const topic of topics) this.#due.set(this.#topics.name(topic), topic);
   }
 
@@ -233,13 +235,13 @@ export class Telemetry {
     for (const [name, topic] of this.#due) {
       const payload = payloadOf(topic);
       this.outlets.retain(name, payload);
-      this.#announce(topic, payload !== undefined);
+      this.#publishDiscovery(topic, payload !== undefined);
     }
     this.#due.clear();
   }
 
   /** Publishes the Home Assistant discovery message for a topic's device. */
-  #announce(topic: TelemetryTopic, exists: boolean): void {
+  #publishDiscovery(topic: TelemetryTopic, exists: boolean): void {
     const { fleet, version } = this.#options;
     const { nodes } = this.#topics.informers;
     if (topic.about === "fleetAvailability") {

@@ -9,7 +9,7 @@ import type { TelemetryTopic } from "../protocol/telemetry/topics.ts";
 import { scaledResource, workloadResources } from "./applications.ts";
 import type { Follow } from "./extension.ts";
 import type { FleetTopics } from "./fleet-topics.ts";
-import { claimTopic, place, podTopic } from "./topics/topic-of.ts";
+import { claimTopic, namespacedName, podTopic } from "./topics/topic-of.ts";
 
 type Touch = (touched: Iterable<TelemetryTopic>) => void;
 type TopicsOf<T> = (object: T) => Iterable<TelemetryTopic>;
@@ -39,7 +39,7 @@ export function followObjects({ informers, applications }: FleetTopics, touch: T
   follow(informers.pods, function* (pod) {
     yield* [podTopic(pod.metadata), { about: "fleet" }] as const;
     const owner = podOwner(pod);
-    if (owner !== undefined) yield { about: "workload", ...place(pod.metadata), ...owner };
+    if (owner !== undefined) yield { about: "workload", ...namespacedName(pod.metadata), ...owner };
   });
   follow(informers.claims, ({ metadata }) => [claimTopic(metadata)]);
   follow(informers.storageClasses, function* () {
@@ -52,10 +52,12 @@ export function followObjects({ informers, applications }: FleetTopics, touch: T
     const resource = scaledResource(target.kind);
     return resource === undefined
       ? []
-      : [{ about: "workload", resource, ...place({ ...metadata, name: target.name }) }];
+      : [{ about: "workload", resource, ...namespacedName({ ...metadata, name: target.name }) }];
   });
   follow(informers.services, workloadsBeside);
   follow(informers.ingresses, workloadsBeside);
   for (const resource of workloadResources)
-    follow<ApiObject>(informers[resource], ({ metadata }) => [{ about: "workload", resource, ...place(metadata) }]);
+    follow<ApiObject>(informers[resource], ({ metadata }) => [
+      { about: "workload", resource, ...namespacedName(metadata) },
+    ]);
 }

@@ -4,7 +4,7 @@
  */
 import { z } from "zod";
 import { type FleetHeld, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
-import { arcStart, FleetDigest, placeOf } from "../../protocol/fleet-digest.ts";
+import { arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
 import type { FleetChange, FleetMessage, FleetQuestion, RingRange } from "../../protocol/fleet-part.ts";
 import { policyPeerKind } from "../../protocol/policy-peer.ts";
 import type { FleetStore } from "../ports/slice-store.ts";
@@ -95,7 +95,7 @@ export class FleetHolder {
     if (!isAnswer || ranges[0]?.from !== this.#missing[0]?.from) return noChange;
     const there = new Set(objects.map(sliceKey));
     const removes = Array.from(this.#versions.keys()).filter((key) => {
-      const place = placeOf(key);
+      const place = ringPositionOf(key);
       return !there.has(key) && ranges.some(({ from, to }) => place >= from && place < to);
     });
     this.#requestRanges(

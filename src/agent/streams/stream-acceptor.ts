@@ -8,7 +8,7 @@ import type { Logger } from "../../lib/logger.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { HomeStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { unavailable } from "../../protocol/board-streams/stream-failures.ts";
+import { unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
 import { decodeFrame, encodeFrame, readHeader, type StreamFrame } from "../../protocol/board-streams/stream-frame.ts";
 import { StreamLink } from "../../protocol/board-streams/stream-link.ts";
 
@@ -58,7 +58,7 @@ export class StreamAcceptor {
 
   /** Ends all streams on this side. */
   close(): void {
-    const failure = unavailable("the board's connection to the fleet was lost");
+    const failure = unavailableFailure("the board's connection to the fleet was lost");
     for (const stream of this.#streams.values()) stream.drop(failure);
   }
 
@@ -78,7 +78,7 @@ export class StreamAcceptor {
     if (header.type === "open") this.#openStream(header.id, frame);
     else if (this.#streams.has(header.id)) this.#streams.get(header.id)?.receive(frame);
     else if (header.type !== "close")
-      this.#replyWithoutStream(header.id, { type: "end", end: unavailable("the stream is over") });
+      this.#replyWithoutStream(header.id, { type: "end", end: unavailableFailure("the stream is over") });
   }
 
   #openStream(id: number, message: Uint8Array): void {
@@ -94,7 +94,7 @@ export class StreamAcceptor {
       this.#replyWithoutStream(id, { type: "end", end: { type: "failed", reason: "Unavailable", message: text } });
       return;
     }
-    this.#streams.get(id)?.drop(unavailable("the stream was opened again"));
+    this.#streams.get(id)?.drop(unavailableFailure("the stream was opened again"));
     const ended = new AbortController();
     const link = this.#link;
     const stream: StreamEndpoint = new StreamEndpoint({

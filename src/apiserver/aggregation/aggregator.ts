@@ -6,7 +6,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiWatchEvent, Identity } from "../../api/exchange.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { jsonLines } from "../../protocol/json-lines.ts";
+import { readJsonLines } from "../../protocol/json-lines.ts";
 import { type Extension, ExtensionError } from "../extensions/extension.ts";
 import { awaitResponse, type Extensions } from "../extensions/extensions.ts";
 import { failureText } from "../extensions/failure-text.ts";
@@ -124,7 +124,7 @@ export class Aggregator {
       const { statusCode = 0 } = incoming;
       if (statusCode === 200) return watchEvents(incoming, signal);
       let refusal: unknown;
-      for await (const line of jsonLines(withLineBreak(incoming), callBytesMax)) refusal = line;
+      for await (const line of readJsonLines(withLineBreak(incoming), callBytesMax)) refusal = line;
       throw ApiError.fromReply(statusCode, refusal);
     } catch (thrown) {
       signal.throwIfAborted();
@@ -187,7 +187,7 @@ async function* withLineBreak(incoming: IncomingMessage): AsyncIterable<Uint8Arr
 /** Parses watch events. A broken stream counts as a normal end, after which the watcher resumes. */
 async function* watchEvents(incoming: IncomingMessage, signal: AbortSignal): AsyncIterable<ApiWatchEvent> {
   try {
-    for await (const event of jsonLines(incoming, callBytesMax)) yield watchEventSchema.parse(event);
+    for await (const event of readJsonLines(incoming, callBytesMax)) yield watchEventSchema.parse(event);
   } catch (thrown) {
     if (!signal.aborted && !incoming.destroyed) throw thrown;
   } finally {

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
 import { silentLogger } from "../../lib/logger.ts";
 import { VirtualClock } from "../../lib/testing/virtual-clock.ts";
-import { createKeyAndCsr, csrOfKey } from "../../platform/pki/board-key.ts";
+import { createCsrForKey, createKeyAndCsr } from "../../platform/pki/board-key.ts";
 import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import { formerMembership } from "../../protocol/operations-exchange.ts";
 import type { VoterId } from "../../replication/ports.ts";
@@ -17,7 +17,7 @@ const otherKey = await createKeyAndCsr("b2");
 const address = "127.0.0.2";
 const certificatePem = await authority.signBoard({ csrPem, fleet: "test", node: "b2", address });
 const caller = { node: "b2", certificate: new X509Certificate(certificatePem).raw };
-const request = { voterId: "b2.0000000b", address, csrPem: await csrOfKey("b2", keyPem) };
+const request = { voterId: "b2.0000000b", address, csrPem: await createCsrForKey("b2", keyPem) };
 const former = { id: "b2.0000000a" as VoterId, node: "b2", address: "127.0.0.2:8883" };
 
 /** A fleet of `b1`, and what boards were told about invitations. */

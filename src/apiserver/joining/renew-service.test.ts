@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { describe, expect, it } from "vitest";
 import { SingleVoterStore } from "../../../test/support/single-voter-store.ts";
 import { silentLogger } from "../../lib/logger.ts";
-import { createKeyAndCsr, csrOfKey } from "../../platform/pki/board-key.ts";
+import { createCsrForKey, createKeyAndCsr } from "../../platform/pki/board-key.ts";
 import { createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
 import type { VoterId } from "../../replication/ports.ts";
 import { boardRecordKey, recordOf } from "./board-record.ts";
@@ -17,7 +17,7 @@ const otherKey = await createKeyAndCsr("b2");
 const address = "127.0.0.2";
 const voter = "b2.0000000b" as VoterId;
 const names = { csrPem, fleet: "test", node: "b2", address };
-const request = { address, csrPem: await csrOfKey("b2", keyPem) };
+const request = { address, csrPem: await createCsrForKey("b2", keyPem) };
 const derOf = (pem: string) => new X509Certificate(pem).raw;
 
 /** A fleet of `b1` that has heard of the node `b2`, if told so. */

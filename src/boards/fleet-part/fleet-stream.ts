@@ -1,6 +1,6 @@
 /** The fleet part on a voter: its entries, their numbered changes, and the messages that bring a board up to date. */
 import type { SliceObject } from "../../protocol/board-link.ts";
-import { arcCount, arcOf, arcStart, FleetDigest, placeOf } from "../../protocol/fleet-digest.ts";
+import { arcCount, arcOf, arcStart, FleetDigest, ringPositionOf } from "../../protocol/fleet-digest.ts";
 import { type FleetMessage, fleetMessageBytesMax, type RingRange } from "../../protocol/fleet-part.ts";
 
 /** Smallest number of changes that are kept. A board that missed more compares arcs, which is cheaper then. */
@@ -43,7 +43,7 @@ export class FleetStream {
 
   /** Stores `object` under its `sliceKey`; undefined removes the entry. Returns false if nothing changes. */
   set(key: string, object: SliceObject | undefined): boolean {
-    const place = placeOf(key);
+    const place = ringPositionOf(key);
     const arc = this.#arcs[arcOf(place)];
     const before = arc?.get(key)?.object.metadata.resourceVersion;
     if (before === object?.metadata.resourceVersion) return false;
@@ -145,7 +145,7 @@ export class FleetStream {
   }
 
   #entry(key: string): Entry | undefined {
-    return this.#arcs[arcOf(placeOf(key))]?.get(key);
+    return this.#arcs[arcOf(ringPositionOf(key))]?.get(key);
   }
 
   #commonFields() {

@@ -1,6 +1,6 @@
 /** The streams that pass through this voter. Each has the opener's number on one side and its own on the other. */
 import { silentMsMax } from "../../protocol/board-streams/stream-endpoint.ts";
-import { unavailable } from "../../protocol/board-streams/stream-failures.ts";
+import { unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
 import { encodeFrame, type FrameHeader } from "../../protocol/board-streams/stream-frame.ts";
 import { type RelayOptions, StreamRelay } from "./stream-relay.ts";
 
@@ -51,7 +51,7 @@ export class StreamRelays {
       if (relay.options.node !== node) continue;
       relay.clearDown();
       this.#byBoardId.delete(relay.options.boardId);
-      relay.endUp(unavailable(`board ${node} lost its connection`));
+      relay.endUp(unavailableFailure(`board ${node} lost its connection`));
     }
   }
 

@@ -13,7 +13,7 @@ import {
 } from "../../protocol/board-stream.ts";
 import type { BoardStreamCarrier, VoterStreamCarrier } from "../../protocol/board-streams/stream-carriers.ts";
 import { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { errorOf, unavailable } from "../../protocol/board-streams/stream-failures.ts";
+import { toStreamError, unavailableFailure } from "../../protocol/board-streams/stream-failures.ts";
 import {
   decodeFrame,
   encodeFrame,
@@ -93,13 +93,13 @@ export class VoterStreams implements BoardStreams {
     void endpoint.ended.then(() => signal.removeEventListener("abort", giveUp));
     const end = await endpoint.opened;
     signal.throwIfAborted();
-    if (end !== undefined) throw errorOf(end);
+    if (end !== undefined) throw toStreamError(end);
     return endpoint;
   }
 
   /** Ends this voter's own streams. Relayed streams end when the other side notices the silence. */
   close(): void {
-    for (const { endpoint } of this.#own.values()) endpoint.drop(unavailable("this voter is stopping"));
+    for (const { endpoint } of this.#own.values()) endpoint.drop(unavailableFailure("this voter is stopping"));
     this.#cancelTick?.();
   }
 
@@ -140,7 +140,7 @@ export class VoterStreams implements BoardStreams {
   }
 
   #boardNotFound({ endpoint, node }: OwnStream): void {
-    endpoint.drop(unavailable(`board ${node} is not connected to the fleet`));
+    endpoint.drop(unavailableFailure(`board ${node} is not connected to the fleet`));
   }
 
   #onBoardMessage(node: string, message: Uint8Array): void {
@@ -159,7 +159,10 @@ export class VoterStreams implements BoardStreams {
     if (header.isFromBoard) this.#receiveRelayedFrame(from, frame, header);
     else if (header.type === "open") this.#openRelay(from, frame, header);
     else if (!this.#relays.takeFromVoter(from, frame, header) && header.type !== "close") {
-      this.#replyForBoard(from, header.id, { type: "end", end: unavailable("the board has moved to another voter") });
+      this.#replyForBoard(from, header.id, {
+        type: "end",
+        end: unavailableFailure("the board has moved to another voter"),
+      });
     }
   }
 
@@ -195,7 +198,9 @@ export class VoterStreams implements BoardStreams {
       return;
     }
     if (this.#relays.isFull) {
-      const end = unavailable(`too many streams to boards pass through the voter that board ${node} is connected to`);
+      const end = unavailableFailure(
+        `too many streams to boards pass through the voter that board ${node} is connected to`,
+      );
       this.#replyForBoard(from, id, { type: "end", end });
       return;
     }
@@ -209,7 +214,7 @@ export class VoterStreams implements BoardStreams {
     this.#toBoards.forget(node);
     this.#relays.endOf(node);
     for (const { endpoint, node: its, voter } of this.#own.values()) {
-      if (its === node && voter === undefined) endpoint.drop(unavailable(`board ${node} lost its connection`));
+      if (its === node && voter === undefined) endpoint.drop(unavailableFailure(`board ${node} lost its connection`));
     }
   }
 

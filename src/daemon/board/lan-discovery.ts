@@ -7,9 +7,9 @@ import type { Board } from "../../platform/board/board.ts";
 import { systemClock } from "../../platform/host/system-clock.ts";
 import { answerBoards } from "../../platform/lan/answer-boards.ts";
 import { votersOnLan } from "../../platform/lan/ask-lan.ts";
-import { lanOf } from "../../platform/lan/lan-socket.ts";
+import { createLanOpener } from "../../platform/lan/lan-socket.ts";
 import { seekVoters } from "../../platform/lan/seek-voters.ts";
-import { type FleetKey, serviceOf } from "../../platform/lan/voter-records.ts";
+import { type FleetKey, mdnsServiceName } from "../../platform/lan/voter-records.ts";
 
 /** Answers boards that search the LAN for a voter, until the signal aborts. Never rejects. */
 export async function answerOnLan(board: Board, signal: AbortSignal): Promise<void> {
@@ -35,7 +35,7 @@ export async function searchLanForVoters(
 export type AskLan = (address: string, fleet: FleetKey) => Promise<readonly string[] | undefined>;
 
 export const askLan: AskLan = (address, fleet) =>
-  votersOnLan(lanOf(address), serviceOf(fleet), systemClock).catch(() => undefined);
+  votersOnLan(createLanOpener(address), mdnsServiceName(fleet), systemClock).catch(() => undefined);
 
 /** Searches the LAN for possible voters, and returns their API addresses, assuming that they use `port`. */
 export async function findApiServersOnLan(address: string, fleet: FleetKey, port: number): Promise<readonly string[]> {
@@ -48,8 +48,8 @@ function lanOptions({ identity, credentials, environment }: Board) {
   if (sharedBroker !== undefined) return undefined;
   const { clock, random, log } = environment;
   return {
-    open: lanOf(address),
-    service: serviceOf({ fleet, caPem: credentials.current.caPem }),
+    open: createLanOpener(address),
+    service: mdnsServiceName({ fleet, caPem: credentials.current.caPem }),
     clock,
     random,
     log: log.with({ room: "lan" }),

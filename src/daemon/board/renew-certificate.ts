@@ -6,7 +6,7 @@ import type { Board } from "../../platform/board/board.ts";
 import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig, votersOfKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
 import { homeOrder } from "../../platform/mqtt/home-order.ts";
-import { csrOfKey } from "../../platform/pki/board-key.ts";
+import { createCsrForKey } from "../../platform/pki/board-key.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { askVoters } from "./ask-voters.ts";
@@ -25,7 +25,7 @@ export async function nextCertificate(
 ): Promise<string> {
   const { identity } = membership;
   const { fleet, node, address, voterId } = identity;
-  const csrPem = await csrOfKey(node, board.credentials.current.keyPem);
+  const csrPem = await createCsrForKey(node, board.credentials.current.keyPem);
   const authority = await findLocalAuthority({ board, membership });
   if (authority !== undefined) {
     return authority.signBoard({ csrPem, fleet, node, address, ...(voterId !== undefined && { voter: voterId }) });

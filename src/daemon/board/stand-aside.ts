@@ -8,7 +8,7 @@ import { type Clock, delay } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
-import { startLoop, together } from "../../platform/board/board-part.ts";
+import { combineParts, startLoop } from "../../platform/board/board-part.ts";
 import { engineSocketPath } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
@@ -41,7 +41,7 @@ export async function idleAsClone(
     reason: "CopyStillRuns",
     message: "this machine is a clone of another board, and its pods cannot be stopped",
   };
-  const parts = together(startHealthRecord(context), startLoop({ name: "pods", failure, reconcile }, context));
+  const parts = combineParts(startHealthRecord(context), startLoop({ name: "pods", failure, reconcile }, context));
   while (!signal.aborted && existsSync(cloneMarkPath)) await delay(clock, checkMs, signal).catch(() => {});
   await parts.stop();
   context.health.stop();

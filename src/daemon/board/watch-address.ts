@@ -4,7 +4,7 @@ import { doublingMs } from "../../lib/backoff.ts";
 import { type Clock, delay, pulseMs, untilNext } from "../../lib/clock.ts";
 import { isPrivate } from "../../lib/ipv4.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
-import { kernelText } from "../../platform/host/measurements/kernel-text.ts";
+import { readKernelFile } from "../../platform/host/measurements/kernel-text.ts";
 import type { Interfaces } from "../../platform/host/network/own-address.ts";
 import { presentAddress } from "../../platform/host/network/present-address.ts";
 
@@ -26,7 +26,7 @@ export interface AddressSource {
 
 export const ownAddresses: AddressSource = {
   interfaces: networkInterfaces,
-  routes: () => kernelText("/proc/net/route"),
+  routes: () => readKernelFile("/proc/net/route"),
   uptimeSeconds: uptime,
 };
 

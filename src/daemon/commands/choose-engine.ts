@@ -10,9 +10,9 @@ import { UsageError } from "../../lib/errors.ts";
 import { chosenEngine } from "../../platform/docker/engine-socket.ts";
 import { openRuntime } from "../../platform/docker/open-runtime.ts";
 import { directoryRoot } from "../../platform/host/doctor/directory-root.ts";
-import { isProgram, type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
+import { isProgramInstalled, type ProcessContext, thisProcess } from "../../platform/host/doctor/requirement-facts.ts";
 import { isBrambleRunning } from "../../platform/host/local-commands.ts";
-import { runCommand, succeeds } from "../../platform/host/run-command.ts";
+import { commandSucceeds, runCommand } from "../../platform/host/run-command.ts";
 import {
   installPodmanService,
   removePodmanService,
@@ -47,7 +47,7 @@ export async function chooseEngine(
   context = thisBoard,
 ): Promise<void> {
   const { root, run, env } = context;
-  const has = (program: string) => isProgram(directoryRoot(root), program, env["PATH"] ?? "");
+  const has = (program: string) => isProgramInstalled(directoryRoot(root), program, env["PATH"] ?? "");
   const install = () => (engine === "podman" ? installPodmanService(context) : removePodmanService(context));
   const { title, program, debianPackage } = engines[engine];
   if (context.uid !== 0) throw new UsageError("only root may change the engine of this board: run this with sudo");
@@ -73,7 +73,7 @@ export async function chooseEngine(
     throw new UsageError(
       `this ends the board's pods and deletes their logs; they start again with ${title}, which has none of ${old.title}'s images: confirm with --yes`,
     );
-  const isService = runsSystemd(root) && (await succeeds(run, ["systemctl", "is-active", "bramble.service"]));
+  const isService = runsSystemd(root) && (await commandSucceeds(run, ["systemctl", "is-active", "bramble.service"]));
   if (!isService && (await context.isBrambleRunning())) throw new UsageError("bramble is running: stop it first");
   if (isService) {
     progress("stopping bramble");

@@ -9,7 +9,7 @@ import { formatTokenCredential } from "../../lib/join-token.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";
 import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { authorityOfServer } from "../../platform/pki/authority-of-server.ts";
+import { fetchServerCa } from "../../platform/pki/authority-of-server.ts";
 import { createKeyAndCsr, isCertificateOf } from "../../platform/pki/board-key.ts";
 import { type JoinAnswer, type JoinRequest, joinAnswerSchema, joinPath } from "../../protocol/join-exchange.ts";
 import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-board.ts";
@@ -23,7 +23,7 @@ export async function joinFleet(options: JoinOptions, machine: Machine = thisMac
   await directory.requireWritable();
   const { node, address } = describeBoard(options, machine);
 
-  const caPem = await authorityOfServer(server, token.caSha256);
+  const caPem = await fetchServerCa(server, token.caSha256);
   const { keyPem, csrPem } = await createKeyAndCsr(node);
   const role = voter ? ({ role: "voter", voterId: newVoterId(node) } as const) : ({ role: "board" } as const);
   const request: JoinRequest = { token: formatTokenCredential(token), node, csrPem, address, ...role };

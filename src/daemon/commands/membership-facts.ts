@@ -5,13 +5,13 @@ import { z } from "zod";
 import type { MembershipFacts } from "../../doctor/facts.ts";
 import type { HostRoot } from "../../doctor/ports.ts";
 import { type BoardIdentity, parseIdentity } from "../../platform/host/board-identity.ts";
-import { knownItems, parseIpListing } from "../../platform/host/network/parse-ip-listing.ts";
+import { lenientArraySchema, parseIpListing } from "../../platform/host/network/parse-ip-listing.ts";
 import type { AskLan } from "../board/lan-discovery.ts";
 import { parseVoterRecord, voterRecordFile } from "../voter/voter-record.ts";
 
 /** An interface in the output of `ip -json address`. A `dynamic` address is leased and can expire. */
 const interfaceSchema = z.object({
-  addr_info: knownItems(z.object({ local: z.string(), dynamic: z.boolean().optional() })),
+  addr_info: lenientArraySchema(z.object({ local: z.string(), dynamic: z.boolean().optional() })),
 });
 
 /** Returns undefined if the board is not a voter, or its fleet uses a shared broker. */

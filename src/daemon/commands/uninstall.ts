@@ -7,7 +7,7 @@ import type { UninstallOptions } from "../../cli/cli-actions.ts";
 import { defaultDataDir } from "../../cli/shared-options.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { type RunCommand, runCommand, succeeds } from "../../platform/host/run-command.ts";
+import { commandSucceeds, type RunCommand, runCommand } from "../../platform/host/run-command.ts";
 import { boardMounts } from "../../platform/host/volumes/board-mounts.ts";
 import { removePodmanService } from "../../platform/podman/podman-service.ts";
 import { blockedUnits, serviceDirectories } from "../lists/removals.ts";
@@ -37,11 +37,14 @@ export async function uninstallBramble(
 ): Promise<void> {
   const path = (name: keyof typeof placed) => join(root, placed[name]);
   if (purge) await requireOwnDirectory(dataDir);
-  if (existsSync(join(root, "run/systemd/system")) && (await succeeds(run, ["systemctl", "cat", "bramble.service"]))) {
+  if (
+    existsSync(join(root, "run/systemd/system")) &&
+    (await commandSucceeds(run, ["systemctl", "cat", "bramble.service"]))
+  ) {
     progress("stopping the service");
     await run(["systemctl", "disable", "--now", "bramble.service"]);
     // Stop this unit second, or it would ask the service to end the pods. Earlier releases do not have it.
-    await succeeds(run, ["systemctl", "disable", "--now", "bramble-pods.service"]);
+    await commandSucceeds(run, ["systemctl", "disable", "--now", "bramble-pods.service"]);
   }
   if (await belongsToFleet(dataDir)) {
     progress(
@@ -58,7 +61,7 @@ export async function uninstallBramble(
     if (purge && existsSync(dataDir)) await removeData({ dataDir, keepsData: false }, boardMounts);
   }
   await removePodmanService({ root, run });
-  if (await succeeds(run, ["dpkg-query", "--status", "bramble"])) {
+  if (await commandSucceeds(run, ["dpkg-query", "--status", "bramble"])) {
     progress("removing the package");
     await run(["dpkg", "--purge", "bramble"]);
   }
@@ -89,7 +92,7 @@ async function requireOwnDirectory(dataDir: string): Promise<void> {
 /** Disables another package's service and removes the drop-in that blocked it. The Debian package does the same. */
 async function unblockUnit(dropIns: string, unit: string, run: RunCommand): Promise<void> {
   if (!existsSync(join(dropIns, "bramble.conf"))) return;
-  await succeeds(run, ["systemctl", "disable", `${unit}.service`]);
+  await commandSucceeds(run, ["systemctl", "disable", `${unit}.service`]);
   await rm(join(dropIns, "bramble.conf"));
   // The folder stays if it contains other drop-ins.
   await rmdir(dropIns).catch(() => {});

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { BoardServices } from "../../lib/parts/part-service.ts";
 import type { BoardPart } from "../../platform/board/board-part.ts";
-import { orderFaults } from "../../platform/board/start-parts.ts";
+import { findOrderViolations } from "../../platform/board/start-parts.ts";
 import { membershipService } from "../board/board-services.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { boardParts } from "./parts.ts";
@@ -9,7 +9,7 @@ import { boardParts } from "./parts.ts";
 function faultsOf(parts: readonly BoardPart[]): readonly string[] {
   const services = new BoardServices(() => {});
   membershipService.give(services, {} as VoterMembership);
-  return orderFaults(parts, services);
+  return findOrderViolations(parts, services);
 }
 
 it("the parts start in an order that their declarations allow", () => {

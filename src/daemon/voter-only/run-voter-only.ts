@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { UsageError } from "../../lib/errors.ts";
 import { HealthTable } from "../../lib/parts/health-table.ts";
 import type { Board } from "../../platform/board/board.ts";
-import { type RunningPart, startLoop, together } from "../../platform/board/board-part.ts";
+import { combineParts, type RunningPart, startLoop } from "../../platform/board/board-part.ts";
 import type { BoardIdentity } from "../../platform/host/board-identity.ts";
 import { bramble } from "../../platform/host/release.ts";
 import { certificatesPart } from "../board/parts/certificates.ts";
@@ -48,7 +48,7 @@ function startParts(board: Board, membership: VoterMembership): RunningPart {
   const voters = () => membership.members.map(({ address }) => address);
   const record = startLoop(recordPart(membership, health), context);
   health.onChange(() => record.wake());
-  return together(
+  return combineParts(
     health,
     record,
     startLoop(certificatesPart({ board, membership, voters }), context),

@@ -5,7 +5,7 @@
 
 import type { Board } from "../../platform/board/board.ts";
 import { parseMembers } from "../../platform/host/board-identity.ts";
-import { csrOfKey } from "../../platform/pki/board-key.ts";
+import { createCsrForKey } from "../../platform/pki/board-key.ts";
 import { joinAnswerSchema } from "../../protocol/join-exchange.ts";
 import {
   type RejoinRequest,
@@ -28,7 +28,7 @@ export async function askForMembership(board: Board, brokers: readonly string[],
   const pki = credentials.current;
   const { node, address } = identity;
   const voterId = newVoterId(node);
-  const request: RejoinRequest = { voterId, address, csrPem: await csrOfKey(node, pki.keyPem) };
+  const request: RejoinRequest = { voterId, address, csrPem: await createCsrForKey(node, pki.keyPem) };
   const answer = joinAnswerSchema.parse(await askVoters(board, brokers, { path: rejoinPath, body: request }, signal));
   const certificatePem = `${answer.certificatePem.trim()}\n${pki.caPem}`;
   const members = parseMembers(answer.members);

@@ -1,7 +1,7 @@
 /** Connects a voter with the other voters and with its boards, through its own broker or through a shared one. */
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { Board } from "../../platform/board/board.ts";
-import { resentPackets } from "../../platform/host/network/resent-packets.ts";
+import { countRetransmissions } from "../../platform/host/network/resent-packets.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { ControlBroker } from "../../platform/mqtt/control-broker.ts";
 import { MqttBoardLinks } from "../../platform/mqtt/mqtt-board-links.ts";
@@ -81,7 +81,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
   return {
     transport,
     boards: new MqttBoardLinks(broker),
-    repeatsTo: (voters) => resentPackets(voters, (voter) => transport.socketTo(voter)),
+    repeatsTo: (voters) => countRetransmissions(voters, (voter) => transport.socketTo(voter)),
     broker: `${address}:${broker.port}`,
     serveBoards() {
       broker.serveBoards();

@@ -1,5 +1,5 @@
 /** A node's hardware, read from the node on demand. */
-import { type BoardHardware, boardHardwareSchema, wifiText } from "../../protocol/board-hardware.ts";
+import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../protocol/board-hardware.ts";
 import type { KubeApi } from "../link/kube-api.ts";
 import { useIsAllowed } from "../parts/actions.tsx";
 import { Facts } from "../parts/page.tsx";
@@ -44,7 +44,7 @@ function HardwareFacts({ hardware }: { readonly hardware: BoardHardware }) {
           ["System", `${system}, ${kernel}`],
           ["Disks", <Lines key="disks" lines={disks.map(diskText)} />],
           ["USB devices", <Lines key="usb" lines={usb.map(({ id, name }) => `${name} (${id})`)} />],
-          ["Wi-Fi", <Lines key="wifi" lines={wifi.map(wifiText)} />],
+          ["Wi-Fi", <Lines key="wifi" lines={wifi.map(formatWifi)} />],
         ]}
       />
       {notes.map((note) => (

@@ -10,7 +10,7 @@ export class BoardCredentials {
   #current: BoardPki;
   readonly #listeners = new Set<(pki: BoardPki) => void>();
 
-  /** Throws `UsageError` where no connection could be made with `pki`. */
+  /** Throws `UsageError` if the certificate, key or CA is unusable. */
   constructor(pki: BoardPki) {
     try {
       requireUsable(pki);
@@ -27,7 +27,7 @@ export class BoardCredentials {
     return this.#current;
   }
 
-  /** Throws where no connection could be made with `pki`: then what was before goes on. */
+  /** Replaces the credentials. If the new ones are unusable, throws and keeps the old ones. */
   replace(pki: BoardPki): void {
     requireUsable(pki);
     this.#current = pki;

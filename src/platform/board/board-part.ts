@@ -80,7 +80,7 @@ export function startLoop(part: Part, context: PartContext): PartLoop {
 }
 
 /** Combines several running parts into one, which stops them in reverse order. */
-export function together(...parts: readonly RunningPart[]): RunningPart {
+export function combineParts(...parts: readonly RunningPart[]): RunningPart {
   return {
     async stop() {
       for (const part of parts.toReversed()) await part.stop();

@@ -14,12 +14,12 @@ export interface Board {
   readonly environment: Environment;
   /** The clock of `environment`, with its reliability. */
   readonly time: FleetClock;
-  /** What a voter remembers while it leads; see `ReplicationTuning`. */
+  /** Limits of the revision history that a voter keeps as the leader; see `ReplicationTuning`. */
   readonly history: Pick<ReplicationTuning, "historyRevisions" | "historyAgeMs">;
   readonly telemetry: Pick<RunOptions, "telemetryIntervalMs" | "metered" | "homeAssistant" | "serverNames">;
   readonly ingressPorts: RunOptions["ingressPorts"];
   readonly staticPods: RunOptions["staticPods"];
-  /** How the board keeps room for itself; as by default if not given. */
+  /** Overrides the default settings with which the board keeps space free for itself. */
   readonly upkeep?: RunOptions["upkeep"];
   /** The audit log of a voter; none by default. */
   readonly audit?: NonNullable<RunOptions["audit"]>;

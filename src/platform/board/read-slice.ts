@@ -32,17 +32,17 @@ export function nodesOfSlice(objects: readonly SliceObject[]): readonly MeshNode
 export interface SliceVoter {
   /** The name of its board. */
   readonly node: string;
-  /** Of its control broker. */
+  /** The address of the voter's control broker. */
   readonly address: string;
 }
 
-/** Empty where the slice does not know them. */
+/** Reads the voters from the slice's Fleet object. Returns an empty list if there is none. */
 export function votersOfSlice(objects: readonly SliceObject[]): readonly SliceVoter[] {
   return objects.flatMap((object) => fleetSchema.safeParse(object).data?.spec.voters ?? []);
 }
 
 /** This board's own control broker; undefined if it is not a voter. */
-export function ownVoterOf({ voterId, address, ports }: BoardIdentity): string | undefined {
+export function ownBrokerAddress({ voterId, address, ports }: BoardIdentity): string | undefined {
   return voterId === undefined ? undefined : `${address}:${ports.mqtt}`;
 }
 
@@ -61,7 +61,7 @@ export function boardsOfSlice(objects: readonly SliceObject[]): readonly LanBoar
     );
 }
 
-/** The mesh as measuring asks for it. */
+/** Adapts the network's traffic counters to the `MeshGauge` interface. */
 export function meshGauge(network: Pick<BoardNetwork, "traffic">): MeshGauge {
   return {
     async peers() {

@@ -10,7 +10,7 @@ export async function startParts(
   services: BoardServices,
   stack: AsyncDisposableStack,
 ): Promise<void> {
-  const faults = orderFaults(parts, services);
+  const faults = findOrderViolations(parts, services);
   assert(faults.length === 0, `the list of parts is in order, but ${faults.join("; ")}`);
   for (const part of parts) {
     const running = await part.start(context, services);
@@ -19,7 +19,7 @@ export async function startParts(
 }
 
 /** Lists the dependencies that the order violates. `services` holds the services that exist before any part starts. */
-export function orderFaults(parts: readonly BoardPart[], services: BoardServices): readonly string[] {
+export function findOrderViolations(parts: readonly BoardPart[], services: BoardServices): readonly string[] {
   const giversOf = (id: symbol, among: readonly BoardPart[]) =>
     among.filter(({ gives }) => gives.some((offer) => offer.id === id));
   const faults: string[] = [];

@@ -7,7 +7,7 @@ import { type FileHandle, open, readFile, stat } from "node:fs/promises";
 
 declare global {
   namespace WebAssembly {
-    /** Node's types leave it out. */
+    /** Declared here because Node's type definitions lack this class. */
     class Memory {
       constructor(size: { readonly initial: number; readonly maximum: number });
       readonly buffer: ArrayBuffer;
@@ -20,19 +20,19 @@ const sectorBytes = 512;
 const writeBytesMax = 64 * 1024;
 
 /**
- * The kernel takes such writes only from memory whose address is a multiple of the sector's size. Node's buffers may begin
- * anywhere, WebAssembly's memory begins at a page.
+ * A buffer for O_DIRECT writes, whose address must be a multiple of the sector size. Node's buffers may start at any
+ * address, but WebAssembly memory is page-aligned.
  */
 export class AlignedMemory {
   readonly bytes = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1 }).buffer, 0, writeBytesMax);
   isInUse = false;
 }
 
-/** By device. One memory serves all its files, because a voter writes one record at a time. */
+/** One aligned buffer per device. Its files can share it, because a voter writes one record at a time. */
 const memories = new Map<number, AlignedMemory | undefined>();
 
-/** Undefined where the device of `directory` has larger sectors, which it would read before it changes a part of them. */
-export async function memoryForSectors(directory: string): Promise<AlignedMemory | undefined> {
+/** Returns the device's aligned buffer. Undefined if sectors exceed 512 bytes: a small write would need a read first. */
+export async function getAlignedMemory(directory: string): Promise<AlignedMemory | undefined> {
   const { dev } = await stat(directory);
   if (!memories.has(dev)) {
     const hasSmallSectors = (await physicalBlockBytes(dev)) === sectorBytes;
@@ -61,18 +61,18 @@ export class DirectWriter {
     this.#memory = memory;
   }
 
-  /** Undefined if the file system has no such writes. */
+  /** Opens the file with O_DIRECT. Returns undefined if the file system does not support that. */
   static async open(path: string, memory: AlignedMemory): Promise<DirectWriter | undefined> {
     try {
       const flags = constants.O_WRONLY | constants.O_DSYNC | constants.O_DIRECT;
       return new DirectWriter(await open(path, flags), memory);
     } catch (error) {
-      if (isInvalid(error)) return undefined;
+      if (isInvalidArgumentError(error)) return undefined;
       throw error;
     }
   }
 
-  /** Durable if it resolves with true. With false, nothing was written, and the page cache must be used. */
+  /** Returns true once the bytes are on disk. After false, the caller must write them through the page cache. */
   async write(at: number, bytes: Uint8Array): Promise<boolean> {
     const { byteLength } = bytes;
     const isWhole = at % sectorBytes === 0 && byteLength % sectorBytes === 0 && byteLength <= writeBytesMax;
@@ -86,7 +86,7 @@ export class DirectWriter {
       }
       return true;
     } catch (error) {
-      if (!isInvalid(error)) throw error;
+      if (!isInvalidArgumentError(error)) throw error;
       this.#isRefused = true;
       return false;
     } finally {
@@ -99,11 +99,11 @@ export class DirectWriter {
   }
 }
 
-function isInvalid(error: unknown): boolean {
+function isInvalidArgumentError(error: unknown): boolean {
   return error instanceof Error && "code" in error && error.code === "EINVAL";
 }
 
-/** As Linux packs both into one number. */
+/** Extracts the major number from a Linux device number. */
 function majorOf(device: number): number {
   return Math.floor(device / 2 ** 8) % 2 ** 12;
 }

@@ -8,7 +8,7 @@ import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import type { Disk, DiskFile } from "../../replication/log/disk.ts";
 import { DiskFullError } from "../../replication/ports.ts";
 import { syncDirectory } from "../host/write-durably.ts";
-import { type AlignedMemory, DirectWriter, memoryForSectors } from "./direct-writer.ts";
+import { type AlignedMemory, DirectWriter, getAlignedMemory } from "./direct-writer.ts";
 
 const fillBytes = 256 * 1024;
 
@@ -21,10 +21,10 @@ export class FileDisk implements Disk {
     this.#memory = memory;
   }
 
-  /** Makes the directory where it does not exist. `memory` is for writes past the page cache. */
+  /** Creates the directory if it is missing. `memory` is the buffer for O_DIRECT writes. */
   static async open(directory: string, memory?: AlignedMemory): Promise<FileDisk> {
     await makeDirectories(directory, 0o700);
-    return new FileDisk(directory, memory ?? (await memoryForSectors(directory)));
+    return new FileDisk(directory, memory ?? (await getAlignedMemory(directory)));
   }
 
   list(): Promise<readonly string[]> {
@@ -36,7 +36,7 @@ export class FileDisk implements Disk {
   }
 
   async create(name: string, byteCount: number): Promise<void> {
-    // Flash is not worn by filling what cannot be filled.
+    // Check the free space first, so that a write that must fail does not wear the flash.
     if ((await this.freeBytes()) < byteCount) throw new DiskFullError();
     try {
       await this.#fill(name, byteCount);

@@ -7,9 +7,9 @@ import { ignoreMissing, messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 
 export interface RotatingFileOptions {
-  /** A file that is longer is set aside as `<path>.1`, and those before it move one on. */
+  /** The size at which the file is renamed to `<path>.1`. Older files move to the next number. */
   readonly bytesMax: number;
-  /** The current one among them. */
+  /** The maximum number of files, including the current one. */
   readonly filesMax: number;
   /** Limit of lines that wait for the disk; further lines are dropped and counted. */
   readonly pendingBytesMax: number;
@@ -33,14 +33,14 @@ export class RotatingFile {
     this.#length = length;
   }
 
-  /** Goes on where the file ends. Throws what the file system does. */
+  /** Opens the file for appending. File system errors are thrown unchanged. */
   static async open(path: string, options: RotatingFileOptions): Promise<RotatingFile> {
     await makeDirectories(dirname(path), 0o700);
     const file = await openForAppending(path);
     return new RotatingFile(path, options, file, (await stat(path)).size);
   }
 
-  /** Takes the line at once; the disk gets it when it can. */
+  /** Queues the line and returns without waiting for the disk. */
   write(line: string): void {
     if (this.#pendingLength + line.length > this.#options.pendingBytesMax) {
       this.#lost += 1;
@@ -53,7 +53,7 @@ export class RotatingFile {
     });
   }
 
-  /** Resolves when everything that was taken has been written. */
+  /** Writes the queued lines, then closes the file. */
   async close(): Promise<void> {
     await this.#writing;
     await this.#file.close();
@@ -71,7 +71,7 @@ export class RotatingFile {
       } catch (error) {
         this.#options.log.error("log lines are lost", { path: this.#path, reason: messageOf(error) });
       }
-      this.#tellLost();
+      this.#logDroppedLines();
     }
   }
 
@@ -88,7 +88,7 @@ export class RotatingFile {
     }
   }
 
-  #tellLost(): void {
+  #logDroppedLines(): void {
     if (this.#lost === 0) return;
     this.#options.log.warn("log lines are lost: the disk is too slow for them", {
       path: this.#path,

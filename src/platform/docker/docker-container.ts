@@ -14,15 +14,15 @@ export const logFileBytesMax = 5_000_000;
 /** Pods have IPv4 addresses. Without this, any machine on the bridge could assign IPv6 addresses to them. */
 const ipv4Only = { "net.ipv6.conf.default.disable_ipv6": "1" };
 
-/** Of 100 ms, the kernel's usual period. */
+/** The CPU quota period: 100 ms, the kernel's default. */
 const cpuPeriodUs = 100_000;
-/** The engine refuses less of either. */
+/** The smallest CPU quota and memory limit that the engine accepts. */
 const cpuQuotaUsMin = 1_000;
 const memoryBytesMin = 6 * 1024 * 1024;
 
-/** What the board lets its engine do. */
+/** The features of this board that the container engine can use. */
 export interface EngineAbilities {
-  /** It may lower `OomScoreAdj` below 0. */
+  /** Whether the engine may set `OomScoreAdj` below 0. */
   readonly isProtective: boolean;
   readonly hasIpv6: boolean;
 }
@@ -44,11 +44,11 @@ export function toCreateOptions(spec: RuntimeContainerSpec, abilities: EngineAbi
     OpenStdin: spec.stdin,
     StdinOnce: spec.stdinOnce,
     Tty: spec.tty,
-    // The pod's own probes count; each run of an image's would be written to the disk.
+    // Disable the image's health check: pods have probes, and each check would write to the disk.
     Healthcheck: { Test: ["NONE"] },
     ...(spec.stopSeconds !== undefined && { StopTimeout: spec.stopSeconds }),
     ...(spec.stopSignal !== undefined && { StopSignal: spec.stopSignal }),
-    // The board makes its network. The engine would start itself twice more for one without anything in it.
+    // Bramble sets up the network. The engine would start two helper processes just to create an empty one.
     ...(hasOwnNetwork && { NetworkDisabled: true }),
     HostConfig: {
       NetworkMode: namespaceMode(spec.network, "none"),
@@ -95,7 +95,7 @@ export function oomScoreOf({ resources }: RuntimeContainerSpec, { isProtective }
   return score === undefined || isProtective ? score : Math.max(0, score);
 }
 
-/** Its type lacks the empty propagation, which the engine accepts. */
+/** A mount's bind options. This dockerode type lacks the empty propagation mode, which the engine accepts. */
 type BindOptions = NonNullable<MountSettings["BindOptions"]>;
 
 /** CPU and memory, for a new container or for a running one. */
@@ -118,14 +118,14 @@ function toMount({ source, target, readOnly, readOnlyBelow, propagation, image }
   if (image !== undefined) {
     const { subPath } = image;
     const mount = { Type: "image", Source: source, Target: target, ReadOnly: true };
-    // The types of the package end with an older engine.
+    // Cast, because dockerode's types do not include image mounts yet.
     return { ...mount, ...(subPath !== "" && { ImageOptions: { Subpath: subPath } }) } as unknown as MountSettings;
   }
   const options = {
     // An empty choice is private, except where the source contains the engine's own directory, as `/` does. The engine
     // refuses private mounts of those, because they would keep the file systems of removed containers.
     Propagation: propagation === undefined ? "" : propagation === "both" ? "rshared" : "rslave",
-    // Engines before 25 know none of the two, and leave what is mounted below `source` writable.
+    // Docker before 25 ignores both options, and leaves mounts below `source` writable.
     ...(readOnly && readOnlyBelow === undefined && { ReadOnlyNonRecursive: true }),
     ...(readOnly && readOnlyBelow === "always" && { ReadOnlyForceRecursive: true }),
   } as const;
@@ -182,12 +182,12 @@ const unusableProgram = /: exec: "|executable file `|open executable: |is not ex
 /** Parses the Engine API's `GET /containers/<id>/json`. Throws `ZodError` on an engine that answers something else. */
 export function parseInspected(answer: unknown): RuntimeContainer {
   const { Id, Created, Image, State, Config, LogPath } = inspected.parse(answer);
-  // The engine shows it as created for ever. It has ended: another start would fail again.
+  // The engine reports such a container as "created" forever. Treat it as exited: a new start would fail too.
   const isUnusable = State.Status === "created" && unusableProgram.test(State.Error);
   return {
     id: Id,
     labels: Config.Labels ?? {},
-    state: isUnusable ? "exited" : stateOf(State.Status, State.Running),
+    state: isUnusable ? "exited" : toContainerState(State.Status, State.Running),
     ...(State.Paused && { isPaused: true }),
     pid: State.Pid,
     exitCode: State.ExitCode,
@@ -201,7 +201,7 @@ export function parseInspected(answer: unknown): RuntimeContainer {
   };
 }
 
-function stateOf(status: string, running: boolean): RuntimeContainer["state"] {
+function toContainerState(status: string, running: boolean): RuntimeContainer["state"] {
   if (running) return "running";
   return status === "created" ? "created" : "exited";
 }

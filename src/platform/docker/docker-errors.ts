@@ -1,11 +1,11 @@
 import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { engines } from "../../lib/engines.ts";
 import { messageOf, UsageError } from "../../lib/errors.ts";
-import { engineAt } from "./engine-socket.ts";
+import { detectEngine } from "./engine-socket.ts";
 
 const absent = new Set(["ENOENT", "ECONNREFUSED", "ECONNRESET", "EPIPE", "EACCES", "ENOTSOCK"]);
 
-/** The client's own words before the engine's: `(HTTP code 404) unexpected - `. */
+/** The prefix that dockerode adds to the engine's error message, such as `(HTTP code 404) unexpected - `. */
 const statusPrefix = /^\(HTTP code \d+\) [a-z ]+ - (?=\S)/;
 
 /**
@@ -19,25 +19,25 @@ const passingParts =
 const containerId = /(?<!sha256[:/]|[0-9a-f])[0-9a-f]{64}(?![0-9a-f])/g;
 
 /** The HTTP status of an engine's refusal; undefined for anything else that was thrown. */
-export function statusOf(thrown: unknown): number | undefined {
-  const status = property(thrown, "statusCode");
+export function httpStatusOf(thrown: unknown): number | undefined {
+  const status = readProperty(thrown, "statusCode");
   return typeof status === "number" ? status : undefined;
 }
 
-/** What the agent should see: `RuntimeUnavailableError` where no engine answered, the engine's own sentence otherwise. */
+/** Converts an error to `RuntimeUnavailableError` if the engine is unreachable, else to one with the engine's message. */
 export function translateError(thrown: unknown): Error {
   if (thrown instanceof RuntimeUnavailableError) return thrown;
-  const code = property(thrown, "code");
+  const code = readProperty(thrown, "code");
   if (typeof code === "string" && absent.has(code)) {
     return new RuntimeUnavailableError(`the container engine does not answer: ${messageOf(thrown)}`, { cause: thrown });
   }
-  const said = property(property(thrown, "json"), "message");
+  const said = readProperty(readProperty(thrown, "json"), "message");
   const answer = typeof said === "string" ? said : messageOf(thrown).replace(statusPrefix, "");
   return new Error(answer.replace(passingParts, "").replace(containerId, "…").trim(), { cause: thrown });
 }
 
 /** Runs the request, and converts its error with `translateError`. */
-export async function asking<T>(question: () => Promise<T>): Promise<T> {
+export async function callEngine<T>(question: () => Promise<T>): Promise<T> {
   try {
     return await question();
   } catch (thrown) {
@@ -45,23 +45,26 @@ export async function asking<T>(question: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Undefined where the engine refused with one of `statuses`: what was asked for is already so. */
-export async function unlessStatus<T>(statuses: readonly number[], question: () => Promise<T>): Promise<T | undefined> {
-  return asking(async () => {
+/** Runs the request. Returns undefined instead of throwing if it fails with one of the HTTP `statuses`. */
+export async function callIgnoringStatuses<T>(
+  statuses: readonly number[],
+  question: () => Promise<T>,
+): Promise<T | undefined> {
+  return callEngine(async () => {
     try {
       return await question();
     } catch (thrown) {
-      if (statuses.includes(statusOf(thrown) ?? 0)) return undefined;
+      if (statuses.includes(httpStatusOf(thrown) ?? 0)) return undefined;
       throw thrown;
     }
   });
 }
 
 /** The error message for a board whose engine does not answer at `socketPath`. */
-export function engineMissing(socketPath: string, thrown: unknown): UsageError {
-  const { title, debianPackage, service } = engines[engineAt(socketPath)];
+export function engineUnreachableError(socketPath: string, thrown: unknown): UsageError {
+  const { title, debianPackage, service } = engines[detectEngine(socketPath)];
   const cause = { cause: thrown };
-  const code = property(thrown, "code");
+  const code = readProperty(thrown, "code");
   if (code === "EACCES") {
     return new UsageError(`no permission to use the ${title} engine at ${socketPath}: run as root`, cause);
   }
@@ -78,6 +81,6 @@ export function engineMissing(socketPath: string, thrown: unknown): UsageError {
   );
 }
 
-function property(value: unknown, name: string): unknown {
+function readProperty(value: unknown, name: string): unknown {
   return typeof value === "object" && value !== null ? Reflect.get(value, name) : undefined;
 }

@@ -1,12 +1,12 @@
-/** Commands in containers that nobody watches, such as probes and hooks. */
+/** Runs non-interactive commands in containers, such as probes and hooks. */
 
 import { addAbortSignal } from "node:stream";
 import type { Exec } from "dockerode";
 import { RuntimeUnavailableError } from "../../agent/ports/runtime.ts";
 import { untilAborted } from "../../lib/until-aborted.ts";
 import { demultiplex } from "./demultiplex.ts";
-import { statusOf } from "./docker-errors.ts";
-import { endExec } from "./docker-session.ts";
+import { httpStatusOf } from "./docker-errors.ts";
+import { killExec } from "./docker-session.ts";
 import type { ExecStarts } from "./exec-starts.ts";
 
 const outputBytesMax = 10_240;
@@ -14,7 +14,7 @@ const outputBytesMax = 10_240;
 const answerMsMax = 2_000;
 
 /** Runs a command in a container, and returns the beginning of its output. Throws when it takes longer than `timeoutMs`. */
-export async function runInside(
+export async function runInContainer(
   starts: ExecStarts,
   id: string,
   command: readonly string[],
@@ -44,9 +44,9 @@ export async function runInside(
   } catch (thrown) {
     if (!abortSignal.aborted) throw thrown;
     signal?.throwIfAborted();
-    // The engine lets a command run on whose client is gone. An engine that hangs is not waited for.
-    if (exec !== undefined) endExec(exec).catch(() => {});
-    if (exec === undefined || !(await isAnswered(exec)))
+    // The engine does not kill a command when its client disconnects. Kill it without waiting: the engine may hang.
+    if (exec !== undefined) killExec(exec).catch(() => {});
+    if (exec === undefined || !(await isEngineResponsive(exec)))
       throw new RuntimeUnavailableError(
         `the container engine does not answer: command timed out after ${timeoutMs} ms`,
       );
@@ -57,11 +57,11 @@ export async function runInside(
 }
 
 /** Whether the engine still answers questions about a command that has timed out: if so, only the command hangs. */
-async function isAnswered(exec: Exec): Promise<boolean> {
+async function isEngineResponsive(exec: Exec): Promise<boolean> {
   try {
     await exec.inspect({ abortSignal: AbortSignal.timeout(answerMsMax) });
     return true;
   } catch (thrown) {
-    return statusOf(thrown) !== undefined;
+    return httpStatusOf(thrown) !== undefined;
   }
 }

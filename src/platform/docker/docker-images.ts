@@ -2,7 +2,7 @@
 import type Dockerode from "dockerode";
 import { z } from "zod";
 import { type EngineImage, InvalidImageNameError, type StoredImage } from "../../agent/ports/runtime.ts";
-import { statusOf, translateError, unlessStatus } from "./docker-errors.ts";
+import { callIgnoringStatuses, httpStatusOf, translateError } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
 
 const listedImage = z.object({
@@ -21,7 +21,7 @@ const inspected = z.object({
 });
 const usedImages = z.array(z.object({ ImageID: z.string().catch("") }));
 
-/** How engines write that there is none. */
+/** The placeholder that engines list for a missing tag or digest. */
 const noName = "<none>";
 /** The image is gone, or a container uses it. */
 const goneOrUsed = [404, 409];
@@ -43,9 +43,9 @@ export async function findImage(
       ...(isFromRegistry && { isFromRegistry }),
     };
   } catch (thrown) {
-    if (statusOf(thrown) === 404) return undefined;
+    if (httpStatusOf(thrown) === 404) return undefined;
     const refusal = translateError(thrown);
-    throw statusOf(thrown) === 400 ? new InvalidImageNameError(refusal.message, { cause: thrown }) : refusal;
+    throw httpStatusOf(thrown) === 400 ? new InvalidImageNameError(refusal.message, { cause: thrown }) : refusal;
   }
 }
 
@@ -57,7 +57,7 @@ export async function storedImages(docker: Dockerode, info: EngineInfo): Promise
     const [tags = [], digests = []] = [image.RepoTags, image.RepoDigests].map((all) =>
       all.filter((name) => !name.includes(noName)),
     );
-    const found = await unlessStatus(goneOrUsed, () => docker.getImage(image.Id).inspect());
+    const found = await callIgnoringStatuses(goneOrUsed, () => docker.getImage(image.Id).inspect());
     if (found === undefined) return undefined;
     return {
       id: image.Id,
@@ -74,7 +74,7 @@ export async function storedImages(docker: Dockerode, info: EngineInfo): Promise
   return (await Promise.all(images.map(about))).filter((image) => image !== undefined);
 }
 
-/** By each of its names, for an engine refuses to remove one that has several. What a container has taken since stays. */
+/** Removes an image name by name, since engines refuse to remove one with several names. Keeps it if it is in use. */
 export async function removeStoredImage(docker: Dockerode, { id, names }: StoredImage): Promise<void> {
-  for (const name of [...names, id]) await unlessStatus(goneOrUsed, () => docker.getImage(name).remove());
+  for (const name of [...names, id]) await callIgnoringStatuses(goneOrUsed, () => docker.getImage(name).remove());
 }

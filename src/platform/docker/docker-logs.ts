@@ -19,18 +19,18 @@ export async function openLogs(
     stdout: true,
     stderr: true,
     follow: options.follow,
-    // Lines are told apart by them, see `LogLines`.
+    // `LogLines` needs the timestamps to separate the lines.
     timestamps: options.timestamps || !config.Tty,
     ...(options.tailLines !== undefined && { tail: options.tailLines }),
     ...(options.sinceMs !== undefined && { since: (options.sinceMs / 1_000).toFixed(3) }),
   };
-  const answer = await ask(docker, { path: `/containers/${id}/logs?`, query, abortSignal });
-  const chunks = whileEngineLives(answer);
-  return config.Tty ? chunks : linesOf(chunks, options);
+  const answer = await requestLogStream(docker, { path: `/containers/${id}/logs?`, query, abortSignal });
+  const chunks = translateStreamErrors(answer);
+  return config.Tty ? chunks : decodeLogLines(chunks, options);
 }
 
-/** An engine that goes away in the middle of its answer is no other error than one that does not answer. */
-async function* whileEngineLives(answer: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+/** Passes the stream through, and converts a lost connection to `RuntimeUnavailableError`. */
+async function* translateStreamErrors(answer: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     yield* answer;
   } catch (thrown) {
@@ -38,7 +38,10 @@ async function* whileEngineLives(answer: AsyncIterable<Uint8Array>): AsyncGenera
   }
 }
 
-async function* linesOf(answer: AsyncIterable<Uint8Array>, options: RuntimeLogOptions): AsyncGenerator<Uint8Array> {
+async function* decodeLogLines(
+  answer: AsyncIterable<Uint8Array>,
+  options: RuntimeLogOptions,
+): AsyncGenerator<Uint8Array> {
   const reader = new FrameReader();
   const lines = new LogLines(options);
   for await (const chunk of answer) {
@@ -53,8 +56,11 @@ interface Question {
   readonly abortSignal: AbortSignal;
 }
 
-/** As `Container.logs` does, which gathers the whole answer unless it follows. */
-async function ask(docker: Dockerode, { path, query, abortSignal }: Question): Promise<AsyncIterable<Uint8Array>> {
+/** Requests the log as a stream. `Container.logs` would buffer the whole response unless `follow` is set. */
+async function requestLogStream(
+  docker: Dockerode,
+  { path, query, abortSignal }: Question,
+): Promise<AsyncIterable<Uint8Array>> {
   const request = { path, method: "GET", isStream: true, statusCodes: { 200: true }, options: query, abortSignal };
   const answer = await dial(docker, request);
   if (answer instanceof Readable) return answer;

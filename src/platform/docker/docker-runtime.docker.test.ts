@@ -8,7 +8,7 @@ import { InvalidImageNameError, RuntimeUnavailableError } from "../../agent/port
 import { conformanceImage, runtimeConformance } from "../../agent/testing/runtime-conformance.ts";
 import { eventually } from "../../lib/testing/eventually.ts";
 import { requireEngine } from "./docker-runtime.ts";
-import { endExec } from "./docker-session.ts";
+import { killExec } from "./docker-session.ts";
 import { engineSocketPath } from "./engine-socket.ts";
 import { openRuntime } from "./open-runtime.ts";
 
@@ -159,7 +159,7 @@ describe("the engine", () => {
     const container = new Dockerode({ socketPath: engineSocketPath(process.env) }).getContainer(id);
     const late = await container.exec({ Cmd: ["sleep", "600"], AttachStdout: true });
     const questions = vi.spyOn(late, "inspect");
-    const ending = endExec(late);
+    const ending = killExec(late);
     await questions.mock.results[0]?.value;
     (await late.start({ hijack: true })).resume();
     await ending;
@@ -168,7 +168,7 @@ describe("the engine", () => {
     const ended = await container.exec({ Cmd: ["true"], AttachStdout: true });
     await (await ended.start({ hijack: true })).toArray();
     const questionsAfterEnd = vi.spyOn(ended, "inspect");
-    await endExec(ended);
+    await killExec(ended);
     expect(questionsAfterEnd).toHaveBeenCalledOnce();
   });
 

@@ -16,16 +16,16 @@ import { NoSuchPathError } from "../../agent/ports/runtime.ts";
 import { readDiskSpace } from "../host/measurements/disk-space.ts";
 import { groupUsage } from "../host/measurements/process-group-usage.ts";
 import { type EngineAbilities, parseInspected, toCreateOptions, toLimits } from "./docker-container.ts";
-import { asking, engineMissing, statusOf, unlessStatus } from "./docker-errors.ts";
+import { callEngine, callIgnoringStatuses, engineUnreachableError, httpStatusOf } from "./docker-errors.ts";
 import { followEvents } from "./docker-events.ts";
-import { runInside } from "./docker-exec.ts";
+import { runInContainer } from "./docker-exec.ts";
 import { findImage, removeStoredImage, storedImages } from "./docker-images.ts";
 import { openLogs } from "./docker-logs.ts";
 import { finishProgress } from "./docker-progress.ts";
 import { attach, openExec } from "./docker-session.ts";
 import { containersDiskUse, imageDirectory } from "./engine-disk.ts";
 import { EnginePulse } from "./engine-pulse.ts";
-import { engineAt } from "./engine-socket.ts";
+import { detectEngine } from "./engine-socket.ts";
 import {
   canMountImages,
   copyingRuncBytesMin,
@@ -45,13 +45,13 @@ export async function requireEngine(socketPath: string): Promise<void> {
   try {
     await loadDockerode(socketPath).ping();
   } catch (thrown) {
-    throw engineMissing(socketPath, thrown);
+    throw engineUnreachableError(socketPath, thrown);
   }
 }
 
 /** The directory for logs of removed containers. Hard links need it on the file system of the engine's logs. */
 export async function keptLogsDirectory(socketPath: string): Promise<string> {
-  const { DockerRootDir: dataRoot } = await asking(() => new EngineTraits(loadDockerode(socketPath)).info());
+  const { DockerRootDir: dataRoot } = await callEngine(() => new EngineTraits(loadDockerode(socketPath)).info());
   return join(dataRoot, "bramble-logs");
 }
 
@@ -65,7 +65,7 @@ export async function listInspected<Container>(
   filters: Readonly<Record<string, string[]>>,
   inspect: (id: string) => Promise<Container | undefined>,
 ): Promise<Container[]> {
-  const found = await asking(() => docker.listContainers({ all: true, filters }));
+  const found = await callEngine(() => docker.listContainers({ all: true, filters }));
   return (await Promise.all(found.map(({ Id }) => inspect(Id)))).filter((container) => container !== undefined);
 }
 
@@ -74,12 +74,12 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
   const starts = new ExecStarts(docker);
-  const engine = engineAt(socketPath);
+  const engine = detectEngine(socketPath);
   const pulse = new EnginePulse(socketPath, engine);
   const abilities = boardAbilities();
 
   const inspect = (id: string): Promise<RuntimeContainer | undefined> =>
-    unlessStatus([404], async () => oomKills.marked(parseInspected(await docker.getContainer(id).inspect())));
+    callIgnoringStatuses([404], async () => oomKills.marked(parseInspected(await docker.getContainer(id).inspect())));
 
   const usage = async (id: string) => {
     const container = await inspect(id);
@@ -89,8 +89,8 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   /** Engines refuse a redundant pause or resume with different statuses, so the container's state decides. */
   const setPaused = async (id: string, isPaused: boolean) => {
     try {
-      if (isPaused) await asking(() => starts.settled(id));
-      await asking(() => (isPaused ? docker.getContainer(id).pause() : docker.getContainer(id).unpause()));
+      if (isPaused) await callEngine(() => starts.settled(id));
+      await callEngine(() => (isPaused ? docker.getContainer(id).pause() : docker.getContainer(id).unpause()));
     } catch (thrown) {
       const container = await inspect(id);
       if (container?.state === "running" && (container.isPaused ?? false) !== isPaused) throw thrown;
@@ -100,7 +100,7 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
   /** Raises a memory limit that is too low for any container to start. */
   const startable = async (resources: RuntimeContainerSpec["resources"]) => {
     if ((resources.memoryBytes ?? Number.POSITIVE_INFINITY) >= copyingRuncBytesMin) return resources;
-    const isRaised = hasCopyingRunc(await asking(() => traits.version()));
+    const isRaised = hasCopyingRunc(await callEngine(() => traits.version()));
     return isRaised ? { ...resources, memoryBytes: copyingRuncBytesMin } : resources;
   };
 
@@ -108,53 +108,58 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
     engine,
 
     version: () =>
-      asking(async () => {
+      callEngine(async () => {
         const version = await traits.connect();
         return { name: engine, version: version.Version, problem: versionProblem(version, engine) };
       }),
 
-    ping: (signal) => asking(() => pulse.ping(signal)),
+    ping: (signal) => callEngine(() => pulse.ping(signal)),
 
     revive: (silentMs) => pulse.revive(silentMs),
 
-    keepsContainers: () => asking(async () => (await traits.currentInfo()).LiveRestoreEnabled),
+    keepsContainers: () => callEngine(async () => (await traits.currentInfo()).LiveRestoreEnabled),
 
-    limitsMemory: () => asking(async () => (await traits.info()).MemoryLimit),
+    limitsMemory: () => callEngine(async () => (await traits.info()).MemoryLimit),
 
     list: (label) => listInspected(docker, { label: [label] }, inspect),
 
     inspect,
 
     create: (spec) =>
-      asking(async () => {
+      callEngine(async () => {
         const options = toCreateOptions({ ...spec, resources: await startable(spec.resources) }, abilities);
         try {
           return (await docker.createContainer(options)).id;
         } catch (thrown) {
-          const existing = statusOf(thrown) === 409 ? await inspect(spec.name) : undefined;
+          const existing = httpStatusOf(thrown) === 409 ? await inspect(spec.name) : undefined;
           if (existing === undefined) throw thrown;
           return existing.id;
         }
       }),
 
     start: async (id) => {
-      await unlessStatus([304], () => docker.getContainer(id).start());
+      await callIgnoringStatuses([304], () => docker.getContainer(id).start());
     },
 
     limitTogether: async (podUid, sandboxPid, resources) =>
-      limitPodGroup(podUid, sandboxPid, await startable(resources), weightScale(await asking(() => traits.version()))),
+      limitPodGroup(
+        podUid,
+        sandboxPid,
+        await startable(resources),
+        weightScale(await callEngine(() => traits.version())),
+      ),
 
     removeGroup: removePodGroup,
 
     resize: async (id, resources) => {
       const limits = toLimits(await startable(resources));
-      const { CgroupVersion: groups, MemoryLimit: isLimited } = await asking(() => traits.info());
+      const { CgroupVersion: groups, MemoryLimit: isLimited } = await callEngine(() => traits.info());
       if (groups !== "1" && isLimited) requireWithinLimit(await usage(id), limits.Memory);
-      await asking(() => docker.getContainer(id).update(limits));
+      await callEngine(() => docker.getContainer(id).update(limits));
     },
 
     stop: async (id, graceSeconds) => {
-      await unlessStatus([304, 404], () => docker.getContainer(id).stop({ t: Math.ceil(graceSeconds) }));
+      await callIgnoringStatuses([304, 404], () => docker.getContainer(id).stop({ t: Math.ceil(graceSeconds) }));
     },
 
     pause: (id) => setPaused(id, true),
@@ -163,40 +168,40 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
 
     remove: async (id) => {
       // 409: someone else is removing it right now.
-      await unlessStatus([404, 409], () => docker.getContainer(id).remove({ force: true, v: true }));
+      await callIgnoringStatuses([404, 409], () => docker.getContainer(id).remove({ force: true, v: true }));
     },
 
-    exec: (id, command, timeoutMs, signal) => asking(() => runInside(starts, id, command, timeoutMs, signal)),
+    exec: (id, command, timeoutMs, signal) => callEngine(() => runInContainer(starts, id, command, timeoutMs, signal)),
 
-    openExec: (id, command, options) => asking(() => openExec(starts, id, command, options)),
+    openExec: (id, command, options) => callEngine(() => openExec(starts, id, command, options)),
 
-    attach: (id, options) => asking(() => attach(docker, id, options)),
+    attach: (id, options) => callEngine(() => attach(docker, id, options)),
 
     logs: (id, options, signal) => readLogs(docker, id, options, signal),
 
     usage,
 
-    image: (reference) => findImage(docker, reference, () => asking(() => traits.info())),
+    image: (reference) => findImage(docker, reference, () => callEngine(() => traits.info())),
 
     pull: (reference, abortSignal, credential) =>
-      asking(async () => {
+      callEngine(async () => {
         const authconfig = credential === undefined ? {} : { authconfig: { ...credential } };
-        return finishProgress(await docker.pull(withTag(reference), { abortSignal, ...authconfig }));
+        return finishProgress(await docker.pull(withDefaultTag(reference), { abortSignal, ...authconfig }));
       }),
 
-    mountsImages: () => asking(async () => canMountImages(await traits.version())),
+    mountsImages: () => callEngine(async () => canMountImages(await traits.version())),
 
     files: (id, signal, directory) => readFiles(docker, id, signal, directory),
 
-    images: () => asking(async () => storedImages(docker, await traits.info())),
+    images: () => callEngine(async () => storedImages(docker, await traits.info())),
 
-    removeImage: (image) => asking(() => removeStoredImage(docker, image)),
+    removeImage: (image) => callEngine(() => removeStoredImage(docker, image)),
 
-    imageSpace: () => asking(async () => readDiskSpace(await imageDirectory(await traits.info()))),
+    imageSpace: () => callEngine(async () => readDiskSpace(await imageDirectory(await traits.info()))),
 
-    diskUse: (ids) => asking(async () => containersDiskUse(docker, await traits.info(), ids)),
+    diskUse: (ids) => callEngine(async () => containersDiskUse(docker, await traits.info(), ids)),
 
-    load: (archive) => asking(async () => finishProgress(await docker.loadImage(Readable.from([archive])))),
+    load: (archive) => callEngine(async () => finishProgress(await docker.loadImage(Readable.from([archive])))),
 
     events(label, onOpen, onChange, signal) {
       const onEvent = (change: ContainerChange, action: string) => {
@@ -204,12 +209,12 @@ export function dockerRuntime(socketPath: string, oomKills: OomKills = new OomKi
         onChange(change);
       };
       const filters = { label: [label], event: ["start", "die", "oom", "destroy"] };
-      return asking(() => followEvents(docker, filters, onOpen, onEvent, signal));
+      return callEngine(() => followEvents(docker, filters, onOpen, onEvent, signal));
     },
   };
 }
 
-/** cgroup v1 refuses a memory limit below what is in use. cgroup v2 accepts it, and kills the container. */
+/** Throws if memory use exceeds the new limit. cgroup v1 rejects such a limit, but v2 would kill the container. */
 export function requireWithinLimit(usage: UsageReading | undefined, limitBytes: number | undefined): void {
   if (usage === undefined || limitBytes === undefined || usage.memoryBytes <= limitBytes) return;
   throw new Error(
@@ -218,7 +223,7 @@ export function requireWithinLimit(usage: UsageReading | undefined, limitBytes: 
 }
 
 /** A reference without tag or digest means `latest`; the engine would pull every tag of it. */
-function withTag(reference: string): string {
+function withDefaultTag(reference: string): string {
   const name = reference.slice(reference.lastIndexOf("/") + 1);
   return name.includes(":") || name.includes("@") ? reference : `${reference}:latest`;
 }
@@ -233,7 +238,7 @@ async function* readLogs(
   options: RuntimeLogOptions,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  yield* await asking(() => openLogs(docker, id, options, signal));
+  yield* await callEngine(() => openLogs(docker, id, options, signal));
 }
 
 async function* readFiles(
@@ -245,8 +250,10 @@ async function* readFiles(
   const container = docker.getContainer(id);
   const archive =
     directory === undefined
-      ? await asking(() => container.export({ abortSignal: signal }))
-      : await unlessStatus([400, 404], () => container.getArchive({ path: `${directory}/.`, abortSignal: signal }));
+      ? await callEngine(() => container.export({ abortSignal: signal }))
+      : await callIgnoringStatuses([400, 404], () =>
+          container.getArchive({ path: `${directory}/.`, abortSignal: signal }),
+        );
   if (archive === undefined) throw new NoSuchPathError(`the image has no directory ${directory}`);
   yield* buffersOf(archive);
 }

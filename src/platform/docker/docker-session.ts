@@ -9,17 +9,15 @@ import { assert } from "../../lib/assert.ts";
 import { doublingMs } from "../../lib/backoff.ts";
 import { demultiplex, type EngineFrame } from "./demultiplex.ts";
 import { dial } from "./dial.ts";
-import { statusOf } from "./docker-errors.ts";
+import { httpStatusOf } from "./docker-errors.ts";
 import type { ExecStarts } from "./exec-starts.ts";
 
-/**
- * The engine leaves a session at these keys. Its own choice, Ctrl-P and Ctrl-Q, would hold back every Ctrl-P of a shell.
- */
+/** The keys that detach from a session. The default, Ctrl-P Ctrl-Q, would delay every Ctrl-P typed in a shell. */
 const detachKeys = "ctrl-^,ctrl-_,ctrl-^";
 const pollDelays = { delayMsMin: 10, delayMsMax: 500 };
 const beginningMsMax = 30_000;
 
-/** A command in the container `id`, which runs. */
+/** Starts an interactive command in the running container `id`. */
 export async function openExec(
   starts: ExecStarts,
   id: string,
@@ -37,8 +35,8 @@ export async function openExec(
   const socket = await exec.start({ hijack: true, stdin: true, Tty: tty });
   let isClosed = false;
   return {
-    ...talk(socket, tty),
-    resize: (columns, rows) => resizing(tty, () => exec.resize({ w: columns, h: rows })),
+    ...createSessionStreams(socket, tty),
+    resize: (columns, rows) => resizeTerminal(tty, () => exec.resize({ w: columns, h: rows })),
     async exitCode() {
       // A command may close its output long before it ends.
       for (let attempt = 0; ; attempt += 1) {
@@ -50,12 +48,12 @@ export async function openExec(
     async close() {
       isClosed = true;
       socket.destroy();
-      await endExec(exec);
+      await killExec(exec);
     },
   };
 }
 
-/** The first process of the container `id`, which runs. */
+/** Attaches to the main process of the running container `id`. */
 export async function attach(
   docker: Dockerode,
   id: string,
@@ -65,10 +63,12 @@ export async function attach(
   const options = { stream: true, stdin, stdout, stderr: stderr && !tty, detachKeys };
   // Avoids `container.attach`: it also sends the options as a body, which Podman forwards to the container's input.
   const request = { path: `/containers/${id}/attach?`, method: "POST", hijack: true, isStream: true };
-  const socket = duplex(await dial(docker, { ...request, statusCodes: { 200: true }, options, file: Buffer.alloc(0) }));
+  const socket = requireDuplex(
+    await dial(docker, { ...request, statusCodes: { 200: true }, options, file: Buffer.alloc(0) }),
+  );
   return {
-    ...talk(socket, tty),
-    resize: (columns, rows) => resizing(tty, () => container.resize({ w: columns, h: rows })),
+    ...createSessionStreams(socket, tty),
+    resize: (columns, rows) => resizeTerminal(tty, () => container.resize({ w: columns, h: rows })),
     exitCode: async () => (await container.inspect()).State.ExitCode,
     async close() {
       socket.destroy();
@@ -76,17 +76,17 @@ export async function attach(
   };
 }
 
-function duplex(socket: unknown): Duplex {
+function requireDuplex(socket: unknown): Duplex {
   assert(socket instanceof Duplex, "a hijacked connection goes both ways");
   return socket;
 }
 
-function talk(socket: Duplex, tty: boolean): Pick<RuntimeSession, "output" | "write" | "endInput"> {
+function createSessionStreams(socket: Duplex, tty: boolean): Pick<RuntimeSession, "output" | "write" | "endInput"> {
   // Writing after the process has ended fails, and the writer gets the error.
   socket.on("error", () => {});
   const chunks = bytesOf(socket);
   return {
-    output: tty ? plain(chunks) : demultiplex(chunks),
+    output: tty ? toStdoutFrames(chunks) : demultiplex(chunks),
     write: (bytes) =>
       new Promise((resolve, reject) => {
         socket.write(bytes, (error) => (error ? reject(error) : resolve()));
@@ -99,22 +99,22 @@ async function* bytesOf(socket: Duplex): AsyncGenerator<Uint8Array> {
   for await (const chunk of socket) yield typeof chunk === "string" ? Buffer.from(chunk) : chunk;
 }
 
-async function* plain(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<EngineFrame> {
+async function* toStdoutFrames(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<EngineFrame> {
   for await (const bytes of chunks) yield { channel: 1, bytes };
 }
 
-/** A process that has ended meanwhile has no terminal any more. */
-async function resizing(tty: boolean, resize: () => Promise<unknown>): Promise<void> {
+/** Resizes the terminal, if any. Ignores the engine's HTTP errors, because the process may have exited. */
+async function resizeTerminal(tty: boolean, resize: () => Promise<unknown>): Promise<void> {
   if (!tty) return;
   try {
     await resize();
   } catch (thrown) {
-    if (statusOf(thrown) === undefined) throw thrown;
+    if (httpStatusOf(thrown) === undefined) throw thrown;
   }
 }
 
-/** Kills a command that still runs, for the engine does not; one that only begins, as soon as it has begun. */
-export async function endExec(exec: Exec): Promise<void> {
+/** Kills a command, which the engine does not do. If the command is still starting, waits for its start first. */
+export async function killExec(exec: Exec): Promise<void> {
   for (let waitedMs = 0; waitedMs < beginningMsMax; waitedMs += pollDelays.delayMsMax) {
     const { Running: isRunning, Pid: pid, ExitCode: code, CanRemove: isRemovable } = await exec.inspect();
     if (isRunning && pid > 0) return killGroup(pid);
@@ -125,13 +125,13 @@ export async function endExec(exec: Exec): Promise<void> {
   }
 }
 
-/** A command is the leader of a session and a group of its own (runc sees to that): its children go with it. */
+/** Kills a command and its children. runc makes each command the leader of its own process group. */
 function killGroup(pid: number): void {
   for (const target of [-pid, pid]) {
     try {
       process.kill(target, "SIGKILL");
     } catch {
-      // Ended by itself.
+      // The process has already exited.
     }
   }
 }

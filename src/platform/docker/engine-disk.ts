@@ -6,7 +6,7 @@ import type Dockerode from "dockerode";
 import { z } from "zod";
 import type { DiskUse } from "../../agent/ports/machine.ts";
 import { directoryUse } from "../host/volumes/directory-use.ts";
-import { unlessStatus } from "./docker-errors.ts";
+import { callIgnoringStatuses } from "./docker-errors.ts";
 import { type EngineInfo, usesContainerdStore } from "./engine-traits.ts";
 
 const sizedContainers = z.array(z.object({ Id: z.string(), SizeRw: z.number().catch(0) }));
@@ -47,16 +47,16 @@ export async function containersDiskUse(
   const all = sizedContainers.parse(await docker.listContainers({ all: true, size: true, ...named }));
   const uses = all.map(async ({ Id: id, SizeRw: bytes }) => {
     const log = await directoryUse(join(dataRoot, "containers", id));
-    const layer = await ownLayer(docker, id);
+    const layer = await findWritableLayer(docker, id);
     const own = layer === undefined ? { bytes, inodes: 0 } : await directoryUse(layer);
     return [id, { bytes: log.bytes + Math.max(bytes, own.bytes), inodes: log.inodes + own.inodes }] as const;
   });
   return new Map(await Promise.all(uses));
 }
 
-/** The containerd store does not name the directory, but the mount table of a running container does. */
-async function ownLayer(docker: Dockerode, id: string): Promise<string | undefined> {
-  const answer = await unlessStatus([404, 409], () => docker.getContainer(id).inspect());
+/** Finds a container's writable layer. With the containerd store, reads the path from the container's mount table. */
+async function findWritableLayer(docker: Dockerode, id: string): Promise<string | undefined> {
+  const answer = await callIgnoringStatuses([404, 409], () => docker.getContainer(id).inspect());
   const { State: state, GraphDriver: driver } = layerFacts.parse(answer ?? {});
   if (driver !== undefined || state.Pid === 0) return driver?.Data.UpperDir;
   const mounts = await readFile(`/proc/${state.Pid}/mounts`, "utf8").catch(() => "");

@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { type EngineName, engines } from "../../lib/engines.ts";
-import { activityOf, findListeners, signalProcess } from "../host/frozen-process.ts";
+import { findListeners, readProcessActivity, signalProcess } from "../host/frozen-process.ts";
 
-/** Killing the engine ends its containers, unless `live-restore` is on. So it gets more time than a small server. */
+/** How long a hung engine may sleep before it is killed. Long, because without `live-restore` its containers die too. */
 const asleepMsMax = 120_000;
 /** The sockets of Docker's own containerd, and of the system's containerd service. */
 const containerdSockets = ["/run/docker/containerd/containerd.sock", "/run/containerd/containerd.sock"];
@@ -19,15 +19,15 @@ export class EnginePulse {
     this.#engine = engine;
   }
 
-  /** Uses no HTTP client, which would cost an idle board several times as much. */
+  /** Pings the engine and containerd over raw sockets. An HTTP client would cost several times as much. */
   async ping(signal: AbortSignal): Promise<void> {
     this.#askedLast = [engines[this.#engine].program, this.#socketPath];
-    await firstAnswer(this.#socketPath, "GET /_ping HTTP/1.0\r\n\r\n", signal);
+    await sendAndAwaitReply(this.#socketPath, "GET /_ping HTTP/1.0\r\n\r\n", signal);
     const containerd = this.#engine === "docker" ? containerdSockets.find(existsSync) : undefined;
     if (containerd === undefined) return;
     this.#askedLast = ["containerd", containerd];
     // The engine answers pings even if containerd is frozen. A containerd that has exited restarts automatically.
-    await firstAnswer(containerd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", signal).catch(() => {});
+    await sendAndAwaitReply(containerd, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", signal).catch(() => {});
   }
 
   /**
@@ -37,14 +37,14 @@ export class EnginePulse {
   revive(silentMs: number): void {
     if (this.#askedLast === undefined) return;
     for (const pid of findListeners(...this.#askedLast)) {
-      const activity = activityOf(pid);
+      const activity = readProcessActivity(pid);
       if (activity === "stopped") signalProcess(pid, "SIGCONT");
       else if (activity === "asleep" && silentMs >= asleepMsMax) signalProcess(pid, "SIGKILL");
     }
   }
 }
 
-function firstAnswer(path: string, request: string, signal: AbortSignal): Promise<void> {
+function sendAndAwaitReply(path: string, request: string, signal: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     const socket = connect({ path, signal });
     socket.on("error", reject).once("data", () => {

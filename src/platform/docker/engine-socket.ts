@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { type EngineName, engines, podmanSettingsPath } from "../../lib/engines.ts";
 import { UsageError } from "../../lib/errors.ts";
 
-/** `root` is `/` on a board. */
+/** Returns the container engine that is configured for this board. `root` is `/` except in tests. */
 export function chosenEngine(root = "/"): EngineName {
   return existsSync(join(root, podmanSettingsPath)) ? "podman" : "docker";
 }
@@ -20,8 +20,8 @@ export function engineSocketPath(env: Readonly<Record<string, string | undefined
   throw new UsageError(`DOCKER_HOST is ${host}, but only a local engine can run pods: set it to unix:///<path>`);
 }
 
-/** Podman's sockets are named `podman.sock`. The package `podman-docker` makes Docker's socket a link to one. */
-export function engineAt(socketPath: string): EngineName {
+/** Detects the engine from its socket's name. Follows a symlink, as `podman-docker` links Docker's socket to Podman's. */
+export function detectEngine(socketPath: string): EngineName {
   return basename(linkTarget(socketPath)) === basename(engines.podman.socket) ? "podman" : "docker";
 }
 

@@ -82,7 +82,7 @@ function apiVersionFor({ ApiVersion: newest, MinAPIVersion: oldest }: EngineVers
   return isAtLeast(apiVersionMax, oldest) ? apiVersionMax : oldest;
 }
 
-/** Undefined unless the engine is too old, or is not the `expected` one. */
+/** Returns an error message if the engine is too old or is not the `expected` one. */
 export function versionProblem(answer: EngineVersion, expected: EngineName): string | undefined {
   const { Version: version, ApiVersion: api, Components: components } = answer;
   if (expected === "podman")

@@ -5,7 +5,7 @@
 import { setTimeout as pause } from "node:timers/promises";
 import type Dockerode from "dockerode";
 import type { Exec, ExecCreateOptions } from "dockerode";
-import { statusOf } from "./docker-errors.ts";
+import { httpStatusOf } from "./docker-errors.ts";
 
 const askEveryMs = 20;
 /** An exec never starts if its client disconnects between creating and starting it. */
@@ -36,7 +36,7 @@ export class ExecStarts {
 async function waitForExecStart(exec: Exec): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += askEveryMs) {
     const state = await exec.inspect().catch((thrown: unknown) => {
-      if (statusOf(thrown) !== 404) throw thrown;
+      if (httpStatusOf(thrown) !== 404) throw thrown;
     });
     if (state === undefined || state.Pid > 0 || state.ExitCode !== null) return;
     if (!state.Running && waitedMs >= unstartedMsMax) return;

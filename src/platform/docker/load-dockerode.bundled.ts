@@ -1,4 +1,4 @@
-/** Stands in for `load-dockerode.ts` in bundles, where `scripts/lean-packages.ts` leaves out what dockerode never uses here. */
+/** Replaces `load-dockerode.ts` in bundles, where `scripts/lean-packages.ts` removes dockerode's unused dependencies. */
 import Dockerode from "dockerode";
 import type { loadDockerode as fromSource } from "./load-dockerode.ts";
 

@@ -1,18 +1,18 @@
 /**
- * Makes a container's lines of the entries in the engine's answer, each of which begins with its timestamp, and mends
- * what engines get wrong: a line of more than 16 KiB is kept in pieces, each with a timestamp and the last without its
- * line feed; and whoever follows a log is told the beginning of a new file again when the old one is put aside.
+ * Converts the engine's timestamped log entries to lines, and corrects two engine problems. A line over 16 KiB is
+ * stored in pieces, each with a timestamp, and the last without its line feed. And after a log rotation, a client that
+ * follows the log receives the start of the new file twice.
  */
 import { fnv1a } from "../../lib/fnv.ts";
 import type { EngineFrame } from "./demultiplex.ts";
 
-/** `2026-01-02T03:04:05.123456789Z ` */
+/** The length of a UTC timestamp such as `2026-01-02T03:04:05.123456789Z `. */
 const stampBytes = 31;
 const letterZ = 0x5a;
-/** `2026-01-02T08:49:05.123456789+05:45 ` */
+/** The length of a local timestamp such as `2026-01-02T08:49:05.123456789+05:45 `. */
 const localStampBytes = 36;
 const lineFeed = Uint8Array.of(10);
-/** All pieces of a long line are so long, except its last. */
+/** The size of the pieces into which the engine splits a long line. */
 const pieceBytes = 16 * 1024;
 /** How many recent lines are remembered to find duplicates. A lagging engine repeats one file, which has fewer. */
 const knownMax = 2 ** 17;
@@ -25,7 +25,7 @@ export interface LineOptions {
 }
 
 interface Place {
-  /** The last line that was told, as far as it is one entry. */
+  /** The timestamp and the first entry of the last line that was output. */
   stamp: string;
   entry: Uint8Array;
   isInLine: boolean;
@@ -60,14 +60,14 @@ class RecentTimestamps {
 
 export class LogLines {
   readonly #options: LineOptions;
-  readonly #places = { 1: newPlace(), 2: newPlace() };
+  readonly #places = { 1: newChannelState(), 2: newChannelState() };
   #last: Uint8Array = Buffer.from("1970-01-01T00:00:00.000000000Z ");
 
   constructor(options: LineOptions) {
     this.#options = options;
   }
 
-  /** The parts of lines in an entry. */
+  /** Converts one log entry to the bytes to output. */
   take({ channel, bytes: entry, isFailure }: EngineFrame): Uint8Array[] {
     if (isFailure) return this.#options.timestamps ? [this.#last.subarray(0, stampBytes), damaged] : [damaged];
     const place = this.#places[channel];
@@ -76,7 +76,7 @@ export class LogLines {
     const text = bytes.subarray(stampBytes);
     const hasEnd = text.at(-1) === lineFeed[0];
     const isStart = !place.isInLine;
-    if (isStart && this.#options.follow) noteLine(place, bytes);
+    if (isStart && this.#options.follow) recordLine(place, bytes);
     place.isInLine = !hasEnd && text.length >= pieceBytes;
     if (place.isRepeated) return [];
     const part = isStart && this.#options.timestamps ? bytes : text;
@@ -84,7 +84,7 @@ export class LogLines {
   }
 }
 
-/** Engines before 24.0.8 write the time of their board's zone. */
+/** Converts an entry's timestamp to UTC. Docker before 24.0.8 writes local time. */
 function withTimeInUtc(entry: Uint8Array): Uint8Array {
   if (entry[stampBytes - 2] === letterZ) return entry;
   const stamp = Buffer.from(entry.subarray(0, localStampBytes)).toString("latin1").trimEnd();
@@ -92,14 +92,15 @@ function withTimeInUtc(entry: Uint8Array): Uint8Array {
   return Buffer.concat([Buffer.from(`${time.slice(0, 19)}${stamp.slice(19, 29)}Z `), entry.subarray(localStampBytes)]);
 }
 
-function newPlace(): Place {
+function newChannelState(): Place {
   return { stamp: "", entry: new Uint8Array(0), isInLine: false, isRepeated: false, known: new RecentTimestamps() };
 }
 
-/** A repetition goes back in time, to what is known, and ends with the newest; a clock that was set back repeats nothing. */
-function noteLine(place: Place, entry: Uint8Array): void {
+/** Records a line, or marks it as a duplicate if its timestamp is not new and was seen before. */
+function recordLine(place: Place, entry: Uint8Array): void {
   const stamp = stampOf(entry);
-  const isBack = stamp < place.stamp || (stamp === place.stamp && (place.isRepeated || isSame(entry, place.entry)));
+  const isBack =
+    stamp < place.stamp || (stamp === place.stamp && (place.isRepeated || hasSameBytes(entry, place.entry)));
   place.isRepeated = isBack && place.known.has(stamp);
   if (place.isRepeated) return;
   place.entry = entry;
@@ -107,7 +108,7 @@ function noteLine(place: Place, entry: Uint8Array): void {
   place.known.add(stamp);
 }
 
-function isSame(one: Uint8Array, other: Uint8Array): boolean {
+function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return Buffer.compare(one, other) === 0;
 }
 

@@ -7,9 +7,9 @@ import type { RuntimeContainer } from "../../agent/ports/runtime.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import { forgetOldest } from "../../lib/forget-oldest.ts";
 
-/** 128 + SIGKILL */
+/** The exit code after SIGKILL: 128 + 9. */
 const killedExitCode = 137;
-/** More than the ended containers that a board keeps. */
+/** How many OOM kills are remembered. Exceeds the number of exited containers that a board keeps. */
 export const killsKeptMax = 1_024;
 /** Each read returns one whole record, and fails if the buffer is too small. */
 const recordBytesMax = 8_192;

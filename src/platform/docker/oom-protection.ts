@@ -4,8 +4,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 const path = "/proc/self/oom_score_adj";
 
 /**
- * The kernel lets root lower the score of a process, but not root of a container (LXC), and an engine in there fails to
- * start whatever should have a low one. So it is tried.
+ * Tests whether this process may lower its OOM score. Root in an LXC container may not, and the engine would then fail
+ * to start containers with a low score.
  */
 export function mayProtectFromOom(): boolean {
   const own = readFileSync(path, "utf8");

@@ -1,10 +1,10 @@
 /** Opens the `Runtime` for either engine. The Podman code is loaded only if Podman is the engine. */
 import type { Runtime } from "../../agent/ports/runtime.ts";
 import { dockerRuntime } from "./docker-runtime.ts";
-import { engineAt } from "./engine-socket.ts";
+import { detectEngine } from "./engine-socket.ts";
 
 /** The engine at `socketPath`, which need not run yet. */
 export async function openRuntime(socketPath: string): Promise<Runtime> {
-  if (engineAt(socketPath) === "docker") return dockerRuntime(socketPath);
+  if (detectEngine(socketPath) === "docker") return dockerRuntime(socketPath);
   return (await import("../podman/podman-runtime.ts")).podmanRuntime(socketPath);
 }

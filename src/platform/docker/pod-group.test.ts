@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { groupName, limitPodGroup, removePodGroup, sandboxGroup } from "./pod-group.ts";
+import { groupName, limitPodGroup, parseSandboxGroup, removePodGroup } from "./pod-group.ts";
 
 const resources = { cpuMilli: 500, cpuShares: 256, memoryBytes: 64 * 1024 ** 2 };
 
@@ -18,11 +18,11 @@ describe("the group of a pod", () => {
   });
 
   it("is found in both versions of the kernel's groups", () => {
-    expect(sandboxGroup("0::/docker/5ab0\n")).toEqual({ path: "/docker/5ab0", version: 2 });
+    expect(parseSandboxGroup("0::/docker/5ab0\n")).toEqual({ path: "/docker/5ab0", version: 2 });
     const version1 = "9:name=systemd:/docker/5ab0\n4:memory:/docker/5ab0\n1:cpu,cpuacct:/docker/5ab0\n0::/\n";
-    expect(sandboxGroup(version1)).toEqual({ path: "/docker/5ab0", version: 1 });
-    expect(sandboxGroup("1:cpu,cpuacct:/docker/5ab0\n0::/\n")).toEqual({ path: "/docker/5ab0", version: 1 });
-    expect(() => sandboxGroup("1:pids:/a\n")).toThrow("no control groups for CPU");
+    expect(parseSandboxGroup(version1)).toEqual({ path: "/docker/5ab0", version: 1 });
+    expect(parseSandboxGroup("1:cpu,cpuacct:/docker/5ab0\n0::/\n")).toEqual({ path: "/docker/5ab0", version: 1 });
+    expect(() => parseSandboxGroup("1:pids:/a\n")).toThrow("no control groups for CPU");
   });
 
   describe("on a board", () => {

@@ -12,7 +12,7 @@ import type { WeightScale } from "./engine-traits.ts";
 
 type Resources = RuntimeContainerSpec["resources"];
 
-/** `root` is `/` on a board. */
+/** Access to the board's files and commands. `root` is `/` except in tests. */
 export interface GroupContext {
   readonly root: string;
   readonly run: RunCommand;
@@ -32,7 +32,7 @@ export async function limitPodGroup(
   scale: WeightScale,
   { root, run } = thisBoard,
 ): Promise<string> {
-  const sandbox = sandboxGroup(await readFile(join(root, "proc", `${sandboxPid}`, "cgroup"), "utf8"));
+  const sandbox = parseSandboxGroup(await readFile(join(root, "proc", `${sandboxPid}`, "cgroup"), "utf8"));
   const name = groupName(podUid, sandbox.path);
   if (name.endsWith(".slice")) {
     await run(["systemctl", "set-property", "--runtime", name, ...sliceProperties(resources, sandbox.version, scale)]);
@@ -53,7 +53,7 @@ export async function limitPodGroup(
   return name;
 }
 
-/** Removes a group in which nothing runs; leaves any other. */
+/** Removes a pod's cgroup, unless processes still run in it. */
 export async function removePodGroup(name: string, { root, run } = thisBoard): Promise<void> {
   if (name.endsWith(".slice")) {
     // Stopping a slice ends all that runs in it.
@@ -76,7 +76,7 @@ async function isInUse(group: string, root: string): Promise<boolean> {
   return entries.some((entry) => entry.isDirectory());
 }
 
-/** Engines make their containers' groups in all of these. */
+/** The cgroup v1 controllers under which engines create container cgroups. */
 const controllersOfVersion1 = [
   ...["blkio", "cpu", "cpuacct", "cpuset", "devices", "freezer", "hugetlb", "memory", "misc", "net_cls", "net_prio"],
   ...["perf_event", "pids", "rdma", "systemd"],
@@ -88,7 +88,7 @@ interface SandboxGroup {
 }
 
 /** Reads `/proc/<pid>/cgroup`: `0::/docker/<id>`, or a line for each controller in version 1. */
-export function sandboxGroup(text: string): SandboxGroup {
+export function parseSandboxGroup(text: string): SandboxGroup {
   const lines = text.split("\n").map((line) => /^\d+:([^:]*):(.*)$/.exec(line) ?? []);
   const ofCpu = lines.find(([, controllers = ""]) => controllers.split(",").includes("cpu"));
   if (ofCpu !== undefined) return { path: ofCpu[2] ?? "/", version: 1 };
@@ -97,7 +97,7 @@ export function sandboxGroup(text: string): SandboxGroup {
   return { path: unified[2] ?? "/", version: 2 };
 }
 
-/** `/docker/bramble-pod-<uid>`, or `system-bramble_pod_<uid>.slice`: dashes in the name of a slice are levels. */
+/** Names a pod's cgroup: `/docker/bramble-pod-<uid>`, or `system-bramble_pod_<uid>.slice`, where dashes mean nesting. */
 export function groupName(podUid: string, sandboxPath: string): string {
   const parent = dirname(sandboxPath);
   if (!sandboxPath.endsWith(".scope")) return join(parent, `bramble-pod-${podUid}`);
@@ -105,7 +105,7 @@ export function groupName(podUid: string, sandboxPath: string): string {
   return `${slice === "" ? "" : `${slice}-`}bramble_pod_${podUid.replaceAll("-", "_")}.slice`;
 }
 
-/** What to write into which file, by controller; version 2 has one directory for all. */
+/** Returns the cgroup files and their values, by controller. cgroup v2 has one directory for all controllers. */
 function groupFiles(
   resources: Resources,
   version: 1 | 2,
@@ -116,7 +116,7 @@ function groupFiles(
     return {
       "": {
         "cpu.max": quota === undefined ? "max" : `${quota} ${period}`,
-        ...(shares !== undefined && { "cpu.weight": `${weightOf(shares, scale)}` }),
+        ...(shares !== undefined && { "cpu.weight": `${sharesToWeight(shares, scale)}` }),
         "memory.max": memory === undefined ? "max" : `${memory}`,
       },
     };
@@ -133,7 +133,7 @@ function groupFiles(
 function sliceProperties(resources: Resources, version: 1 | 2, scale: WeightScale): string[] {
   const { CpuPeriod: period, CpuQuota: quota, CpuShares: shares, Memory: memory } = toLimits(resources);
   // With cgroup v1, systemd converts the weight back to shares: 100 becomes 1,024.
-  const weight = (of: number) => (version === 1 ? clampWeight(Math.round(of / 10.24)) : weightOf(of, scale));
+  const weight = (of: number) => (version === 1 ? clampWeight(Math.round(of / 10.24)) : sharesToWeight(of, scale));
   return [
     `CPUQuota=${quota === undefined || period === undefined ? "" : `${(quota * 100) / period}%`}`,
     ...(shares === undefined ? [] : [`CPUWeight=${weight(shares)}`]),
@@ -145,7 +145,7 @@ function sliceProperties(resources: Resources, version: 1 | 2, scale: WeightScal
  * Converts shares as the OCI runtime does for the group's sibling containers: 2 to 262,144 become 1 to 10,000. One CPU
  * is 39 on the linear scale, and 100 on the logarithmic one.
  */
-function weightOf(shares: number, scale: WeightScale): number {
+function sharesToWeight(shares: number, scale: WeightScale): number {
   if (scale === "linear") return 1 + Math.floor(((shares - 2) * 9_999) / 262_142);
   const power = Math.log2(shares);
   return clampWeight(Math.ceil(10 ** (((power - 1) * (power + 126)) / 612)));

@@ -53,7 +53,7 @@ export function parseMembers(members: unknown): Member[] {
   const parsed = z.array(memberSchema).safeParse(members);
   if (parsed.success) return parsed.data;
   throw new UsageError(
-    `the fleet sent an invalid list of voters (${oneLine(parsed.error)}): install the fleet's version`,
+    `the fleet sent an invalid list of voters (${formatZodError(parsed.error)}): install the fleet's version`,
   );
 }
 
@@ -62,16 +62,15 @@ export function parseIdentity(text: string, path: string): BoardIdentity {
   try {
     return identitySchema.parse(JSON.parse(text));
   } catch (cause) {
-    const detail = cause instanceof z.ZodError ? oneLine(cause) : messageOf(cause);
+    const detail = cause instanceof z.ZodError ? formatZodError(cause) : messageOf(cause);
     throw new UsageError(`${path} cannot be read (${detail}): restore it from a backup`, { cause });
   }
 }
 
-/** The text of `identity.json`. */
-export function identityText(identity: BoardIdentity): string {
+export function serializeIdentity(identity: BoardIdentity): string {
   return `${JSON.stringify(identitySchema.parse(identity), undefined, 2)}\n`;
 }
 
-function oneLine(error: z.ZodError): string {
+function formatZodError(error: z.ZodError): string {
   return z.prettifyError(error).replaceAll(/\s*\n\s*/g, " ");
 }

@@ -3,8 +3,8 @@ import { UsageError } from "../../lib/errors.ts";
 
 const systems: Partial<Record<NodeJS.Platform, string>> = { darwin: "macOS", win32: "Windows" };
 
-/** On Linux, returns the actions. Elsewhere each of them is refused, before any of its code is loaded. */
-export function boardOnly<Actions extends object>(actions: Actions): Actions {
+/** Returns the actions unchanged on Linux. On other systems, each action throws before its code is loaded. */
+export function restrictToLinux<Actions extends object>(actions: Actions): Actions {
   const { platform } = process;
   if (platform === "linux") return actions;
   const refuse = async (): Promise<never> => {

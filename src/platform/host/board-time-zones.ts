@@ -13,7 +13,7 @@ export function boardTimeZones(
 ): TimeZones {
   const read = (name: string) => {
     try {
-      return releaseIn(directory) > runtimeRelease ? readFileSync(join(directory, name)) : undefined;
+      return readTzdataRelease(directory) > runtimeRelease ? readFileSync(join(directory, name)) : undefined;
     } catch {
       return undefined;
     }
@@ -25,7 +25,7 @@ export function boardTimeZones(
 }
 
 /** Returns the tzdata release, such as `2026f`; releases sort as text. Empty if the file names none. */
-function releaseIn(directory: string): string {
+function readTzdataRelease(directory: string): string {
   const start = Buffer.alloc(32);
   const file = openSync(join(directory, "tzdata.zi"), "r");
   try {

@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, it } from "vitest";
-import { endGroup, finishProcess, startProcess } from "./child-process.ts";
+import { finishProcess, killProcessGroup, startProcess } from "./child-process.ts";
 
 it("ends a program with its children, and throws nothing once they are gone", async () => {
   const child = spawn("sh", ["-c", "sleep 60 & echo started; wait"], {
@@ -9,11 +9,11 @@ it("ends a program with its children, and throws nothing once they are gone", as
     stdio: ["ignore", "pipe", "ignore"],
   });
   await once(child.stdout, "data");
-  endGroup(child);
+  killProcessGroup(child);
   // The pipe closes when the last process that holds it has ended.
   await once(child, "close");
   expect(child.signalCode).toBe("SIGKILL");
-  endGroup(child);
+  killProcessGroup(child);
 });
 
 it("collects the output up to its limit, and the chosen part of standard error", async () => {

@@ -52,9 +52,9 @@ export function startProcess([program, ...args]: Command, options: ProcessOption
     // Without a process id, `kill` could signal the process group of this process.
     if (isStopped || child.pid === undefined) return;
     isStopped = true;
-    if (options.detached && stopSignal === undefined) return endGroup(child);
+    if (options.detached && stopSignal === undefined) return killProcessGroup(child);
     child.kill(stopSignal ?? "SIGKILL");
-    if (options.detached) killTimer = setTimeout(endGroup, graceMs, child);
+    if (options.detached) killTimer = setTimeout(killProcessGroup, graceMs, child);
   };
   const giveUp = () => {
     isLate = true;
@@ -102,10 +102,10 @@ export async function finishProcess(
 }
 
 /** Kills a program that was started with `detached`, and every process that it has started. */
-export function endGroup({ pid }: Pick<ChildProcess, "pid">): void {
+export function killProcessGroup({ pid }: Pick<ChildProcess, "pid">): void {
   try {
     if (pid !== undefined) process.kill(-pid, "SIGKILL");
   } catch {
-    // All of them have ended.
+    // The whole process group has already exited.
   }
 }

@@ -4,13 +4,13 @@
  */
 import { assert } from "../../lib/assert.ts";
 import { OperationalError } from "../../lib/errors.ts";
-import { type Command, endGroup, type StartedProcess, startProcess } from "./child-process.ts";
+import { type Command, killProcessGroup, type StartedProcess, startProcess } from "./child-process.ts";
 import { CommandError, commandEnvironment, type RunCommand, runCommand } from "./run-command.ts";
 
-/** Pods mostly start several at a time. */
+/** How long an idle shell is kept for further commands, since pods often start in groups. */
 const idleMsMax = 1_000;
 const commandMsMax = 30_000;
-/** Ends a command's input. */
+/** The here-document delimiter that ends a command's input. */
 const inputEnd = "~~~";
 /** The shell's status for a program that it does not find. */
 const notFound = 127;
@@ -31,7 +31,7 @@ type Shell = StartedProcess["child"];
 export const runInShell = openShell();
 
 function openShell(): RunCommand {
-  /** The first one runs. */
+  /** The queue of commands. The first one is running. */
   let waiting: Waiting[] = [];
   let shell: Shell | undefined;
   let timer: NodeJS.Timeout | undefined;
@@ -52,7 +52,7 @@ function openShell(): RunCommand {
     assert(answered !== undefined, "the shell answers once for each command");
     const { command, input, resolve, reject } = answered;
     if (status === 0) resolve(output);
-    // Names the package to install.
+    // `runCommand` fails with a message that names the package to install.
     else if (status === notFound) runCommand(command, input).then(resolve, reject);
     else reject(new CommandError(command, status, output));
   };
@@ -63,8 +63,8 @@ function openShell(): RunCommand {
     timer = setTimeout(
       () => {
         if (isIdle) watched.stdin.end();
-        // With the command, which is in the shell's process group.
-        else endGroup(watched);
+        // This also kills the command, which is in the shell's process group.
+        else killProcessGroup(watched);
         end(watched, `did not end within ${commandMsMax / 1_000} s`);
       },
       isIdle ? idleMsMax : commandMsMax,
@@ -91,8 +91,8 @@ function openShell(): RunCommand {
 
   return (command, input = "") =>
     new Promise((resolve, reject) => {
-      // First, because it throws for an input that would end too early: the shell then has nothing to answer.
-      const script = scriptOf(command, input);
+      // Build the script before queuing the command, because this throws if the input contains the delimiter.
+      const script = buildScript(command, input);
       shell ??= open();
       waiting.push({ command, input, resolve, reject });
       if (waiting.length === 1) watch(shell);
@@ -100,8 +100,8 @@ function openShell(): RunCommand {
     });
 }
 
-/** Prints the command's status and what it printed, and a zero byte, which neither can contain. */
-function scriptOf(command: readonly string[], input: string): string {
+/** Builds a script that runs the command, then prints its status, its output and a NUL byte as terminator. */
+function buildScript(command: readonly string[], input: string): string {
   assert(!input.split("\n").includes(inputEnd), `no input has a line ${inputEnd}`);
   const quoted = command.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ");
   const lines = input === "" || input.endsWith("\n") ? input : `${input}\n`;

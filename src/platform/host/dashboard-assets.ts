@@ -13,19 +13,20 @@ const listSchema = z.array(
 
 const suffixes: Readonly<Record<AssetEncoding, string>> = { identity: "", gzip: ".gz", br: ".br" };
 
-/** Beside the bundle, and in `dist` for a program that runs from its sources. */
-function places(): readonly string[] {
+/** The directories to search: next to the bundle, and `dist` when running from source. */
+function assetDirectories(): readonly string[] {
   const program = dirname(process.argv[1] ?? ".");
   return [join(program, "dashboard"), join(program, "../../dist/dashboard")];
 }
 
-/** Undefined where this program was built without. Files are read when they are asked for: they need no memory. */
-export async function openDashboardAssets(directories = places()): Promise<DashboardAssets | undefined> {
+/** Returns undefined if this build has no dashboard. Files are read on request, to save memory. */
+export async function openDashboardAssets(directories = assetDirectories()): Promise<DashboardAssets | undefined> {
   const carried = embeddedFile("dashboard/assets.json");
-  if (carried !== undefined) return assetsOf(parseList(carried.toString()), async (name) => carriedBytes(name));
+  if (carried !== undefined)
+    return createAssets(parseList(carried.toString()), async (name) => readEmbeddedAsset(name));
   for (const directory of directories) {
     const list = await readList(directory);
-    if (list !== undefined) return assetsOf(list, (name) => readFile(join(directory, name)));
+    if (list !== undefined) return createAssets(list, (name) => readFile(join(directory, name)));
   }
   return undefined;
 }
@@ -38,13 +39,16 @@ function parseList(text: string): readonly DashboardAsset[] {
   return listSchema.parse(JSON.parse(text));
 }
 
-function carriedBytes(name: string): Uint8Array {
+function readEmbeddedAsset(name: string): Uint8Array {
   const bytes = embeddedFile(`dashboard/${name}`);
   assert(bytes !== undefined, "the list of carried files names what is carried");
   return bytes;
 }
 
-function assetsOf(list: readonly DashboardAsset[], read: (fileName: string) => Promise<Uint8Array>): DashboardAssets {
+function createAssets(
+  list: readonly DashboardAsset[],
+  read: (fileName: string) => Promise<Uint8Array>,
+): DashboardAssets {
   const byName = new Map(list.map((asset) => [asset.name, asset]));
   return {
     find: (name) => byName.get(name),

@@ -2,10 +2,10 @@
 import { Buffer } from "node:buffer";
 import { getAssetKeys, getRawAsset, isSea } from "node:sea";
 
-/** Whether this process is the single executable, which is no Node that runs other programs. */
+/** Whether this process is the single executable, which cannot run other scripts as `node` can. */
 export const isSingleExecutable: boolean = isSea();
 
-/** A file by the name that the release gave it, in memory that must not be written; undefined where it is not carried. */
+/** Returns a file embedded in the executable, or undefined. The buffer must not be modified. */
 export function embeddedFile(name: string): Buffer | undefined {
   return isSingleExecutable && getAssetKeys().includes(name) ? Buffer.from(getRawAsset(name)) : undefined;
 }

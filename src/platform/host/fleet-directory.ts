@@ -7,17 +7,17 @@ import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 import { jsonAs } from "../../lib/json-of.ts";
-import { type BoardIdentity, identityText, parseIdentity } from "./board-identity.ts";
+import { type BoardIdentity, parseIdentity, serializeIdentity } from "./board-identity.ts";
 import { requireNewFile } from "./new-file.ts";
 import { syncDirectory, writeDurably } from "./write-durably.ts";
 
-/** In the data directory. */
+/** The name of the file in the data directory that stores the last trusted time. */
 export const clockFloorFile = "clock.json";
 export const keptKeysFile = "release-keys.json";
 
 export interface BoardPki {
   readonly caPem: string;
-  /** The board's certificate, followed by the CA's, which boards need that have not joined yet. */
+  /** The board's certificate, followed by the CA's. Boards that are joining need the CA's. */
   readonly certificatePem: string;
   readonly keyPem: string;
 }
@@ -25,9 +25,9 @@ export interface BoardPki {
 export interface FleetFiles {
   readonly identity: BoardIdentity;
   readonly pki: BoardPki;
-  /** Only on the founding voter, until the leader has stored it. */
+  /** The CA's private key. Only the founding voter has it, until the leader has stored it. */
   readonly caKeyPem?: string;
-  /** Only on voters. All but the founding one create it when they run. */
+  /** The administrator's kubeconfig, only on voters. Voters other than the founder create it at runtime. */
   readonly adminKubeconfig?: string;
   /** The keys of the fleet's Secrets; only on voters. */
   readonly encryptionKeys?: string | undefined;
@@ -79,7 +79,7 @@ export class FleetDirectory {
       [this.#pkiPath("board.crt"), pki.certificatePem],
       [this.adminKubeconfigPath, adminKubeconfig],
       [this.#encryptionKeysPath, encryptionKeys],
-      [this.#identityPath, identityText(identity)],
+      [this.#identityPath, serializeIdentity(identity)],
     ];
     const madeFirst = await this.#makeDirectories();
     try {
@@ -96,11 +96,11 @@ export class FleetDirectory {
     }
   }
 
-  /** Replaces the identity, last of all: after a power cut in between, the board asks again under its old one. */
+  /** Replaces certificate and identity, the identity last: after a power cut, the board retries with its old one. */
   async replace(identity: BoardIdentity, certificatePem: string, encryptionKeys?: string): Promise<void> {
     if (encryptionKeys !== undefined) await this.writeEncryptionKeys(encryptionKeys);
     await writeDurably(this.#pkiPath("board.crt"), certificatePem);
-    await writeDurably(this.#identityPath, identityText(identity));
+    await writeDurably(this.#identityPath, serializeIdentity(identity));
   }
 
   /** Replaces the board's certificate. The CA's must follow it in `certificatePem`. */
@@ -108,7 +108,6 @@ export class FleetDirectory {
     await writeDurably(this.#pkiPath("board.crt"), certificatePem);
   }
 
-  /** Replaces the administrator's kubeconfig. */
   async replaceAdminKubeconfig(text: string): Promise<void> {
     await writeDurably(this.adminKubeconfigPath, text);
   }
@@ -127,7 +126,7 @@ export class FleetDirectory {
     return join(this.path, clockFloorFile);
   }
 
-  /** For boards that are no longer voters, and so serve no API. */
+  /** Deletes the administrator's kubeconfig when the board stops being a voter. */
   async removeAdminKubeconfig(): Promise<void> {
     await rm(this.adminKubeconfigPath, { force: true });
     await syncDirectory(this.path);
@@ -171,7 +170,7 @@ export class FleetDirectory {
     return writeDurably(this.#encryptionKeysPath, text);
   }
 
-  /** For boards that are no longer voters. */
+  /** Deletes the keys of the fleet's Secrets when the board stops being a voter. */
   async removeEncryptionKeys(): Promise<void> {
     await rm(this.#encryptionKeysPath, { force: true });
     await syncDirectory(this.path);

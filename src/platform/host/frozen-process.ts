@@ -1,14 +1,14 @@
 /** Distinguishes a frozen program from one that is slow on a busy board. A restart only helps a frozen one. */
 import { readlinkSync, realpathSync } from "node:fs";
 import { basename } from "node:path";
-import { kernelNames, kernelText } from "./measurements/kernel-text.ts";
+import { listKernelDirectory, readKernelFile } from "./measurements/kernel-text.ts";
 
 /** `stopped`: by a signal. `starved`: a thread waits for the CPU or the disk. `asleep`: all threads sleep. */
 export type ProcessActivity = "gone" | "stopped" | "starved" | "asleep";
 
-export function activityOf(pid: number): ProcessActivity {
-  const states = kernelNames(`/proc/${pid}/task`).map((task) => {
-    const stat = kernelText(`/proc/${pid}/task/${task}/stat`);
+export function readProcessActivity(pid: number): ProcessActivity {
+  const states = listKernelDirectory(`/proc/${pid}/task`).map((task) => {
+    const stat = readKernelFile(`/proc/${pid}/task/${task}/stat`);
     return stat.charAt(stat.lastIndexOf(")") + 2);
   });
   if (states.length === 0) return "gone";
@@ -17,12 +17,12 @@ export function activityOf(pid: number): ProcessActivity {
 }
 
 const silentMsMin = 8_000;
-/** A program in an endless loop looks starved, too. */
+/** The timeout for a starved process. It needs one, because an endless loop also looks like starvation. */
 const starvedMsMax = 120_000;
 
 /** Whether a small server, made of these processes, should be restarted after it has not answered for `silentMs`. */
 export function isFrozen(pids: readonly number[], silentMs: number): boolean {
-  const activities = pids.map(activityOf);
+  const activities = pids.map(readProcessActivity);
   return activities.includes("stopped") || silentMs >= (activities.includes("starved") ? starvedMsMax : silentMsMin);
 }
 
@@ -52,7 +52,7 @@ export class FreezeDetector {
 
 /** Finds the processes whose `/proc/<pid>` directory matches. Slow: use it only when something is broken. */
 function findProcesses(matches: (directory: string) => boolean): readonly number[] {
-  return kernelNames("/proc")
+  return listKernelDirectory("/proc")
     .filter((name) => /^\d+$/.test(name) && matches(`/proc/${name}`))
     .map(Number);
 }
@@ -60,21 +60,25 @@ function findProcesses(matches: (directory: string) => boolean): readonly number
 /** Like `findProcesses`, without processes in containers or other network namespaces. */
 export function findOwnProcesses(matches: (directory: string) => boolean): readonly number[] {
   const isOwn = (directory: string) =>
-    ["pid", "net"].every((kind) => linkOf(`${directory}/ns/${kind}`) === linkOf(`/proc/self/ns/${kind}`));
+    ["pid", "net"].every(
+      (kind) => readLinkTarget(`${directory}/ns/${kind}`) === readLinkTarget(`/proc/self/ns/${kind}`),
+    );
   return findProcesses((directory) => matches(directory) && isOwn(directory));
 }
 
 /** The processes of `program` that have the Unix socket at `path` open. */
 export function findListeners(program: string, path: string): readonly number[] {
   // The last two fields are the inode and the path as it was bound, perhaps through a link such as /var/run.
-  const sockets = kernelText("/proc/self/net/unix")
+  const sockets = readKernelFile("/proc/self/net/unix")
     .split("\n")
     .map((line) => /(\d+) (\/.*)$/.exec(line) ?? [])
     .flatMap(([, inode, bound]) => (bound !== undefined && isSameFile(bound, path) ? [`socket:[${inode}]`] : []));
   return findProcesses(
     (directory) =>
-      kernelText(`${directory}/comm`).trim() === program &&
-      kernelNames(`${directory}/fd`).some((file) => sockets.includes(linkOf(`${directory}/fd/${file}`) ?? "")),
+      readKernelFile(`${directory}/comm`).trim() === program &&
+      listKernelDirectory(`${directory}/fd`).some((file) =>
+        sockets.includes(readLinkTarget(`${directory}/fd/${file}`) ?? ""),
+      ),
   );
 }
 
@@ -86,7 +90,7 @@ function isSameFile(one: string, other: string): boolean {
   }
 }
 
-function linkOf(path: string): string | undefined {
+function readLinkTarget(path: string): string | undefined {
   try {
     return readlinkSync(path);
   } catch {
@@ -95,7 +99,7 @@ function linkOf(path: string): string | undefined {
 }
 
 export function childrenOf(pid: number): readonly number[] {
-  return findProcesses((directory) => kernelText(`${directory}/status`).includes(`\nPPid:\t${pid}\n`));
+  return findProcesses((directory) => readKernelFile(`${directory}/status`).includes(`\nPPid:\t${pid}\n`));
 }
 
 /** Does nothing if the process has ended. */
@@ -103,6 +107,6 @@ export function signalProcess(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It ended in between.
+    // The process has already exited.
   }
 }

@@ -39,7 +39,7 @@ const quietWindowMs = 10_000;
 const quietCollectionsMax = 3;
 /** Fewer collections per interval mean light work: V8 also collects several times when a process becomes idle. */
 const busyCollectionsMin = 8;
-/** A start, or a checkpoint at rest, ends within two busy intervals, also on a board that has other work. */
+/** The busy intervals after which work counts as long. A start or an idle checkpoint takes at most two. */
 const busyWindowsMin = 3;
 /** This many collections per interval mean heavy work, more than any start causes. */
 const heavyCollectionsMin = 100;
@@ -54,7 +54,7 @@ export class HeapTuner {
   #isStartOver = false;
   /** The times of the last full collections of the small heap. */
   #majorsAtMs: number[] = [];
-  /** The same for young objects. */
+  /** The times of the last collections of the young generation. */
   #minorsAtMs: number[] = [];
   /** Collections since the last check. */
   #collections = 0;
@@ -76,7 +76,7 @@ export class HeapTuner {
     this.#checkLater();
   }
 
-  /** A collection of the young generation (`minor`), or of all of it, has just ended. */
+  /** Records a finished garbage collection: of the young generation (`minor`) or of the whole heap (`major`). */
   collected(generation: "minor" | "major"): void {
     this.#collections += 1;
     if (this.#isBeingChecked && this.#collections === heavyCollectionsMin) this.#onWork("heavy");
@@ -109,7 +109,7 @@ export class HeapTuner {
       }
       this.#isLarge = false;
       this.#isBeingChecked = false;
-      // Much of the code was needed by the start alone.
+      // Drop compiled code the first time, because much of it was only needed at startup.
       this.#heap.tighten({ dropsCode: !this.#isStartOver });
       this.#isStartOver = true;
     });
@@ -137,17 +137,17 @@ export const v8Heap: Heap = {
     setFlagsFromString("--optimize-for-size");
     if (dropsCode) for (const flag of codeFlags) setFlagsFromString(`--${flag}`);
     // V8 returns memory only when it collects, which an idle process does not do. This takes 60 ms and frees 90 MB.
-    collector()({ type: "major", flavor: "last-resort" });
+    exposeGarbageCollector()({ type: "major", flavor: "last-resort" });
     for (const flag of codeFlags) setFlagsFromString(`--no-${flag}`);
   },
 };
 
-/** Node's own pools have 64 KiB. One small buffer that lives long, such as an entry of the log, keeps its whole pool. */
+/** Smaller than Node's 64 KiB, because one long-lived buffer, such as a log entry, keeps its whole pool in memory. */
 const bufferPoolBytes = 8 * 1024;
 
 /**
- * Tunes the heap of this process until it is stopped. To be made large by `loosen` once the program is loaded, because a
- * start is much work: V8 refuses the code that was compiled for the program while its flags differ from those at that time.
+ * Tunes this process's heap until stopped. Call `loosen` for the busy startup, but only after the program is loaded: V8
+ * rejects the code cache while its flags differ from those at compile time.
  */
 export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   Buffer.poolSize = bufferPoolBytes;
@@ -156,8 +156,8 @@ export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   );
   const observer = new PerformanceObserver((list) => {
     for (const entry of list.getEntries()) {
-      const kind = detailOf(entry, "kind");
-      if (kind === constants.NODE_PERFORMANCE_GC_MINOR && isForced(entry)) continue;
+      const kind = readEntryDetail(entry, "kind");
+      if (kind === constants.NODE_PERFORMANCE_GC_MINOR && isForcedCollection(entry)) continue;
       if (kind === constants.NODE_PERFORMANCE_GC_MAJOR) tuner.collected("major");
       else if (kind === constants.NODE_PERFORMANCE_GC_MINOR) tuner.collected("minor");
     }
@@ -172,14 +172,14 @@ export function tuneHeap(clock: Clock): Pick<HeapTuner, "loosen" | "stop"> {
   };
 }
 
-/** Node's types know no `detail` of entries in general. */
-function detailOf(entry: object, name: "kind" | "flags"): unknown {
+/** Reads a field of a performance entry's `detail`, which Node's types do not declare. */
+function readEntryDetail(entry: object, name: "kind" | "flags"): unknown {
   const detail: unknown = "detail" in entry ? entry.detail : undefined;
   return typeof detail === "object" && detail !== null ? Reflect.get(detail, name) : undefined;
 }
 
-function isForced(entry: object): boolean {
-  return (Number(detailOf(entry, "flags")) & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0;
+function isForcedCollection(entry: object): boolean {
+  return (Number(readEntryDetail(entry, "flags")) & constants.NODE_PERFORMANCE_GC_FLAGS_FORCED) !== 0;
 }
 
 /** Sockets make a new buffer for each read. V8 collects them only when there are 32 MB and more. */
@@ -188,18 +188,18 @@ const unfreedBytesMax = 2 * 2 ** 20;
 /** Returns a function to call with the bytes that pass through the process. It frees their buffers early, within 1 ms. */
 export function bufferCollector(): (bytes: number) => void {
   // Created late: it changes a V8 flag, after which V8 rejects the code cache of modules that are not loaded yet.
-  let collect: ReturnType<typeof collector> | undefined;
+  let collect: ReturnType<typeof exposeGarbageCollector> | undefined;
   let unfreed = 0;
   return (bytes) => {
     unfreed += bytes;
     if (unfreed < unfreedBytesMax) return;
     unfreed = 0;
-    collect ??= collector();
+    collect ??= exposeGarbageCollector();
     collect({ type: "minor" });
   };
 }
 
-function collector(): (options: object) => void {
+function exposeGarbageCollector(): (options: object) => void {
   setFlagsFromString("--expose-gc");
   const gc: unknown = runInNewContext("gc");
   return (options) => typeof gc === "function" && gc(options);

@@ -12,26 +12,26 @@ const timeoutMs = 15 * 60_000;
 const unitDirectory = "/etc/systemd/system";
 
 export async function installProxy(): Promise<void> {
-  if (isInstalled("apt-get")) await keepServiceOff();
+  if (isInstalled("apt-get")) await disableHaproxyService();
   await installProgram("haproxy", "haproxy openssl");
 }
 
-/** Throws `UsageError`, which says what to do, where it cannot be installed. `packages`: the names of Debian's packages. */
+/** Installs the Debian `packages` that provide a program. On failure, throws `UsageError` with advice. */
 export async function installProgram(program: string, packages = program): Promise<void> {
   if (!isInstalled("apt-get")) throw new UsageError(`The program ${program} is missing: install it on this board`);
   const install = `install -y --no-install-recommends ${packages}`;
-  const first = await apt(install);
+  const first = await runAptGet(install);
   if (first === undefined) return;
-  // The lists of packages may be old.
-  const failure = (await apt("update")) ?? (await apt(install));
+  // Update the package lists, which may be outdated, and try again.
+  const failure = (await runAptGet("update")) ?? (await runAptGet(install));
   if (failure === undefined) return;
   throw new UsageError(
     `The program ${program} is missing, and could not be installed (${failure}): connect the board to the internet, or install it with: apt-get install ${packages}`,
   );
 }
 
-/** Resolves with the reason of a failure. */
-function apt(command: string): Promise<string | undefined> {
+/** Runs apt-get. Returns the error message, or undefined on success. */
+function runAptGet(command: string): Promise<string | undefined> {
   const options = "-qq -o DPkg::Lock::Timeout=300";
   // The service's own umask would make files that other users cannot read.
   const { child, stderr } = startProcess(["sh", "-c", `umask 022; exec apt-get ${options} ${command}`], {
@@ -46,8 +46,8 @@ function apt(command: string): Promise<string | undefined> {
   return once(child, "exit").then(([status]) => (status === 0 ? undefined : reason()), messageOf);
 }
 
-/** The package starts a proxy of its own, which Bramble does not need. */
-async function keepServiceOff(): Promise<void> {
+/** Disables the haproxy service that the package would start, because Bramble runs haproxy itself. */
+async function disableHaproxyService(): Promise<void> {
   if (!existsSync(unitDirectory)) return;
   const directory = join(unitDirectory, "haproxy.service.d");
   await mkdir(directory, { recursive: true });

@@ -1,7 +1,7 @@
 /** An ssh command that uses no key, known host or setting of the board. */
 import { join } from "node:path";
 
-/** `files`, by their paths in `directory`, must exist while the command runs. */
+/** Returns the ssh command, and the files that the caller must create in `directory` before running it. */
 export function isolatedSsh(key: string, knownHosts: string, directory: string) {
   const keyFile = join(directory, "key");
   const hostsFile = join(directory, "known_hosts");

@@ -2,20 +2,20 @@
 import type { ChildProcess } from "node:child_process";
 import { type Command, startProcess } from "./child-process.ts";
 import { signalProcess } from "./frozen-process.ts";
-import { kernelText } from "./measurements/kernel-text.ts";
+import { readKernelFile } from "./measurements/kernel-text.ts";
 import { searchPath } from "./run-command.ts";
 
-/** A process is its number together with its start: numbers are used again. */
+/** Identifies a process by its pid and start time, because pids are reused. */
 export interface LastingProcess {
   readonly pid: number;
-  /** Clock ticks since the board booted. */
+  /** The start time, in clock ticks since boot. */
   readonly startedAt: string;
 }
 
 /** The process with this number; undefined if it has ended, even if its status was not collected yet. */
 export function identifyProcess(pid: number): LastingProcess | undefined {
-  const stat = kernelText(`/proc/${pid}/stat`);
-  // The name in brackets may hold anything; the start is the 20th field after it.
+  const stat = readKernelFile(`/proc/${pid}/stat`);
+  // The process name in parentheses may contain spaces. The start time is the 20th field after it.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   const startedAt = fields[0] === "Z" || fields[0] === "" ? undefined : fields[19];
   return startedAt === undefined ? undefined : { pid, startedAt };
@@ -30,7 +30,7 @@ export function endProcess(known: LastingProcess, signal: NodeJS.Signals = "SIGT
 }
 
 /** Starts a server in its own session, so that it outlives this process. `errors` receives its standard error. */
-export function spawnLasting(command: Command, errors: "pipe" | number): ChildProcess {
+export function spawnDetachedServer(command: Command, errors: "pipe" | number): ChildProcess {
   const env = { PATH: searchPath(), LC_ALL: "C", MALLOC_ARENA_MAX: "1" };
   const { child } = startProcess(command, { detached: true, cwd: "/", stdio: ["ignore", "ignore", errors], env });
   child.unref();

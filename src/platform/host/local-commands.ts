@@ -12,7 +12,7 @@ import { messageOf } from "../../lib/errors.ts";
 const socketPath = "/run/bramble/commands.sock";
 const commandBytesMax = 100;
 
-/** Rejects with an error for people. */
+/** The command handlers, by name. A handler's error message is shown to the user. */
 export type LocalCommands = Readonly<Record<string, () => Promise<void>>>;
 
 /** Resolves when `signal` aborts; rejects if the socket cannot be made. */
@@ -26,7 +26,7 @@ export async function serveLocalCommands(
   await rm(path, { force: true });
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on("error", () => socket.destroy());
-    answer(commands, socket).then(
+    runRequestedCommand(commands, socket).then(
       (problem) => socket.end(problem),
       () => socket.destroy(),
     );
@@ -39,7 +39,7 @@ export async function serveLocalCommands(
 }
 
 /** Returns the reason why the command failed; empty if it succeeded. */
-async function answer(commands: LocalCommands, socket: Socket): Promise<string> {
+async function runRequestedCommand(commands: LocalCommands, socket: Socket): Promise<string> {
   let name = "";
   for await (const chunk of socket) if (name.length < commandBytesMax) name += String(chunk);
   const command = Object.hasOwn(commands, name) ? commands[name] : undefined;

@@ -1,7 +1,7 @@
 import packageJson from "../../../package.json" with { type: "json" };
 import { isSingleExecutable } from "./embedded-files.ts";
 
-/** Put in by `scripts/bundle.ts`. */
+/** Set at build time by `scripts/bundle.ts`. */
 declare const bundledCommit: string | undefined;
 declare const bundledVersion: string | undefined;
 
@@ -9,11 +9,11 @@ declare const bundledVersion: string | undefined;
 const played = isSingleExecutable ? undefined : process.env["BRAMBLE_BUILD_VERSION"];
 const version = played || (typeof bundledVersion === "string" ? bundledVersion : packageJson.version);
 
-/** What this program says it is. */
+/** The version information of this program. */
 export const bramble = {
   version,
-  /** As a kubelet would write it, for tools that parse it. */
+  /** The version in a kubelet's format, for tools that parse it. */
   kubeletVersion: `v1.34.0+bramble.${version}`,
-  /** Undefined of a program that was not bundled, or not from a checkout. */
+  /** The git commit. Undefined unless the program was bundled from a checkout. */
   commit: typeof bundledCommit === "string" ? bundledCommit : undefined,
 } as const;

@@ -8,7 +8,7 @@ import { type Command, finishProcess, startProcess } from "./child-process.ts";
 export class CommandError extends Error {
   override readonly name = "CommandError";
   readonly stderr: string;
-  /** What it printed before: some programs have an answer although they complain. */
+  /** The standard output. Some programs print a usable result even when they fail. */
   readonly stdout: string;
   /** Undefined if a signal ended the command. */
   readonly status: number | undefined;
@@ -36,17 +36,17 @@ const longTimeoutMs = 3_600_000;
 const outputBytesMax = 8 * 1024 * 1024;
 
 /** Runs commands on this board. */
-export const runCommand: RunCommand = (command, input = "") => runIn([], command, input);
+export const runCommand: RunCommand = (command, input = "") => runWithPrefix([], command, input);
 
 /** For commands that write much: they may take an hour instead of 30 seconds. */
-export const runLongCommand: RunCommand = (command, input = "") => runIn([], command, input, longTimeoutMs);
+export const runLongCommand: RunCommand = (command, input = "") => runWithPrefix([], command, input, longTimeoutMs);
 
-/** Runs commands behind `prefix`, such as `nsenter --target 42 --net`: as another board's. */
+/** Runs each command with a `prefix` such as `nsenter --target 42 --net`, to act as another board. */
 export function runCommandBehind(...prefix: string[]): RunCommand {
-  return (command, input = "") => runIn(prefix, command, input);
+  return (command, input = "") => runWithPrefix(prefix, command, input);
 }
 
-async function runIn(
+async function runWithPrefix(
   prefix: readonly string[],
   command: Command,
   input: string,
@@ -55,15 +55,15 @@ async function runIn(
   const [file = "", ...args] = [...prefix, ...command];
   const started = startProcess([file, ...args], { env: commandEnvironment(), timeoutMs, stderrMax: outputBytesMax });
   const { status, killedBy, error, isLate, stderr, output } = await finishProcess(started, input, outputBytesMax);
-  if (error !== undefined) throw hasErrorCode(error, "ENOENT") ? missingProgram(file) : error;
+  if (error !== undefined) throw hasErrorCode(error, "ENOENT") ? missingProgramError(file) : error;
   if (status === 0) return output.toString();
   const endedBy = killedBy !== undefined && isLate ? `its time limit of ${timeoutMs / 1_000} s` : killedBy;
   throw new CommandError(command, endedBy ?? status ?? 0, stderr, output.toString());
 }
 
 /**
- * A fixed language, because some outcomes can be told apart by their message only. The sbin directories, because a
- * service's or a user's path may lack them.
+ * The environment for commands. Sets the C locale, because some errors differ only in their message, and adds the sbin
+ * directories, which PATH may lack.
  */
 export function commandEnvironment(): NodeJS.ProcessEnv {
   if (process.platform === "win32") return process.env;
@@ -84,15 +84,15 @@ export function isInstalled(program: string): boolean {
   });
 }
 
-/** The one line for a program that is not installed. */
-export function missingProgram(program: string): UsageError {
+/** Creates the error for a program that is not installed, with the package to install. */
+export function missingProgramError(program: string): UsageError {
   const debianPackage = debianPackageOf(program === "umount" ? "mount" : program);
   const remedy = debianPackage === undefined ? "install it" : `install it with: apt-get install ${debianPackage}`;
   return new UsageError(`The program ${program} is missing; ${remedy}`);
 }
 
 /** False if the program fails or is missing. */
-export async function succeeds(run: RunCommand, command: Command): Promise<boolean> {
+export async function commandSucceeds(run: RunCommand, command: Command): Promise<boolean> {
   try {
     await run(command);
     return true;

@@ -10,7 +10,7 @@ export async function readRunRecord<T>(path: string, schema: z.ZodType<T>): Prom
   return jsonAs(schema, text);
 }
 
-/** Replaces the whole record, or none of it. */
+/** Replaces the record atomically. */
 export async function writeRunRecord(path: string, record: unknown, mode = 0o644): Promise<void> {
   await mkdir(dirname(path), { recursive: true, mode: 0o755 });
   await writeFile(`${path}.new`, JSON.stringify(record), { mode });

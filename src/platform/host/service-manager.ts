@@ -10,7 +10,7 @@ import type { RunCommand } from "./run-command.ts";
 export interface ServiceManager {
   /** Also starts to notify the watchdog, three times per watchdog timeout. */
   ready(): Promise<void>;
-  /** The watchdog goes on until the process ends: a stop that hangs is to be noticed as well. */
+  /** Reports that the service is stopping. The watchdog stays active, so that systemd notices a hanging stop. */
   stopping(): Promise<void>;
   /** Whether the whole system shuts down or restarts, and not only this service. */
   isSystemStopping(): Promise<boolean>;
@@ -42,7 +42,7 @@ export function serviceManager({ env, run, clock, log }: ServiceManagerOptions):
     }
   };
   const timeoutMs = Number(env["WATCHDOG_USEC"] ?? 0) / 1_000;
-  // By the clock that all other work hangs on: a process that no longer turns does not say that it does.
+  // Use the same clock as all other work, so that a stalled process also stops notifying the watchdog.
   const keepTelling = (): void => {
     clock.after(timeoutMs / 3, () => {
       void tell("WATCHDOG=1");

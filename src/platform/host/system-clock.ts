@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/clock.ts";
 import type { Random } from "../../lib/random.ts";
 
-/** The longest that `setTimeout` can wait; what is longer it runs at once. */
+/** The longest delay that `setTimeout` supports. With a longer one, it fires immediately. */
 const timeoutMsMax = 2 ** 31 - 1;
 
 /** Longer waits end a millisecond later rather than wake the process twice. */
@@ -13,7 +13,7 @@ export const systemClock: Clock = {
   monotonicMs: () => performance.now(),
   after(delayMs, action) {
     if (delayMs <= 0) {
-      // Not a whole millisecond from now, which is what a timer makes of 0.
+      // Use `setImmediate`, because `setTimeout` turns a delay of 0 into 1 ms.
       const immediate = setImmediate(action);
       return () => clearImmediate(immediate);
     }
@@ -22,7 +22,7 @@ export const systemClock: Clock = {
     const wait = (restMs: number) => {
       timer = setTimeout(
         () => {
-          // Node counts whole milliseconds, and every third timer fires a part of one before its time.
+          // Node counts whole milliseconds, so about every third timer fires slightly early.
           const stillMs = dueMs - performance.now();
           if (stillMs > 0) wait(stillMs);
           else action();
@@ -35,7 +35,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** The machine's own chance. */
+/** Random numbers from `Math.random`; not for secrets. */
 export const systemRandom: Random = {
   next: () => Math.random(),
   below: (bound) => Math.floor(Math.random() * bound),

@@ -5,7 +5,7 @@ import { pipeline } from "node:stream";
 import { createBrotliDecompress, createUnzip } from "node:zlib";
 import { FetchError } from "../../agent/ports/images.ts";
 import { messageOf } from "../../lib/errors.ts";
-import { basicAuthorization, bodyOf, type Exchange, exchange, followRedirects } from "./http-exchange.ts";
+import { basicAuthorization, type Exchange, followRedirects, sendHttpRequest, streamBody } from "./http-exchange.ts";
 
 export interface Download {
   readonly status: number;
@@ -29,7 +29,10 @@ export async function download(
     if (origin !== url.origin) authorization = "";
     const login = authorization && { authorization };
     const usual = { "user-agent": "bramble", accept: "*/*", "accept-encoding": "gzip" };
-    return exchange(new URL(origin + pathname + search), { ...options, headers: { ...usual, ...headers, ...login } });
+    return sendHttpRequest(new URL(origin + pathname + search), {
+      ...options,
+      headers: { ...usual, ...headers, ...login },
+    });
   };
   const response = await followRedirects(await ask(url), url, { ...options, redirectsMax }, ask);
   const { statusCode: status = 0, statusMessage: statusText = "" } = response;
@@ -38,7 +41,7 @@ export async function download(
     status,
     statusText,
     headers: response.headers,
-    body: status < 300 ? contentOf(response, options) : undefined,
+    body: status < 300 ? decodeBody(response, options) : undefined,
   };
 }
 
@@ -50,9 +53,9 @@ export function downloadFailure(thrown: unknown): string {
   return thrown.failure === "unreachable" ? "the server sends nothing" : thrown.message;
 }
 
-function contentOf(response: IncomingMessage, options: Exchange): AsyncIterable<Uint8Array> {
+function decodeBody(response: IncomingMessage, options: Exchange): AsyncIterable<Uint8Array> {
   async function* copies(): AsyncGenerator<Buffer> {
-    for await (const chunk of bodyOf(response, options)) yield Buffer.from(chunk);
+    for await (const chunk of streamBody(response, options)) yield Buffer.from(chunk);
   }
   // An object store sends a file in the encoding in which it was uploaded, whatever the request accepts.
   const encoding = response.headers["content-encoding"]?.toLowerCase() ?? "";

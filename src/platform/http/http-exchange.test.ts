@@ -3,7 +3,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { collectBytes } from "../../capabilities/images/board/bytes.ts";
 import { listen } from "../../capabilities/images/board/testing/test-registry.ts";
 import { chooseProxy } from "../../capabilities/images/linux/engine-network.ts";
-import { bodyOf, exchange } from "./http-exchange.ts";
+import { sendHttpRequest, streamBody } from "./http-exchange.ts";
 import { readSocket } from "./read-socket.ts";
 
 async function fetchFrom(answer: RequestListener, isBoard: boolean): Promise<Buffer> {
@@ -13,7 +13,7 @@ async function fetchFrom(answer: RequestListener, isBoard: boolean): Promise<Buf
   const url = new URL(`http://${await listen(server)}`);
   if (isBoard)
     return collectBytes(readSocket({ host: url.hostname, port: Number(url.port) }, "GET / HTTP/1.0\r\n\r\n", options));
-  return collectBytes(bodyOf(await exchange(url, options), options));
+  return collectBytes(streamBody(await sendHttpRequest(url, options), options));
 }
 
 const trickle: RequestListener = (_, response) => {

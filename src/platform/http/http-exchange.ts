@@ -21,7 +21,7 @@ const causes: Readonly<Record<string, string>> = {
 };
 
 /** Uses the same text for the same cause, because each new text is written to the fleet's state. */
-export function fetchErrorOf(who: string, thrown: unknown): FetchError {
+export function toFetchError(who: string, thrown: unknown): FetchError {
   if (thrown instanceof FetchError) return thrown;
   const first = mostSpecificError(thrown);
   const cause = causes[first instanceof Error && "code" in first ? String(first.code) : ""];
@@ -40,12 +40,12 @@ export interface Exchange extends RequestOptions {
 }
 
 /** The caller must read or destroy the response. Throws `FetchError`, or the reason of the signal. */
-export function exchange(url: URL, { who, stallMs, ...options }: Exchange): Promise<IncomingMessage> {
+export function sendHttpRequest(url: URL, { who, stallMs, ...options }: Exchange): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const sent: ClientRequest = (url.protocol === "https:" ? secureRequest : plainRequest)(url, options);
     const fail = (thrown: unknown) => {
       cancel();
-      reject(options.signal.aborted ? options.signal.reason : fetchErrorOf(who, thrown));
+      reject(options.signal.aborted ? options.signal.reason : toFetchError(who, thrown));
       sent.destroy();
     };
     const cancel = deadline(systemClock, stallMs, () => fail(timedOut(who)));
@@ -70,7 +70,7 @@ export async function followRedirects(
   for (let count = 0; [301, 302, 303, 307, 308].includes(response.statusCode ?? 0); count += 1) {
     const { location } = response.headers;
     if (location === undefined) break;
-    discard(response);
+    discardBody(response);
     // Node reads headers as Latin-1, and servers write UTF-8.
     const next = URL.parse(Buffer.from(location, "latin1").toString(), url.href);
     if (next === null || !/^https?:$/.test(next.protocol) || count === redirectsMax)
@@ -82,7 +82,7 @@ export async function followRedirects(
 }
 
 /** Discards the body. A short body is drained, so that the connection can be reused. */
-export function discard(response: IncomingMessage): void {
+export function discardBody(response: IncomingMessage): void {
   if (Number(response.headers["content-length"]) < 64 * 1024) response.resume();
   else response.destroy();
 }
@@ -95,7 +95,7 @@ export function basicAuthorization(username: string, password: string): string {
  * Yields the body; each chunk overwrites the previous one. An error is thrown only after all received bytes. Time spent
  * waiting for the reader does not count as a stall.
  */
-export async function* bodyOf(
+export async function* streamBody(
   response: IncomingMessage,
   { who, stallMs, signal }: Exchange,
 ): AsyncIterable<Uint8Array> {
@@ -114,7 +114,7 @@ export async function* bodyOf(
       yield chunk;
     }
   } catch (thrown) {
-    throw signal.aborted ? signal.reason : fetchErrorOf(who, thrown);
+    throw signal.aborted ? signal.reason : toFetchError(who, thrown);
   } finally {
     clearInterval(watch);
     if (!response.complete) response.destroy();
@@ -122,10 +122,10 @@ export async function* bodyOf(
 }
 
 /** Reads at most `bytesMax` bytes of the body. */
-export async function textOf(response: IncomingMessage, options: Exchange, bytesMax: number): Promise<Buffer> {
+export async function readLimitedBody(response: IncomingMessage, options: Exchange, bytesMax: number): Promise<Buffer> {
   const parts: Uint8Array[] = [];
   let bytes = 0;
-  for await (const chunk of bodyOf(response, options)) {
+  for await (const chunk of streamBody(response, options)) {
     parts.push(Buffer.from(chunk));
     bytes += chunk.length;
     if (bytes >= bytesMax) break;
@@ -148,6 +148,7 @@ export function fetchShortBody(
   bytesMax: number,
 ): Promise<string | undefined> {
   const named = { ...options, who: "the server" };
-  const read = async () => textOf(await exchange(new URL(url), { ...named, agent: false }), named, bytesMax);
+  const read = async () =>
+    readLimitedBody(await sendHttpRequest(new URL(url), { ...named, agent: false }), named, bytesMax);
   return read().then(String, () => undefined);
 }

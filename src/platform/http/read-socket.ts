@@ -6,7 +6,7 @@ import { connect, type TcpNetConnectOpts } from "node:net";
 import { trickleBytes } from "../../agent/ports/images.ts";
 import { deadline, delay } from "../../lib/clock.ts";
 import { systemClock } from "../host/system-clock.ts";
-import { type Exchange, fetchErrorOf, timedOut } from "./http-exchange.ts";
+import { type Exchange, timedOut, toFetchError } from "./http-exchange.ts";
 
 const bufferBytes = 256 * 1024;
 /** After a read shorter than this, the next read waits for more data. */
@@ -51,7 +51,7 @@ export async function* readSocket(
       socket.resume();
     }
     signal.throwIfAborted();
-    if (end?.error !== undefined) throw fetchErrorOf(who, end.error);
+    if (end?.error !== undefined) throw toFetchError(who, end.error);
   } finally {
     socket.destroy();
   }

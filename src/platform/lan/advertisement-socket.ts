@@ -1,4 +1,4 @@
-/** Datagrams by which the boards of a LAN tell each other for which Services' addresses they answer. */
+/** UDP messages with which the boards of a LAN announce the Service addresses that they hold. */
 
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -30,7 +30,7 @@ export async function openAdvertisements(
     if (message !== undefined) hear(address, message.holds);
   });
   return {
-    // A datagram that cannot be sent is lost, as on its way.
+    // Ignore send errors: they are the same as packet loss.
     send: (to, holds) => socket.send(JSON.stringify({ holds }), lanAdvertisementPort, to, () => {}),
     close: () => socket.close(),
   };

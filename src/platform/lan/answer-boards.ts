@@ -13,7 +13,7 @@ const answerEveryMs = 1_000;
 
 export interface AnsweringOptions {
   readonly open: OpenLan;
-  /** See `serviceOf`. */
+  /** The fleet's mDNS service name; see `mdnsServiceName`. */
   readonly service: string;
   /** This voter's control broker, `192.168.1.11:8883`. */
   readonly voter: string;
@@ -49,7 +49,7 @@ export async function answerBoards(options: AnsweringOptions, signal: AbortSigna
         lan = await open((packet, sender) => {
           if (readPacket(service, packet, sender)?.kind === "question") answerSoon();
         });
-        // Boards that have asked in vain for long ask seldom. Twice, as multicast is easily lost (RFC 6762 §8.3).
+        // Announce now, since long-waiting boards rarely ask. Twice, as multicast is easily lost (RFC 6762 §8.3).
         if (lan !== undefined) for (const afterMs of [0, answerEveryMs]) clock.after(afterMs, answerSoon);
       } catch (error) {
         if (!isRefused) log.warn("boards on the LAN cannot discover this voter", { reason: messageOf(error) });

@@ -3,10 +3,10 @@ import { type Clock, delay } from "../../lib/clock.ts";
 import type { OpenLan } from "./lan-socket.ts";
 import { encodeQuestion, readPacket } from "./voter-records.ts";
 
-/** A voter that has just answered another board waits for a second. */
+/** How long to collect answers. A voter that has just answered another board waits for a second. */
 const answerMs = 1_500;
 
-/** Control brokers that may be voters', `192.168.1.11:8883`. Rejects where the LAN cannot be asked. */
+/** Asks the LAN for voters, and returns their unverified broker addresses. Rejects if the socket cannot be opened. */
 export async function votersOnLan(open: OpenLan, service: string, clock: Clock): Promise<readonly string[]> {
   const found = new Set<string>();
   const lan = await open((packet, sender) => {

@@ -3,32 +3,30 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { hasErrorCode, messageOf, OperationalError } from "../../lib/errors.ts";
 
-/**
- * Link-local, so that no router passes it on and no switch holds it back (RFC 4541 §2.1.2), and open in the usual firewalls.
- */
+/** The mDNS group. Routers do not forward it; switches (RFC 4541 §2.1.2) and common firewalls let it pass. */
 const group = "224.0.0.251";
 const port = 5353;
-/** RFC 6762 §11 */
+/** The IP TTL of mDNS packets (RFC 6762 §11). */
 const hops = 255;
 
 export interface Lan {
-  /** What cannot be sent now is lost. */
+  /** Sends a packet, or drops it if it cannot be sent now. */
   send(packet: Buffer): void;
-  /** Makes sure that the LAN is heard: an interface that was away has forgotten who listens there. */
+  /** Joins the multicast group again, because an interface loses its memberships when it disappears. */
   join(): void;
   close(): void;
 }
 
 export type HearPacket = (packet: Buffer, sender: string) => void;
-/** Resolves with undefined while the board has no address there. Rejects where another program has the port for itself. */
+/** Opens the socket. Returns undefined if the board lacks the address; rejects if another program blocks the port. */
 export type OpenLan = (hear: HearPacket) => Promise<Lan | undefined>;
 
-export function lanOf(address: string): OpenLan {
+export function createLanOpener(address: string): OpenLan {
   return async (hear) => {
     if (address.startsWith("127.")) return undefined;
     // Avahi, systemd-resolved and browsers share the port in the same way.
     const socket = createSocket({ type: "udp4", reuseAddr: true });
-    // Bound to the group, it takes none of the answers that are for another program alone.
+    // Bind to the group address, so that the socket does not take unicast replies meant for other programs.
     socket.bind({ address: group, port });
     try {
       await once(socket, "listening");
@@ -37,21 +35,21 @@ export function lanOf(address: string): OpenLan {
       throw new OperationalError(`UDP port ${port} cannot be shared (${messageOf(cause)})`, { cause });
     }
     socket.on("error", () => {});
-    if (!join(socket, address)) {
+    if (!joinMulticastGroup(socket, address)) {
       socket.close();
       return undefined;
     }
     socket.on("message", (packet, { address: sender }) => hear(packet, sender));
     return {
       send: (packet) => socket.send(packet, port, group, () => {}),
-      join: () => void join(socket, address),
+      join: () => void joinMulticastGroup(socket, address),
       close: () => socket.close(),
     };
   };
 }
 
-/** Returns whether the board has the address. */
-function join(socket: Socket, address: string): boolean {
+/** Joins the multicast group on the interface with `address`. Returns false if the board lacks that address. */
+function joinMulticastGroup(socket: Socket, address: string): boolean {
   try {
     socket.setMulticastInterface(address);
     socket.setMulticastTTL(hops);
@@ -60,7 +58,7 @@ function join(socket: Socket, address: string): boolean {
     socket.addMembership(group, address);
     return true;
   } catch (error) {
-    // It listens there already.
+    // EADDRINUSE means that the socket is already in the group.
     return hasErrorCode(error, "EADDRINUSE");
   }
 }

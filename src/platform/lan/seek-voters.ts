@@ -10,26 +10,26 @@ import type { Random } from "../../lib/random.ts";
 import type { Lan, OpenLan } from "./lan-socket.ts";
 import { encodeQuestion, readPacket } from "./voter-records.ts";
 
-/** Longer than an election, and than it takes to find another home. */
+/** How long a board waits before searching. Longer than an election, or a switch to another voter. */
 const timeoutMs = 4_000;
-/** Boards that lose their voter at one moment do not ask at one moment. */
+/** The maximum random delay of the first query, so that boards do not all ask at once. */
 const firstWithinMs = 2_000;
-/** For a board that has no address on the LAN now. */
+/** The retry delay while the board has no address on the LAN. */
 const absentMs = 5_000;
 const backoff: BackoffLimits = { delayMsMin: 2_000, delayMsMax: 300_000 };
 const meteredBackoff: BackoffLimits = { delayMsMin: 60_000, delayMsMax: 3_600_000 };
-/** What several boards ask within this time counts as one question. */
+/** Queries of several boards within this time count as one. */
 const togetherMs = 1_000;
-/** A fleet has five voters at most, and each address costs a try. */
+/** The maximum number of addresses kept. A fleet has at most five voters, and each address costs a connection attempt. */
 const foundMax = 8;
 
 export interface SeekingOptions {
   readonly open: OpenLan;
-  /** See `serviceOf`. */
+  /** The fleet's mDNS service name; see `mdnsServiceName`. */
   readonly service: string;
   /** Whether no voter can be reached, or, from a voter, no leader. */
   readonly isLost: () => boolean;
-  /** Control brokers that may be voters', `192.168.1.11:8883`, the newest first. */
+  /** Receives the unverified broker addresses of voters, such as `192.168.1.11:8883`, newest first. */
   readonly onFound: (voters: readonly string[]) => void;
   readonly isMetered: boolean;
   readonly clock: Clock;
@@ -37,7 +37,7 @@ export interface SeekingOptions {
   readonly log: Logger;
 }
 
-/** Resolves when the signal aborts; never rejects. Says nothing as long as the board is not lost. */
+/** Searches for voters whenever `isLost` holds, until the signal aborts. Never rejects. */
 export async function seekVoters(options: SeekingOptions, signal: AbortSignal): Promise<void> {
   const { isLost, clock } = options;
   const search = new Search(options);
@@ -68,14 +68,14 @@ class Search {
     this.#question = encodeQuestion(options.service);
   }
 
-  /** Asks, when it is time to. In between it listens: others ask too, and voters say where they are when they start. */
+  /** Sends a query if one is due. Between queries, the socket still receives answers to other boards and announcements. */
   async goOn(): Promise<void> {
     if (this.#options.clock.monotonicMs() < this.#nextMs) return;
     if (this.#lan === undefined) {
-      this.#lan = await this.#listen();
+      this.#lan = await this.#openSocket();
       return;
     }
-    this.#noteAsked();
+    this.#scheduleNextQuery();
     this.#lan.join();
     this.#lan.send(this.#question);
   }
@@ -87,10 +87,10 @@ class Search {
     this.#nextMs = Number.NEGATIVE_INFINITY;
   }
 
-  async #listen(): Promise<Lan | undefined> {
+  async #openSocket(): Promise<Lan | undefined> {
     const { open, clock, random, log } = this.#options;
     try {
-      const lan = await open((packet, sender) => this.#hear(packet, sender));
+      const lan = await open((packet, sender) => this.#handlePacket(packet, sender));
       this.#nextMs = clock.monotonicMs() + (lan === undefined ? absentMs : firstWithinMs * random.next());
       if (lan !== undefined) log.info("no voter answers at a known address: searching the LAN");
       return lan;
@@ -98,23 +98,23 @@ class Search {
       if (this.#askedCount === 0) {
         log.warn("no voter answers, and the LAN cannot be searched", { reason: messageOf(error) });
       }
-      this.#noteAsked();
+      this.#scheduleNextQuery();
       return undefined;
     }
   }
 
-  #hear(packet: Buffer, sender: string): void {
+  #handlePacket(packet: Buffer, sender: string): void {
     const { service, onFound, clock, log } = this.#options;
     const heard = readPacket(service, packet, sender);
     // Every board receives the answer.
-    if (heard?.kind === "question" && clock.monotonicMs() - this.#askedMs >= togetherMs) this.#noteAsked();
+    if (heard?.kind === "question" && clock.monotonicMs() - this.#askedMs >= togetherMs) this.#scheduleNextQuery();
     if (heard?.kind !== "answer" || heard.voters.every((voter) => this.#found.includes(voter))) return;
     this.#found = Array.from(new Set([...heard.voters, ...this.#found])).slice(0, foundMax);
     log.info("found voters on the LAN", { voters: heard.voters });
     onFound(this.#found);
   }
 
-  #noteAsked(): void {
+  #scheduleNextQuery(): void {
     const { clock, random, isMetered } = this.#options;
     const waitMs = backoffMs(isMetered ? meteredBackoff : backoff, this.#askedCount, random);
     this.#askedCount += 1;

@@ -1,14 +1,14 @@
 import { decode, encode } from "dns-packet";
 import { describe, expect, it } from "vitest";
 import { createFleetAuthority } from "../pki/fleet-authority.ts";
-import { encodeAnswer, encodeQuestion, readPacket, serviceOf } from "./voter-records.ts";
+import { encodeAnswer, encodeQuestion, mdnsServiceName, readPacket } from "./voter-records.ts";
 
 const { caPem } = await createFleetAuthority("home");
-const own = serviceOf({ fleet: "home", caPem });
+const own = mdnsServiceName({ fleet: "home", caPem });
 /** Another fleet of the same name, and a copy of this one under another. */
 const others = [
-  serviceOf({ fleet: "home", caPem: (await createFleetAuthority("home")).caPem }),
-  serviceOf({ fleet: "copy", caPem }),
+  mdnsServiceName({ fleet: "home", caPem: (await createFleetAuthority("home")).caPem }),
+  mdnsServiceName({ fleet: "copy", caPem }),
 ];
 const voter = "192.168.1.11:8883";
 

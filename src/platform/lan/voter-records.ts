@@ -13,14 +13,14 @@ const ttl = 120;
 /** Far above the number of a fleet's voters. */
 const answersMax = 8;
 
-/** What makes a fleet: two may have the same name, and a copy of one has the same CA. */
+/** Identifies a fleet. Both fields are needed: two fleets may share a name, and a copied fleet has the same CA. */
 export interface FleetKey {
   readonly fleet: string;
   readonly caPem: string;
 }
 
-/** The name under which the fleet's voters are asked for. */
-export function serviceOf({ fleet, caPem }: FleetKey): string {
+/** Returns the mDNS service name of the fleet's voters. */
+export function mdnsServiceName({ fleet, caPem }: FleetKey): string {
   const digest = createHash("sha256").update(`bramble ${fleet} on its LAN\n`).update(new X509Certificate(caPem).raw);
   return `_${digest.digest("hex").slice(0, 32)}._sub.${serviceType}`;
 }
@@ -29,7 +29,7 @@ export function encodeQuestion(service: string): Buffer {
   return encode({ type: "query", questions: [{ name: service, type: "PTR" }] });
 }
 
-/** `voter` is its control broker, `192.168.1.11:8883`. */
+/** Encodes an mDNS answer. `voter` is the address of the voter's control broker, such as `192.168.1.11:8883`. */
 export function encodeAnswer(service: string, voter: string): Buffer {
   const [address = "", port = ""] = voter.split(":");
   // As unique on the LAN as the address, so the name needs no check for conflicts.
@@ -53,22 +53,24 @@ export type Heard =
   /** Control brokers, `192.168.1.11:8883`. */
   | { readonly kind: "answer"; readonly voters: readonly string[] };
 
-/** Undefined for all that other programs and other fleets say on the LAN. */
+/** Parses an mDNS packet. Returns undefined for packets of other programs and other fleets. */
 export function readPacket(service: string, packet: Buffer, sender: string): Heard | undefined {
   const [label = ""] = service.split(".");
   // Most packets on a LAN are from other programs and need no further parsing.
   if (!packet.includes(label)) return undefined;
-  const { type, questions = [], answers = [], additionals = [] } = decoded(packet);
+  const { type, questions = [], answers = [], additionals = [] } = decodeOrEmpty(packet);
   if (type === "query") return questions.some(({ name }) => name === service) ? { kind: "question" } : undefined;
   const records = [...answers, ...additionals];
   const voters = answers
-    .flatMap((answer) => (answer.type === "PTR" && answer.name === service ? placeOf(answer.data, records) : []))
+    .flatMap((answer) =>
+      answer.type === "PTR" && answer.name === service ? resolveInstance(answer.data, records) : [],
+    )
     .filter(([address]) => address === sender || isPrivate(address))
     .map(([address, port]) => `${address}:${port}`);
   return { kind: "answer", voters: voters.slice(0, answersMax) };
 }
 
-function placeOf(instance: string, records: readonly Answer[]): (readonly [string, number])[] {
+function resolveInstance(instance: string, records: readonly Answer[]): (readonly [string, number])[] {
   return records.flatMap((service) => {
     if (service.type !== "SRV" || service.name !== instance) return [];
     const { port, target } = service.data;
@@ -80,7 +82,7 @@ function placeOf(instance: string, records: readonly Answer[]): (readonly [strin
   });
 }
 
-function decoded(packet: Buffer): Partial<DecodedPacket> {
+function decodeOrEmpty(packet: Buffer): Partial<DecodedPacket> {
   try {
     return decode(packet);
   } catch {

@@ -1,6 +1,6 @@
 /**
- * Encrypts what lies on a board with a key that is made from the board's own: AES-256-GCM with a nonce that is made from
- * the text, so that the same Secret is the same bytes and need not be written again.
+ * Encrypts data on a board's disk with AES-256-GCM, using a key derived from the board's private key. The nonce is
+ * derived from the text, so an unchanged Secret gives the same bytes and need not be written again.
  */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync } from "node:crypto";
 import type { SecretCipher } from "./slice-record.ts";
@@ -9,7 +9,7 @@ const algorithm = "aes-256-gcm";
 const nonceBytes = 12;
 const tagBytes = 16;
 
-/** `boardKeyPem` is the private key of the board's certificate, which stays the same as long as the board is one. */
+/** `boardKeyPem` is the private key of the board's certificate, which stays the same while the board is in its fleet. */
 export function boardCipher(boardKeyPem: string): SecretCipher {
   const derived = (what: string) => Buffer.from(hkdfSync("sha256", boardKeyPem.trim(), "", `bramble ${what}`, 32));
   const encryptionKey = derived("slice encryption");

@@ -1,9 +1,8 @@
 /**
- * A board's slice on its own disk, and beside it what the board was told of the fleet.
- *
- * Cards rot, and a board may have to start its pods from a damaged slice with nobody to ask. So every object carries
- * its checksum and lies uncompressed, where damage stays with the object that it hits; a database that does not open
- * is rebuilt from what can be read. The slice then differs from what the voter knows, who sends it anew as a whole.
+ * Stores a board's slice and its fleet part on the board's disk. A board may have to start pods from a damaged SD card
+ * while offline. So each object has a checksum and is uncompressed, which limits damage to that object. A database that
+ * does not open is rebuilt from its readable parts. The voter then notices the difference and sends the whole slice
+ * again.
  */
 import { rm } from "node:fs/promises";
 import type { Level } from "level";
@@ -17,7 +16,7 @@ import type { SecretCipher, SlicePart } from "./slice-record.ts";
 import { decodeRecord, encodeRecord, recordKey, recordRange } from "./slice-record.ts";
 
 const settings = { compression: false, writeBufferSize: 256 << 10, cacheSize: 256 << 10, maxOpenFiles: leastOpenFiles };
-/** Present once the board has been told its slice, be it an empty one. */
+/** This key exists once the board has received a slice, even an empty one. */
 const toldKey = "told";
 
 export class LevelSliceStore implements SliceStore {
@@ -25,11 +24,11 @@ export class LevelSliceStore implements SliceStore {
   readonly #cipher: SecretCipher;
   readonly #logger: Logger;
   #level: Level;
-  /** Set when LevelDB cannot read all of its files: the next whole slice gets new ones. */
+  /** Set when LevelDB cannot read all its files. The database is then recreated with the next whole slice. */
   #unreadable = false;
-  /** Goes to the disk with the next write, by key; undefined removes. */
+  /** Fleet objects to store with the next write, by key. Undefined means deletion. */
   readonly #kept = new Map<string, SliceObject | undefined>();
-  /** Ends with the write under way: while one opens the database anew, nobody else may use it. */
+  /** Resolves when the current write ends. Writes are serialized, because one may reopen the database. */
   #written: Promise<void> = Promise.resolve();
 
   private constructor(directory: string, cipher: SecretCipher, logger: Logger, level: Level) {
@@ -40,8 +39,8 @@ export class LevelSliceStore implements SliceStore {
   }
 
   /**
-   * Opens or makes the database in `directory`. Throws `TerminalError` when another process holds it, and an error that
-   * says why where the board cannot open it now, as on a full disk.
+   * Opens or creates the database in `directory`. Throws `TerminalError` if another process has locked it, and a plain
+   * error for temporary problems such as a full disk.
    */
   static async open(directory: string, cipher: SecretCipher, logger: Logger): Promise<LevelSliceStore> {
     try {
@@ -57,37 +56,37 @@ export class LevelSliceStore implements SliceStore {
   }
 
   async load(): Promise<readonly SliceObject[] | undefined> {
-    const records = await this.#records("object");
+    const records = await this.#readRecords("object");
     const told = records.size > 0 || (await this.#level.get(toldKey)) !== undefined;
     return told ? this.#decode(records) : undefined;
   }
 
   async loadFleet(): Promise<readonly SliceObject[]> {
-    return this.#decode(await this.#records("fleet"));
+    return this.#decode(await this.#readRecords("fleet"));
   }
 
   async loadKept(): Promise<readonly SliceObject[]> {
-    return this.#decode(await this.#records("kept"));
+    return this.#decode(await this.#readRecords("kept"));
   }
 
   changeKept(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
     const keyOf = (key: string) => recordKey("kept", key);
     const entries = upserts.map((object) => [keyOf(sliceKey(object)), this.#encode("kept", object)] as const);
-    return this.#writing(async () => void (await this.#write([...removed(removes.map(keyOf)), ...entries])));
+    return this.#enqueueWrite(async () => void (await this.#write([...toDeletions(removes.map(keyOf)), ...entries])));
   }
 
   change(upserts: readonly SliceObject[], removes: readonly string[]): Promise<void> {
-    return this.#writing(async () => {
-      await this.#write([...removed(removes.map(keyInSlice)), ...this.#entriesOf(upserts)]);
+    return this.#enqueueWrite(async () => {
+      await this.#write([...toDeletions(removes.map(keyInSlice)), ...this.#encodeSlice(upserts)]);
     });
   }
 
   replace(objects: readonly SliceObject[]): Promise<void> {
-    return this.#writing(async () => {
-      const records = await this.#records("object");
-      if (this.#unreadable) await this.#startAnew();
-      const wrote = await this.#write([...removed(records.keys()), ...this.#entriesOf(objects)]);
-      // Out of LevelDB's log, where one damaged byte costs a whole batch, into a table, where it costs an entry.
+    return this.#enqueueWrite(async () => {
+      const records = await this.#readRecords("object");
+      if (this.#unreadable) await this.#recreateDatabase();
+      const wrote = await this.#write([...toDeletions(records.keys()), ...this.#encodeSlice(objects)]);
+      // Move the data from LevelDB's log to a table, where a damaged byte loses one entry, not a whole batch.
       if (wrote) await compactRange(this.#level, recordRange("object").gte, toldKey);
     });
   }
@@ -98,7 +97,7 @@ export class LevelSliceStore implements SliceStore {
   }
 
   writeFleet(): Promise<void> {
-    return this.#writing(async () => void (await this.#write([])));
+    return this.#enqueueWrite(async () => void (await this.#write([])));
   }
 
   async close(): Promise<void> {
@@ -112,20 +111,20 @@ export class LevelSliceStore implements SliceStore {
    * After a failed write (a full disk, or a background error), LevelDB refuses all writes until it is reopened. So this
    * method reopens it and retries once.
    */
-  #writing(write: () => Promise<void>): Promise<void> {
-    const written = this.#written.then(() => this.#writeOrOpenAnew(write));
+  #enqueueWrite(write: () => Promise<void>): Promise<void> {
+    const written = this.#written.then(() => this.#writeWithReopen(write));
     this.#written = written.catch(() => {});
     return written;
   }
 
-  async #writeOrOpenAnew(write: () => Promise<void>): Promise<void> {
+  async #writeWithReopen(write: () => Promise<void>): Promise<void> {
     try {
       await write();
     } catch (error) {
       this.#logger.error("cannot write the board's desired state: reopening its database", {
         reason: messageOf(error),
       });
-      // Closed already where an earlier write failed and it could not be opened.
+      // The database may already be closed, if reopening it failed earlier.
       await this.#level.close();
       this.#level = await openLevel(this.#directory, settings);
       await write();
@@ -142,8 +141,8 @@ export class LevelSliceStore implements SliceStore {
     return objects;
   }
 
-  /** The records of a slice that was told. */
-  #entriesOf(objects: readonly SliceObject[]): readonly (readonly [string, string])[] {
+  /** Encodes the objects as records, and adds the marker that a slice was received. */
+  #encodeSlice(objects: readonly SliceObject[]): readonly (readonly [string, string])[] {
     const entries = objects.map((object) => [keyInSlice(sliceKey(object)), this.#encode("object", object)] as const);
     return [...entries, [toldKey, ""]];
   }
@@ -152,7 +151,7 @@ export class LevelSliceStore implements SliceStore {
     return encodeRecord(part, object, this.#cipher);
   }
 
-  /** Writes what differs from what is there, and what was kept. Of two records with one key the later counts. */
+  /** Writes the changed records and the pending fleet objects. For a repeated key, the later record wins. */
   async #write(records: Iterable<readonly [string, string | undefined]>): Promise<boolean> {
     const wanted = new Map(records);
     const kept = Array.from(this.#kept);
@@ -167,8 +166,8 @@ export class LevelSliceStore implements SliceStore {
     return changed.length > 0;
   }
 
-  /** All that can be read of a part: from the first on and, where that breaks off, from the last on. */
-  async #records(part: SlicePart): Promise<Map<string, string>> {
+  /** Reads all readable records of a part: forwards, and after an error also backwards from the end. */
+  async #readRecords(part: SlicePart): Promise<Map<string, string>> {
     const records = new Map<string, string>();
     for (const reverse of [false, true]) {
       try {
@@ -183,10 +182,10 @@ export class LevelSliceStore implements SliceStore {
     return records;
   }
 
-  /** A crash before the next write leaves a board that was never told its slice, and so removes nothing. */
-  async #startAnew(): Promise<void> {
-    const fleet = this.#decode(await this.#records("fleet"));
-    const own = await this.#records("kept");
+  /** Recreates the database. After a crash before the next write, the board has no slice, so it removes no pods. */
+  async #recreateDatabase(): Promise<void> {
+    const fleet = this.#decode(await this.#readRecords("fleet"));
+    const own = await this.#readRecords("kept");
     const newer = Array.from(this.#kept);
     this.keepFleet({ upserts: fleet, removes: [] });
     for (const [key, object] of newer) this.#kept.set(key, object);
@@ -202,6 +201,6 @@ function keyInSlice(key: string): string {
   return recordKey("object", key);
 }
 
-function removed(keys: Iterable<string>): readonly (readonly [string, undefined])[] {
+function toDeletions(keys: Iterable<string>): readonly (readonly [string, undefined])[] {
   return Array.from(keys, (key) => [key, undefined]);
 }

@@ -50,8 +50,8 @@ export class LevelStateBackend implements StateBackend {
       operation.type === "put" ? operation : ({ type: "del", key: operation.key } as const),
     );
     await this.#level.batch(operations, { sync: true });
-    // A batch is kept in memory whole, whatever the buffer's size, until the next write moves it to a table. At rest
-    // none comes, so it is moved now. A range without keys moves the buffer and compacts nothing.
+    // LevelDB keeps a large batch in memory until the next write, which may never come on an idle fleet. Compacting an
+    // empty range flushes the write buffer to a table and does nothing else.
     const size = batch.reduce((sum, each) => sum + each.key.length + (each.type === "put" ? each.value.length : 0), 0);
     if (size > settings.writeBufferSize) await compactRange(this.#level, pastLastKey, pastLastKey);
   }

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { placeProgram } from "./native-part.ts";
+import { ensureExecutableFile } from "./native-part.ts";
 
 const bytes = Buffer.from("a native part");
 let data = "";
@@ -23,16 +23,16 @@ afterEach(() => rmSync(data, { recursive: true }));
 
 describe("a native part", () => {
   it("is placed where nobody else can change it", () => {
-    const path = placeProgram(join(data, "native"), "part.node", bytes);
+    const path = ensureExecutableFile(join(data, "native"), "part.node", bytes);
     expect(readFileSync(path)).toEqual(bytes);
     expect(statSync(join(data, "native")).mode & 0o777).toBe(0o700);
     expect(statSync(path).mode & 0o777).toBe(0o500);
   });
 
   it("is not written again while it is what it was", () => {
-    const path = placeProgram(join(data, "native"), "part.node", bytes);
+    const path = ensureExecutableFile(join(data, "native"), "part.node", bytes);
     const { ino } = statSync(path);
-    placeProgram(join(data, "native"), "part.node", bytes);
+    ensureExecutableFile(join(data, "native"), "part.node", bytes);
     expect(statSync(path).ino).toBe(ino);
   });
 
@@ -45,7 +45,7 @@ describe("a native part", () => {
     mkdirSync(directory);
     spoil(join(directory, "part.node"));
     writeFileSync(join(directory, "part.node.new"), "left by an earlier attempt");
-    const path = placeProgram(directory, "part.node", bytes);
+    const path = ensureExecutableFile(directory, "part.node", bytes);
     expect(lstatSync(path).isFile()).toBe(true);
     expect(readFileSync(path)).toEqual(bytes);
   });
@@ -54,7 +54,7 @@ describe("a native part", () => {
     const directory = join(data, "native");
     mkdirSync(directory);
     chmodSync(directory, 0o777);
-    placeProgram(directory, "part.node", bytes);
+    ensureExecutableFile(directory, "part.node", bytes);
     expect(statSync(directory).mode & 0o777).toBe(0o700);
   });
 });

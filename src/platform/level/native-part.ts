@@ -1,7 +1,7 @@
 /**
- * LevelDB's native part, where the single executable carries it. The dynamic linker loads files only, so it is written
- * beside the databases that it serves: the one directory that a board can write, whose programs it may run (Debian
- * forbids that on `/run`), and that goes when the board leaves its fleet. Once a version; then it is only compared.
+ * Loads LevelDB's native addon from the single executable. The dynamic linker needs a file, so the addon is written to
+ * the data directory: it is writable, allows execution (Debian's `/run` does not), and is removed when the board leaves
+ * its fleet. The file is written once per version.
  */
 import { createHash } from "node:crypto";
 import { chmodSync, lstatSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -11,18 +11,18 @@ import { embeddedFile, isSingleExecutable } from "../host/embedded-files.ts";
 
 const fileName = "classic-level.node";
 
-/** Filled once loaded. The bundle hands it to `classic-level` in place of what its own loader finds beside it. */
+/** The addon's exports, filled on load. The bundle passes them to `classic-level` instead of using its loader. */
 export const nativePart: Record<string, unknown> = {};
 let isLoaded = false;
 
-/** To be called before LevelDB is used. Throws `UsageError` where the file cannot be written, or not be loaded. */
+/** Loads the addon; call this before using LevelDB. Throws `UsageError` if the file cannot be written or loaded. */
 export function ensureNativePart(dataDir: string): void {
   if (!isSingleExecutable || isLoaded) return;
   const bytes = embeddedFile(fileName);
   if (bytes === undefined) throw new Error(`this executable lacks ${fileName}`);
   const directory = join(dataDir, "native");
   try {
-    process.dlopen({ exports: nativePart }, placeProgram(directory, fileName, bytes));
+    process.dlopen({ exports: nativePart }, ensureExecutableFile(directory, fileName, bytes));
   } catch (cause) {
     throw new UsageError(
       `LevelDB cannot be loaded from ${directory} (${messageOf(cause)}): the data directory must be writable, and on a file system that is mounted without noexec`,
@@ -32,11 +32,8 @@ export function ensureNativePart(dataDir: string): void {
   isLoaded = true;
 }
 
-/**
- * Sees to it that a file which this process is about to execute holds exactly `bytes`, and that only its own user can
- * change it. Returns its path.
- */
-export function placeProgram(directory: string, name: string, bytes: Uint8Array): string {
+/** Ensures that an executable file contains exactly `bytes`, and that only this user can change it. Returns its path. */
+export function ensureExecutableFile(directory: string, name: string, bytes: Uint8Array): string {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const { uid, mode } = lstatSync(directory);
   if (uid !== process.getuid?.()) throw new Error(`${directory} belongs to another user`);
@@ -45,14 +42,14 @@ export function placeProgram(directory: string, name: string, bytes: Uint8Array)
   if (hashOfFile(path) === hashOf(bytes)) return path;
   const aside = `${path}.new`;
   rmSync(aside, { force: true });
-  // Exclusively: what lies under that name by now was not written here.
+  // Create the file exclusively: if it exists now, another process has put it there.
   writeFileSync(aside, bytes, { flag: "wx", mode: 0o500 });
   renameSync(aside, path);
   return path;
 }
 
 function hashOfFile(path: string): string | undefined {
-  // A link could be pointed elsewhere later.
+  // Reject a symlink, because its target could be changed later.
   if (lstatSync(path, { throwIfNoEntry: false })?.isFile() !== true) return undefined;
   return hashOf(readFileSync(path));
 }

@@ -5,7 +5,7 @@ import { assert } from "../../lib/assert.ts";
 import { messageOf, TerminalError } from "../../lib/errors.ts";
 import { ensureNativePart } from "./native-part.ts";
 
-/** LevelDB takes no smaller number. */
+/** The smallest `maxOpenFiles` that LevelDB accepts. */
 export const leastOpenFiles = 74;
 
 export interface LevelSettings {
@@ -32,12 +32,12 @@ export async function openLevel(directory: string, settings: LevelSettings): Pro
   }
 }
 
-/** What the kernel says of a file that is gone or that the disk cannot read, behind LevelDB's "IO error: <path>: ". */
+/** Matches the end of a LevelDB I/O error for a file that is missing or unreadable. */
 const lostFile = /: (No such file or directory|Input\/output error|Structure needs cleaning|Bad message)$/;
 
 /**
- * Whether `openLevel` failed because the files themselves are not as LevelDB wrote them. Where the board is at fault (a
- * full disk, too many open files), the files are whole, and a repair would throw away what LevelDB has only in its log.
+ * Whether `openLevel` failed because the files are corrupt. After other errors (a full disk, too many open files) the
+ * files are intact, and a repair would lose data that is only in LevelDB's log.
  */
 export function isDamaged(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
@@ -60,7 +60,7 @@ export function compactRange(level: Level, from: string, to: string): Promise<vo
   return callUntyped(level, "compactRange", [from, to]);
 }
 
-/** The types of `level` speak for browsers too, and leave out what there is on a machine with files only. */
+/** Calls a Node-only method that the types of `level` omit, because they also cover browsers. */
 async function callUntyped(target: object, method: string, parameters: readonly string[]): Promise<void> {
   const member: unknown = Reflect.get(target, method);
   assert(typeof member === "function", `LevelDB has ${method}`);

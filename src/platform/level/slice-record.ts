@@ -1,4 +1,4 @@
-/** One object of a slice as it lies on disk: a checksum over its key and its text, a space, and its JSON. */
+/** The disk format of a slice object: a checksum over its key and text, a space, and its JSON. */
 import { crc32 } from "node:zlib";
 import { apiObject, type SliceObject, sliceKey } from "../../protocol/board-link.ts";
 
@@ -14,10 +14,10 @@ export function recordKey(part: SlicePart, key: string): string {
   return `${part}/${key}`;
 }
 
-/** Turns the text of an object that must not be read off the disk into one that says nothing, and back. */
+/** Encrypts and decrypts confidential objects on the board's disk. */
 export interface SecretCipher {
   encrypt(key: string, text: string): string;
-  /** Undefined where it is not as it was written, or was written by another board. */
+  /** Returns undefined if the text was altered, or was encrypted by another board. */
   decrypt(key: string, text: string): string | undefined;
 }
 
@@ -30,7 +30,7 @@ export function encodeRecord(part: SlicePart, object: SliceObject, cipher: Secre
   return `${checksum(recordKey(part, sliceKey(object)), json)} ${json}`;
 }
 
-/** Undefined when the record is not as it was written. */
+/** Decodes a record. Returns undefined if it is corrupt. */
 export function decodeRecord(key: string, record: string, cipher: SecretCipher): SliceObject | undefined {
   const json = record.slice(9);
   if (record.slice(0, 9) !== `${checksum(key, json)} `) return undefined;
@@ -39,7 +39,7 @@ export function decodeRecord(key: string, record: string, cipher: SecretCipher):
   return text === undefined ? undefined : apiObject.safeParse(JSON.parse(text)).data;
 }
 
-/** Of fixed width. */
+/** Returns the CRC-32 of key and text as eight hex digits. */
 function checksum(key: string, json: string): string {
   return crc32(json, crc32(key)).toString(16).padStart(8, "0");
 }

@@ -6,7 +6,7 @@ import { messageOf } from "../../lib/errors.ts";
 import { textOfBytes } from "../../lib/text-of-bytes.ts";
 
 export function readManifest(name: string, bytes: Uint8Array): Manifest {
-  // A file is empty while a program writes it anew, and often after a power cut. Its pods must not end for that.
+  // A file is empty while it is being rewritten, and often after a power cut. That must not stop its pods.
   if (bytes.length === 0) return { name, problem: "it is empty" };
   try {
     return { name, documents: parseYaml(textOfBytes(bytes)).map(yamlValue) };

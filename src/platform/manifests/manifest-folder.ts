@@ -16,8 +16,8 @@ interface Read {
 }
 
 /**
- * Unchanged files are not read again, so that looking does not disturb the disk. Folders in it are ignored. `isOptional`: a
- * missing folder is an empty one.
+ * Reads manifests from a folder, skipping subfolders. Unchanged files are not read again, to spare the disk. With
+ * `isOptional`, a missing folder counts as empty.
  */
 export function manifestFolder(folder: string, isOptional = false): ManifestSource {
   let known: ReadonlyMap<string, Read> = new Map();
@@ -27,8 +27,8 @@ export function manifestFolder(folder: string, isOptional = false): ManifestSour
     intervalMs,
     async read() {
       const next = new Map<string, Read>();
-      for (const name of (await namesIn(folder, isOptional)).sort()) {
-        const read = await readFileOnce(join(folder, name), name, known.get(name));
+      for (const name of (await listManifestNames(folder, isOptional)).sort()) {
+        const read = await readFileIfChanged(join(folder, name), name, known.get(name));
         if (read !== undefined) next.set(name, read);
       }
       known = next;
@@ -37,7 +37,7 @@ export function manifestFolder(folder: string, isOptional = false): ManifestSour
   };
 }
 
-async function namesIn(folder: string, isOptional: boolean): Promise<string[]> {
+async function listManifestNames(folder: string, isOptional: boolean): Promise<string[]> {
   try {
     return (await readdir(folder)).filter((name) => !temporary.test(name));
   } catch (cause) {
@@ -47,7 +47,7 @@ async function namesIn(folder: string, isOptional: boolean): Promise<string[]> {
 }
 
 /** Undefined for a folder, and for a file that has been removed meanwhile. */
-async function readFileOnce(path: string, name: string, known: Read | undefined): Promise<Read | undefined> {
+async function readFileIfChanged(path: string, name: string, known: Read | undefined): Promise<Read | undefined> {
   const stats = await stat(path, { bigint: true }).catch(() => undefined);
   if (stats === undefined || stats.isDirectory()) return undefined;
   const version = [stats.ino, stats.size, stats.mtimeNs, stats.ctimeNs].join(" ");
@@ -57,7 +57,7 @@ async function readFileOnce(path: string, name: string, known: Read | undefined)
     return { version, manifest: { name, problem: "its name does not end in .yaml, .yml or .json: rename the file" } };
   if (stats.size > bytesMax) return { version, manifest: { name, problem: "it is larger than 1 MB" } };
   try {
-    // Late: few boards have static pods.
+    // Imported on demand, because few boards have static pods.
     const { readManifest } = await import("./manifest-documents.ts");
     return { version, manifest: readManifest(name, await readFile(path)) };
   } catch (cause) {

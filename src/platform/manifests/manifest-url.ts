@@ -3,12 +3,12 @@
 import type { IncomingHttpHeaders } from "node:http";
 import type { Manifest, ManifestSource } from "../../agent/ports/manifests.ts";
 
-/** As a kubelet does. */
+/** The polling interval, the same as the kubelet's. */
 const intervalMs = 20_000;
 const answerMsMax = 10_000;
 const bytesMax = 1024 * 1024;
 
-/** User name and password in the URL are sent, but never shown. An unchanged manifest is not sent again by most servers. */
+/** Polls a manifest URL with conditional requests. Credentials in the URL are sent, but never shown. */
 export function manifestUrl(address: string): ManifestSource {
   const url = new URL(address);
   const shown = new URL(address);
@@ -31,17 +31,17 @@ export function manifestUrl(address: string): ManifestSource {
       const { status, statusText, headers, body } = await download(url, limits, known.version).catch(noAnswer);
       if (status === 304) return known.manifests;
       if (body === undefined) throw new Error(`the server answers ${status} ${statusText}`.trimEnd());
-      const bytes = await bytesOf(body).catch(noAnswer);
+      const bytes = await readCappedBody(body).catch(noAnswer);
       if (bytes.length > bytesMax) throw new Error("the manifest is larger than 1 MB");
       const { readManifest } = await import("./manifest-documents.ts");
-      known = { version: versionOf(headers), manifests: [readManifest("", bytes)] };
+      known = { version: conditionalHeaders(headers), manifests: [readManifest("", bytes)] };
       return known.manifests;
     },
   };
 }
 
-/** Stops reading once it has more than `bytesMax`. */
-async function bytesOf(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+/** Reads the body, but stops once it exceeds `bytesMax`. */
+async function readCappedBody(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of body) {
@@ -53,7 +53,10 @@ async function bytesOf(body: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
 }
 
 /** Headers with which the server can answer that nothing has changed. */
-function versionOf({ etag, "last-modified": modified }: IncomingHttpHeaders): Readonly<Record<string, string>> {
+function conditionalHeaders({
+  etag,
+  "last-modified": modified,
+}: IncomingHttpHeaders): Readonly<Record<string, string>> {
   if (etag !== undefined) return { "if-none-match": etag };
   return modified === undefined ? {} : { "if-modified-since": modified };
 }

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import type { VoterId } from "../../replication/ports.ts";
-import { admit, authorizePublish, boardWill, maySubscribe, type Peer } from "./access.ts";
+import { admitConnection, authorizePublish, boardWill, maySubscribe, type Peer } from "./access.ts";
 import { parseTopic } from "./topics.ts";
 
 const b1 = "b1.00000001" as VoterId;
@@ -78,13 +78,13 @@ describe("admission", () => {
 
   it("keeps a board's will that says that it is gone", () => {
     expect(ownWill.topic).toBe("bramble/home/telemetry/v1/nodes/b2/availability");
-    expect(admit("home", boardIdentity, { ...attempt, clientId: "board/b2", will: ownWill })).toEqual(board);
+    expect(admitConnection("home", boardIdentity, { ...attempt, clientId: "board/b2", will: ownWill })).toEqual(board);
   });
 
   it("gives the part that the certificate and the client id agree on", () => {
-    expect(admit("home", boardIdentity, { ...attempt, clientId: "board/b2" })).toEqual(board);
-    expect(admit("home", voterIdentity, { ...attempt, clientId: "board/b2" })).toEqual(board);
-    expect(admit("home", voterIdentity, { ...attempt, clientId: `voter/${b2}` })).toEqual(voter);
+    expect(admitConnection("home", boardIdentity, { ...attempt, clientId: "board/b2" })).toEqual(board);
+    expect(admitConnection("home", voterIdentity, { ...attempt, clientId: "board/b2" })).toEqual(board);
+    expect(admitConnection("home", voterIdentity, { ...attempt, clientId: `voter/${b2}` })).toEqual(voter);
   });
 
   it.each([
@@ -104,7 +104,7 @@ describe("admission", () => {
     ["a voter's will", voterIdentity, { ...attempt, clientId: `voter/${b2}`, will: ownWill }],
     ["a stored session", boardIdentity, { ...attempt, clientId: "board/b2", clean: false }],
   ])("refuses %s", (_, identity, connect) => {
-    expect(admit("home", identity, connect)).toHaveProperty("refusal");
+    expect(admitConnection("home", identity, connect)).toHaveProperty("refusal");
   });
 });
 

@@ -52,7 +52,7 @@ export function voterClientId(id: VoterId): string {
  * Decides whether a connection is a board's or a voter's, or returns the reason to refuse it. The certificate may allow
  * both, and the client id then chooses. The client id must match the certificate, so no client can take over another's.
  */
-export function admit(
+export function admitConnection(
   fleet: string,
   identity: PeerIdentity,
   attempt: ConnectAttempt,

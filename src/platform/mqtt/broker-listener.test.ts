@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { afterEach, expect, it, vi } from "vitest";
 import { silentLogger } from "../../lib/logger.ts";
-import { BrokerListener, listening } from "./broker-listener.ts";
+import { BrokerListener, startListening } from "./broker-listener.ts";
 import { TestFleet } from "./testing/test-fleet.ts";
 
 const servers = [createServer(), createServer()] as const;
@@ -14,7 +14,7 @@ it("a port that is taken is named with the setting that changes it", async () =>
   const [taker, late] = servers;
   await once(taker.listen(0, "127.0.0.1"), "listening");
   const { port } = taker.address() as AddressInfo;
-  await expect(listening(late, { address: "127.0.0.1", port }, "ports.mqtt")).rejects.toThrow(
+  await expect(startListening(late, { address: "127.0.0.1", port }, "ports.mqtt")).rejects.toThrow(
     new RegExp(`^port ${port} on 127.0.0.1 is taken: .*change ports.mqtt in the board's identity.json$`),
   );
 });

@@ -6,7 +6,7 @@ import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { requireUsable, type TlsCredentials } from "./tls-credentials.ts";
 
-/** The board does not have the address at the moment. It may get it back, or have another one now. */
+/** Thrown when the board does not currently have the listen address. The address may return, or may have changed. */
 export class AbsentAddressError extends Error {
   override readonly name = "AbsentAddressError";
 }
@@ -31,7 +31,7 @@ export interface BrokerListenerOptions {
 
 export class BrokerListener {
   readonly #options: BrokerListenerOptions;
-  readonly #server = createNetServer((socket) => this.#accept(socket));
+  readonly #server = createNetServer((socket) => this.#startTlsOnFirstBytes(socket));
   readonly #tls: Server;
   readonly #connections = new Set<Duplex>();
 
@@ -53,7 +53,7 @@ export class BrokerListener {
 
   /** Throws `UsageError` with the port's number if the port is taken, and `AbsentAddressError`. */
   listen(): Promise<void> {
-    return listening(this.#server, this.#options, this.#options.setting);
+    return startListening(this.#server, this.#options, this.#options.setting);
   }
 
   /** The port that is listened on. */
@@ -95,7 +95,7 @@ export class BrokerListener {
    * Starts TLS only after the client's first bytes arrive. Node then sizes the connection's receive buffer as those
    * bytes plus 16 KiB; otherwise it holds 64 KiB for the life of the connection.
    */
-  #accept(socket: Socket): void {
+  #startTlsOnFirstBytes(socket: Socket): void {
     this.track(socket);
     const giveUp = () => socket.destroy();
     socket.on("error", giveUp).setTimeout(this.#options.handshakeMsMax, giveUp);
@@ -116,8 +116,8 @@ interface ListenPlace {
   readonly port: number;
 }
 
-/** `setting` is the key of the port in `identity.json`. Throws as `BrokerListener.listen` does. */
-export function listening(server: NetServer, { address, port }: ListenPlace, setting: string): Promise<void> {
+/** Starts listening; throws like `BrokerListener.listen`. `setting` is the port's key in `identity.json`. */
+export function startListening(server: NetServer, { address, port }: ListenPlace, setting: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const onError = (error: NodeJS.ErrnoException) => {
       if (error.code === "EADDRINUSE") {

@@ -2,7 +2,7 @@
 import type { Client } from "aedes";
 import type { Logger } from "../../lib/logger.ts";
 import { unsentBytesMax } from "./link-limits.ts";
-import { publishPacket } from "./publish-packet.ts";
+import { encodePublishPacket } from "./publish-packet.ts";
 import { nodeTopic, streamKind } from "./topics.ts";
 import { writeAtOnce, writeInPieces } from "./write-in-pieces.ts";
 
@@ -52,20 +52,20 @@ export class ConnectedBoards {
     this.#names.add(node);
     this.#silentSinceMs.delete(node);
     writeInPieces(client.conn);
-    // The socket, not the broker's own event: that one is lost when a connection is replaced while it is closing.
+    // Use the socket's close event: the broker's event is lost if a connection is replaced while closing.
     client.conn.once("close", () => this.#remove(node, client));
     for (const handler of this.#arrivalHandlers) handler(node);
-    if (older === undefined) this.#tell(node, true);
+    if (older === undefined) this.#notifyPresence(node, true);
     else older.close();
     if (client.conn.destroyed) this.#remove(node, client);
   }
 
-  /** Sends at once or not at all. A board that has left too much unread is disconnected. */
+  /** Sends a message without queuing it for later. Disconnects a board that has too much unread data. */
   send(node: string, kind: string, payload: Uint8Array): void {
     const client = this.#clients.get(node);
     if (client === undefined) return;
     if (client.conn.writableLength > unsentBytesMax) {
-      // When it connects again, its hello shows what it has missed.
+      // After the board reconnects, its `hello` shows which messages it missed.
       this.#logger.warn("board does not read its messages, disconnecting it", {
         node,
         unsentBytes: client.conn.writableLength,
@@ -76,7 +76,7 @@ export class ConnectedBoards {
     // Streams need full speed, because one may carry a 1 GB image. Few boards ever get one.
     if (kind === streamKind) writeAtOnce(client.conn);
     // Bypasses Aedes, whose writer keeps 8 KiB for each distinct packet length.
-    const packet = publishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
+    const packet = encodePublishPacket(nodeTopic(this.#fleet, node, "down", kind), payload);
     // A connection is added just before its CONNACK, which no packet may precede.
     setImmediate(() => client.conn.writable && client.conn.write(packet));
   }
@@ -94,10 +94,10 @@ export class ConnectedBoards {
     if (!this.isCurrent(node, client)) return;
     this.#clients.delete(node);
     this.#names.delete(node);
-    this.#tell(node, false);
+    this.#notifyPresence(node, false);
   }
 
-  #tell(node: string, connected: boolean): void {
+  #notifyPresence(node: string, connected: boolean): void {
     for (const handler of this.#presenceHandlers) handler(node, connected);
   }
 }

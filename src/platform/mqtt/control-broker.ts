@@ -12,7 +12,7 @@ import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { VoterChannel, VoterId } from "../../replication/ports.ts";
 import { identityOf, type PeerIdentity } from "../pki/peer-identity.ts";
-import { admit, authorizePublish, type LastWill, maySubscribe, type Peer } from "./access.ts";
+import { admitConnection, authorizePublish, type LastWill, maySubscribe, type Peer } from "./access.ts";
 import { BrokerListener } from "./broker-listener.ts";
 import { ConnectedBoards } from "./connected-boards.ts";
 import {
@@ -25,7 +25,7 @@ import {
   keepAliveSecondsMax,
   voterPacketBytesMax,
 } from "./link-limits.ts";
-import { meterReads, Refusal } from "./metered-reads.ts";
+import { limitPacketSize, Refusal } from "./metered-reads.ts";
 import { PacketMeter } from "./packet-meter.ts";
 import { takeMessages } from "./publish-packet.ts";
 import type { TlsCredentials } from "./tls-credentials.ts";
@@ -170,16 +170,18 @@ export class ControlBroker {
       connectTimeout: helloTimeoutMs,
       drainTimeout: drainTimeoutMs,
       keepaliveLimit: keepAliveSecondsMax,
-      // Its heartbeat serves clusters of brokers that share a store, which this never is.
+      // Aedes' heartbeat is only for clusters of brokers with a shared store, so make it rare.
       heartbeatInterval: 24 * 60 * 60 * 1_000,
       preConnect: (client, packet, done) => {
         const session = this.#sessions.get(client);
         const { clientId, will } = packet;
         const attempt = { clientId, clean: packet.clean === true, ...(will !== undefined && { will: readWill(will) }) };
         const peer =
-          session === undefined ? { refusal: "unknown connection" } : admit(scope.fleet, session.identity, attempt);
+          session === undefined
+            ? { refusal: "unknown connection" }
+            : admitConnection(scope.fleet, session.identity, attempt);
         if (session === undefined || "refusal" in peer) {
-          done(refusal(peer), false);
+          done(toRefusalError(peer), false);
           return;
         }
         if (peer.role === "board" && !this.#servesBoards) {
@@ -202,7 +204,7 @@ export class ControlBroker {
         }
         const outcome = peer === undefined ? { refusal: "unknown connection" } : authorizePublish(scope, peer, packet);
         // An error ends the connection: a client that tries this is broken or hostile.
-        done("refusal" in outcome ? refusal(outcome) : null);
+        done("refusal" in outcome ? toRefusalError(outcome) : null);
       },
       authorizeSubscribe: (client, subscription, done) => {
         const peer = this.#sessions.get(client)?.peer;
@@ -236,7 +238,7 @@ export class ControlBroker {
     socket.setNoDelay(true);
     const meter = new PacketMeter(connectBytesMax);
     const session: Session = { identity, meter, socket, takeMessages: (chunk) => chunk };
-    meterReads(socket, meter, (chunk) => session.takeMessages(chunk));
+    limitPacketSize(socket, meter, (chunk) => session.takeMessages(chunk));
     this.#sessions.set(this.#aedes.handle(socket), session);
   }
 
@@ -248,16 +250,16 @@ export class ControlBroker {
       this.boards.add(session.peer.node, client);
     } else {
       session.meter.bodyBytesMax = voterPacketBytesMax;
-      session.takeMessages = this.#raftMessagesOf(session.peer.id);
+      session.takeMessages = this.#createRaftFilter(session.peer.id);
       for (const handler of this.#voterConnectedHandlers) handler(session.peer.id);
     }
   }
 
   /**
-   * Raft's messages take the shortest way, because each commit waits for two. They may overtake others, and be lost. A
-   * topic that names both voters needs no further check.
+   * Returns a filter that extracts Raft messages before Aedes, because each commit waits for two of them. They may
+   * overtake other messages, or be lost. Their topic names both voters, so it needs no further check.
    */
-  #raftMessagesOf(from: VoterId): (chunk: Buffer) => Buffer | undefined {
+  #createRaftFilter(from: VoterId): (chunk: Buffer) => Buffer | undefined {
     const { fleet, voter } = this.#options;
     const topic = Buffer.from(voterTopic(fleet, "raft", voter, from));
     const take = (payload: Buffer) => {
@@ -301,7 +303,7 @@ export class ControlBroker {
   }
 }
 
-function refusal(outcome: Peer | { readonly refusal: string }): Refusal {
+function toRefusalError(outcome: Peer | { readonly refusal: string }): Refusal {
   return new Refusal("refusal" in outcome ? outcome.refusal : "unknown connection");
 }
 

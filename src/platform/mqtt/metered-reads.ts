@@ -2,16 +2,16 @@
 import type { Duplex } from "node:stream";
 import type { PacketMeter } from "./packet-meter.ts";
 
-/** A client did what no client of ours does. */
+/** The error for a client that violates the protocol or the access rules. */
 export class Refusal extends Error {
   override readonly name = "Refusal";
 }
 
 /**
- * Cuts the connection off at the header of the first packet that is too long. `take` gets each chunk that begins with a
- * packet, and returns what is left of it for the reader.
+ * Closes the connection at the header of the first oversized packet. `take` receives each chunk that starts at a packet
+ * boundary, and returns the bytes to pass on to the reader.
  */
-export function meterReads(stream: Duplex, meter: PacketMeter, take: (chunk: Buffer) => Buffer | undefined): void {
+export function limitPacketSize(stream: Duplex, meter: PacketMeter, take: (chunk: Buffer) => Buffer | undefined): void {
   const read = stream.read.bind(stream);
   stream.read = (size?: number) => {
     const chunk: unknown = read(size);

@@ -20,7 +20,7 @@ import {
   voterPacketBytesMax,
 } from "./link-limits.ts";
 import { createPingTimer } from "./ping-timer.ts";
-import { publishPacket, shortMessageBytesMax } from "./publish-packet.ts";
+import { encodePublishPacket, shortMessageBytesMax } from "./publish-packet.ts";
 import { secureContextOf, type TlsCredentials } from "./tls-credentials.ts";
 
 export interface ConnectionTarget {
@@ -72,7 +72,7 @@ export class MqttConnection {
     this.#options = options;
     this.#client = new MqttClient(() => this.#dial(), {
       clientId: options.clientId,
-      // Aedes speaks 3.1.1.
+      // Protocol level 4 is MQTT 3.1.1, the version that Aedes supports.
       protocolVersion: 4,
       clean: true,
       keepalive: options.keepAliveSeconds ?? keepAliveSeconds,
@@ -98,18 +98,18 @@ export class MqttConnection {
       this.#reason = messageOf(error);
       this.#socket?.destroy();
     });
-    this.#client.on("close", () => this.#lose());
+    this.#client.on("close", () => this.#handleConnectionLoss());
   }
 
   get socket(): TLSSocket | undefined {
     return this.#socket;
   }
 
-  /** Sends at once or not at all. Returns false if the connection is not up, or has too many unsent bytes. */
+  /** Publishes without queuing for later. Returns false if the connection is down or has too many unsent bytes. */
   publish(topic: string, payload: Uint8Array): boolean {
     if (!this.#up || payload.byteLength > largestPayload(voterPacketBytesMax)) return false;
     if ((this.#socket?.writableLength ?? 0) > unsentBytesMax) return false;
-    if (payload.byteLength <= shortMessageBytesMax) this.#socket?.write(publishPacket(topic, payload));
+    if (payload.byteLength <= shortMessageBytesMax) this.#socket?.write(encodePublishPacket(topic, payload));
     else this.#client.publish(topic, asBuffer(payload), { qos: 0 }, () => {});
     return true;
   }
@@ -137,7 +137,7 @@ export class MqttConnection {
 
   /** Sends DISCONNECT if possible. No callback is called afterwards. */
   close(): void {
-    this.#end("the link was closed");
+    this.#markClosed("the link was closed");
     this.#client.end(!this.#client.connected);
     // The MQTT client would wait forever for the broker to close its side.
     setTimeout(() => this.#socket?.destroy(), disconnectMsMax).unref();
@@ -177,31 +177,31 @@ export class MqttConnection {
   #onConnected(): void {
     const { filters } = this.#options;
     if (filters === undefined) {
-      this.#rise();
+      this.#markConnected();
       return;
     }
     this.#client.subscribe([...filters], { qos: 0 }, (error) => {
       if (error) {
         this.#reason = messageOf(error);
         this.#socket?.destroy();
-      } else this.#rise();
+      } else this.#markConnected();
     });
   }
 
-  #rise(): void {
+  #markConnected(): void {
     if (this.#over) return;
     this.#up = true;
     this.#options.onUp();
   }
 
-  #lose(): void {
+  #handleConnectionLoss(): void {
     if (this.#over) return;
-    this.#end(this.#reason);
+    this.#markClosed(this.#reason);
     this.#client.end(true);
     this.#options.onDown(this.#reason, this.#isRefused);
   }
 
-  #end(reason: string): void {
+  #markClosed(reason: string): void {
     this.#over = true;
     this.#up = false;
     const waiting = [...this.#unacknowledged];

@@ -67,16 +67,16 @@ export class MqttVoterTransport implements VoterTransport {
       if (parseEndpoint(address) === undefined) {
         this.#options.logger.error("voter has no usable address", { voter: id, address });
       }
-      const present = { address, link: known?.link ?? this.#linkTo(id) };
+      const present = { address, link: known?.link ?? this.#createLink(id) };
       this.#links.set(id, present);
-      this.#aim(id, present);
+      this.#updateTargets(id, present);
     }
   }
 
   /** Further addresses, `10.99.0.1:8883`, to try for a voter that does not answer at its own. */
   setFound(addresses: readonly string[]): void {
     this.#found = addresses;
-    for (const [id, link] of this.#links) this.#aim(id, link);
+    for (const [id, link] of this.#links) this.#updateTargets(id, link);
   }
 
   close(): void {
@@ -84,7 +84,7 @@ export class MqttVoterTransport implements VoterTransport {
     this.#links.clear();
   }
 
-  #aim(id: string, { address, link }: VoterLink): void {
+  #updateTargets(id: string, { address, link }: VoterLink): void {
     const accepts = (identity: PeerIdentity) => identity.voterId === id;
     link.setTargets(
       Array.from(new Set([address, ...this.#found])).flatMap((place) => {
@@ -94,7 +94,7 @@ export class MqttVoterTransport implements VoterTransport {
     );
   }
 
-  #linkTo(id: VoterId): ReconnectingLink {
+  #createLink(id: VoterId): ReconnectingLink {
     const { clock, random, credentials } = this.#options;
     return new ReconnectingLink({
       clock,

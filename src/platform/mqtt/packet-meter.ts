@@ -43,7 +43,7 @@ export class PacketMeter {
     this.#multiplier = 1;
   }
 
-  /** Seven bits a byte, the lowest first; the top bit shows that another byte follows. */
+  /** Decodes one length byte: seven bits each, lowest first. The top bit means that another byte follows. */
   #takeLengthByte(byte: number): boolean {
     this.#bytesLeft += (byte & 0x7f) * this.#multiplier;
     this.#multiplier *= 128;

@@ -1,6 +1,6 @@
 /**
- * The timer of mqtt.js for the pings of one connection. After the first ping they are due together with those of the
- * board's other connections and with its other regular work (`untilNext`).
+ * The ping timer for one mqtt.js connection. After the first ping, pings are aligned with those of the board's other
+ * connections and its other periodic work (`untilNext`).
  */
 import { type Clock, untilNext } from "../../lib/clock.ts";
 
@@ -15,7 +15,7 @@ export function createPingTimer(clock: Clock): PingTimer {
   let isNew = true;
   return {
     set(action, everyMs) {
-      // A new connection may have much to send: its first ping is due no earlier than others.
+      // A new connection may have much to send, so its first ping waits a full interval.
       const waitMs = isNew ? () => everyMs : () => untilNext(clock, everyMs);
       isNew = false;
       const wait = () => {

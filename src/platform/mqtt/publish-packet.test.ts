@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { generate } from "mqtt-packet";
 import { describe, expect, it } from "vitest";
-import { publishPacket, takeMessages } from "./publish-packet.ts";
+import { encodePublishPacket, takeMessages } from "./publish-packet.ts";
 
 const topic = "bramble/home/v1/raft/b1.0000000a/b2.0000000b";
 
@@ -20,7 +20,7 @@ describe("a message without an acknowledgement", () => {
     (byteCount) => {
       const payload = Buffer.alloc(byteCount, "x");
       for (const name of [topic, "größe"])
-        expect(publishPacket(name, payload).equals(published(name, payload))).toBe(true);
+        expect(encodePublishPacket(name, payload).equals(published(name, payload))).toBe(true);
     },
   );
 

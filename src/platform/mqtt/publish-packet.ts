@@ -9,7 +9,7 @@ const publishType = 0x30;
 /** Longer messages are not copied into one packet. */
 export const shortMessageBytesMax = 16 * 1_024;
 
-export function publishPacket(topic: string, payload: Uint8Array): Buffer {
+export function encodePublishPacket(topic: string, payload: Uint8Array): Buffer {
   const topicBytes = Buffer.byteLength(topic);
   const bodyBytes = 2 + topicBytes + payload.byteLength;
   const lengthBytes = bodyBytes < 0x80 ? 1 : bodyBytes < 0x4000 ? 2 : bodyBytes < 0x20_0000 ? 3 : 4;
@@ -35,7 +35,7 @@ export function takeMessages(chunk: Buffer, topic: Buffer, take: (payload: Buffe
   const others: Buffer[] = [];
   let othersFrom = 0;
   for (let at = 0; at < chunk.byteLength; ) {
-    const packet = packetAt(chunk, at);
+    const packet = findPacketBounds(chunk, at);
     if (packet === undefined) break;
     const { bodyAt, end } = packet;
     const payloadAt = bodyAt + 2 + topic.byteLength;
@@ -57,7 +57,7 @@ export function takeMessages(chunk: Buffer, topic: Buffer, take: (payload: Buffe
 }
 
 /** Undefined if the packet is incomplete. */
-function packetAt(chunk: Buffer, at: number): { readonly bodyAt: number; readonly end: number } | undefined {
+function findPacketBounds(chunk: Buffer, at: number): { readonly bodyAt: number; readonly end: number } | undefined {
   let bodyBytes = 0;
   for (let place = 0; place < 4; place += 1) {
     const byte = chunk[at + 1 + place];

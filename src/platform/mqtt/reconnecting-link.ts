@@ -66,15 +66,15 @@ export class ReconnectingLink {
       this.#position = kept;
       return;
     }
-    this.#drop("no longer a voter of this fleet");
+    this.#disconnect("no longer a voter of this fleet");
     this.#position = 0;
     this.#roundsFailed = 0;
-    this.#try();
+    this.#connectToTarget();
   }
 
   /** Connects at once if the link is waiting for its next attempt. */
   hurry(): void {
-    if (this.#cancelRetry !== undefined) this.#try();
+    if (this.#cancelRetry !== undefined) this.#connectToTarget();
   }
 
   publish(topic: string, payload: Uint8Array): boolean {
@@ -91,10 +91,10 @@ export class ReconnectingLink {
 
   close(): void {
     this.#closed = true;
-    this.#drop("the link was closed");
+    this.#disconnect("the link was closed");
   }
 
-  #try(): void {
+  #connectToTarget(): void {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
     const target = this.#targets[this.#position];
@@ -138,7 +138,7 @@ export class ReconnectingLink {
       this.#options.onConnection(false);
     } else if (this.#position + 1 < this.#targets.length) {
       this.#position += 1;
-      this.#try();
+      this.#connectToTarget();
     } else {
       this.#position = 0;
       this.#roundsFailed += 1;
@@ -148,10 +148,10 @@ export class ReconnectingLink {
 
   #retryLater(): void {
     const { backoff, clock, random } = this.#options;
-    this.#cancelRetry = clock.after(backoffMs(backoff, this.#roundsFailed, random), () => this.#try());
+    this.#cancelRetry = clock.after(backoffMs(backoff, this.#roundsFailed, random), () => this.#connectToTarget());
   }
 
-  #drop(reason: string): void {
+  #disconnect(reason: string): void {
     this.#cancelRetry?.();
     this.#cancelRetry = undefined;
     this.#connection?.close();

@@ -29,18 +29,18 @@ export function isVoterChannel(text: string): text is VoterChannel {
   return Object.hasOwn(voterChannels, text);
 }
 
-function root(fleet: string): string {
+function topicPrefix(fleet: string): string {
   return `bramble/${fleet}/v1`;
 }
 
-/** `bramble/<fleet>/v1/<channel>/<to>/<from>` */
+/** Builds the topic for messages from one voter to another. */
 export function voterTopic(fleet: string, channel: VoterChannel, to: string, from: string): string {
-  return `${root(fleet)}/${channel}/${to}/${from}`;
+  return `${topicPrefix(fleet)}/${channel}/${to}/${from}`;
 }
 
-/** `bramble/<fleet>/v1/node/<node>/up|down/<kind>` */
+/** Builds the topic for messages between a board and its home voter. */
 export function nodeTopic(fleet: string, node: string, direction: "up" | "down", kind: string): string {
-  return `${root(fleet)}/node/${node}/${direction}/${kind}`;
+  return `${topicPrefix(fleet)}/node/${node}/${direction}/${kind}`;
 }
 
 /** The filter for all messages to a board. */
@@ -51,7 +51,7 @@ export function downFilter(fleet: string, node: string): string {
 /** Parses a topic. Undefined for another fleet's topics, unknown ones and those with a wildcard. */
 export function parseTopic(fleet: string, name: string): ControlTopic | undefined {
   if (/[+#$\0]/.test(name)) return undefined;
-  const prefix = `${root(fleet)}/`;
+  const prefix = `${topicPrefix(fleet)}/`;
   if (!name.startsWith(prefix)) return undefined;
   const [head = "", second, third, fourth, ...rest] = name.slice(prefix.length).split("/");
   if (!second || !third || rest.length > 0) return undefined;

@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { Clock } from "../../lib/clock.ts";
 import { SilentPeers } from "../../lib/silent-peers.ts";
-import { resentPackets } from "../host/network/resent-packets.ts";
+import { countRetransmissions } from "../host/network/resent-packets.ts";
 import type { ControlBroker } from "./control-broker.ts";
 import { keepAliveSeconds } from "./link-limits.ts";
 import { probeKind } from "./topics.ts";
@@ -14,7 +14,7 @@ export function watchSilentBoards(broker: ControlBroker, clock: Clock): () => vo
   const silent = new SilentPeers({
     everyMs: keepAliveSeconds * 1_000,
     probe: (node) => broker.boards.send(node, probeKind, nothing),
-    repeats: (nodes) => resentPackets(nodes, (node) => sockets.get(node)),
+    repeats: (nodes) => countRetransmissions(nodes, (node) => sockets.get(node)),
     onSilent(nodes, sinceMs) {
       for (const node of nodes) broker.boards.giveUp(node, sinceMs);
     },

@@ -7,7 +7,7 @@ import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 const ofServices = ["--mark", `${serviceMark.value}/${serviceMark.mask}`];
 
-/** Without the program flows end by themselves, which takes UDP clients half a minute of silence. */
+/** If `conntrack` is not installed, flows just expire, which takes half a minute of silence for UDP. */
 export function createConnections(run: RunCommand): Connections {
   const command = conntrackCommand(run);
   const conntrack = (...args: readonly string[]) =>
@@ -19,19 +19,19 @@ export function createConnections(run: RunCommand): Connections {
 
   return {
     async cut(flows) {
-      for (const flow of flows) await conntrack("--delete", ...filterOf(flow));
+      for (const flow of flows) await conntrack("--delete", ...toConntrackFilter(flow));
     },
 
     async cutAllTo(prefix) {
       const listed = await conntrack("--dump", "--proto", "tcp", ...ofServices);
-      for (const address of endpointsIn(listed, prefix)) {
+      for (const address of parseEndpointAddresses(listed, prefix)) {
         await conntrack("--delete", "--proto", "tcp", ...ofServices, "--reply-src", address);
       }
     },
   };
 }
 
-function filterOf(flow: StaleFlow): readonly string[] {
+function toConntrackFilter(flow: StaleFlow): readonly string[] {
   switch (flow.type) {
     case "endpoint":
       return [
@@ -50,8 +50,8 @@ function filterOf(flow: StaleFlow): readonly string[] {
   }
 }
 
-/** Each line has two `src=`: the client's, and that of the endpoint that answers. */
-function endpointsIn(listed: string, prefix: string): ReadonlySet<string> {
+/** Parses the endpoint addresses within `prefix`. In each line, the second `src=` is the endpoint's. */
+function parseEndpointAddresses(listed: string, prefix: string): ReadonlySet<string> {
   const range = parsePrefix(prefix);
   const addresses = Array.from(listed.matchAll(/\ssrc=.*?\ssrc=([\d.]+)/g), ([, address = ""]) => address);
   return new Set(addresses.filter((address) => range !== undefined && includesAddress(range, address)));

@@ -3,7 +3,7 @@ import { type ElementTable, TableMismatch } from "../../network/element-table/po
 import { renderChange } from "../../network/element-table/render-change.ts";
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 import { parseElements } from "./parse-elements.ts";
-import { unlessAbsent } from "./unless-absent.ts";
+import { runIfTableExists } from "./unless-absent.ts";
 
 /**
  * `name` is the table's family and name: `ip bramble-services`. `read` skips entries that it cannot parse, and calls
@@ -12,7 +12,7 @@ import { unlessAbsent } from "./unless-absent.ts";
 export function createElementTable(run: RunCommand, name: string, onUnreadable?: (map: string) => void): ElementTable {
   return {
     async read() {
-      const text = await unlessAbsent(run, name, ["nft", "-j", "list", "table", ...name.split(" ")]);
+      const text = await runIfTableExists(run, name, ["nft", "-j", "list", "table", ...name.split(" ")]);
       return text === undefined ? undefined : parseElements(text, onUnreadable);
     },
 
@@ -26,7 +26,7 @@ export function createElementTable(run: RunCommand, name: string, onUnreadable?:
     },
 
     async remove() {
-      await unlessAbsent(run, name, ["nft", "delete", "table", ...name.split(" ")]);
+      await runIfTableExists(run, name, ["nft", "delete", "table", ...name.split(" ")]);
     },
   };
 }

@@ -27,8 +27,8 @@ export function createFlows(run: RunCommand): Flows {
 }
 
 /**
- * `tcp 6 431999 ESTABLISHED src=10.42.1.7 dst=10.43.0.20 sport=40000 dport=80 src=10.42.2.9 dst=10.42.1.7 sport=8080
- * dport=40000 [ASSURED] mark=0 use=1`: first the client's packets, then the replies.
+ * Parses a line of `conntrack --dump`. Each of `src=`, `dst=`, `sport=` and `dport=` occurs twice: first for the
+ * client's packets, then for the replies.
  */
 function parseFlow(line: string): Flow | undefined {
   const values = (name: string) => Array.from(line.matchAll(new RegExp(` ${name}=(\\S+)`, "g")), ([, value]) => value);

@@ -8,7 +8,7 @@ const nameSchema = z.object({ name: z.string() });
 const typesSchema = z.union([z.string().transform((types) => types.split(" . ")), z.array(z.string())]);
 const setSchema = z.object({
   type: typesSchema,
-  /** Of maps alone: the type of their data. */
+  /** The type of a map's values; absent for sets. */
   map: typesSchema.optional(),
   elem: z.array(z.unknown()).default([]),
 });
@@ -38,8 +38,8 @@ export function parseElements(text: string, onUnreadable: (set: string) => void 
     }
     for (const each of set.elem) {
       const [key, data]: readonly unknown[] = set.map !== undefined && Array.isArray(each) ? each : [each];
-      const keyText = valueText(key, set.type);
-      const dataText = set.map === undefined ? "" : valueText(data, set.map);
+      const keyText = formatValue(key, set.type);
+      const dataText = set.map === undefined ? "" : formatValue(data, set.map);
       if (keyText === undefined || dataText === undefined) onUnreadable(name);
       else elements.set(`${name} ${keyText}`, dataText);
     }
@@ -47,15 +47,17 @@ export function parseElements(text: string, onUnreadable: (set: string) => void 
   return elements;
 }
 
-function valueText(listed: unknown, types: readonly string[]): string | undefined {
+function formatValue(listed: unknown, types: readonly string[]): string | undefined {
   // An element with a time to live, a counter or a comment is wrapped.
   const value = wrappedSchema.safeParse(listed).data?.elem.val ?? listed;
-  const parts = (concatSchema.safeParse(value).data?.concat ?? [value]).map((part, at) => partText(part, types[at]));
+  const parts = (concatSchema.safeParse(value).data?.concat ?? [value]).map((part, at) =>
+    formatValuePart(part, types[at]),
+  );
   return parts.includes(undefined) ? undefined : parts.join(" . ");
 }
 
-function partText(value: unknown, type: string | undefined): string | undefined {
-  if (type === "verdict") return verdictText(value);
+function formatValuePart(value: unknown, type: string | undefined): string | undefined {
+  if (type === "verdict") return formatVerdict(value);
   if (typeof value !== "string" && typeof value !== "number") {
     const prefix = prefixSchema.safeParse(value).data?.prefix;
     return prefix && `${prefix.addr}/${prefix.len}`;
@@ -65,8 +67,8 @@ function partText(value: unknown, type: string | undefined): string | undefined 
   return Number.isInteger(Number(value)) ? `0x${Number(value).toString(16).padStart(8, "0")}` : undefined;
 }
 
-/** `{"goto": {"target": "pick-3"}}`, `{"drop": null}` */
-function verdictText(value: unknown): string | undefined {
+/** Formats a JSON verdict, such as `{"goto": {"target": "pick-3"}}`, in nft syntax. */
+function formatVerdict(value: unknown): string | undefined {
   const fields = z.record(z.string(), z.unknown()).safeParse(value).data ?? {};
   const verb = verbs.find((each) => each in fields);
   if (verb !== "goto" && verb !== "jump") return verb;

@@ -3,11 +3,11 @@ import { describeRefusal, type Refusal, tryRules } from "../../network/kernel-su
 import { type RuleTable, tableName } from "../../network/ports.ts";
 import type { RunCommand } from "../host/run-command.ts";
 import { createCheckRules } from "./check-rules.ts";
-import { unlessAbsent } from "./unless-absent.ts";
+import { runIfTableExists } from "./unless-absent.ts";
 
 const table = `ip ${tableName}`;
 
-/** The table `ip bramble` through `nft -f`, which takes a whole rule set or none of it. */
+/** Manages the table `ip bramble` with `nft -f`, which applies a rule set atomically. */
 export function createRuleTable(run: RunCommand): RuleTable {
   let applied: { readonly ruleset: string; readonly listed: string | undefined } | undefined;
   let refusal: Refusal | undefined;
@@ -17,7 +17,7 @@ export function createRuleTable(run: RunCommand): RuleTable {
 
   return {
     async ensure(ruleset) {
-      // The kernel prints rules in words of its own, so its print of what was applied last is what is compared.
+      // nft rewrites rules when it lists them, so compare with the listing taken after the last apply.
       if (applied?.ruleset === ruleset && applied.listed !== undefined && applied.listed === (await list())) return;
       try {
         await run(["nft", "-f", "-"], ruleset);
@@ -34,7 +34,7 @@ export function createRuleTable(run: RunCommand): RuleTable {
 
     async remove() {
       applied = undefined;
-      await unlessAbsent(run, table, ["nft", "delete", "table", "ip", tableName]);
+      await runIfTableExists(run, table, ["nft", "delete", "table", "ip", tableName]);
     },
   };
 }

@@ -1,4 +1,4 @@
-/** The nftables table of Services. The kernel itself adds elements: the endpoint that each client is kept with. */
+/** The nftables table of Services. For session affinity, the kernel itself adds each client's endpoint to a map. */
 import { z } from "zod";
 import { messageOf } from "../../lib/errors.ts";
 import type { GoneEndpoint, ServiceTable } from "../../network/services/ports.ts";
@@ -8,7 +8,7 @@ import { nftVersion } from "./check-rules.ts";
 import { createElementTable } from "./element-table.ts";
 import { listedObjects } from "./listed-objects.ts";
 import { parseElements } from "./parse-elements.ts";
-import { unlessAbsent } from "./unless-absent.ts";
+import { runIfTableExists } from "./unless-absent.ts";
 
 const clientsMap = "clients";
 const tableWords = serviceTableName.split(" ");
@@ -16,28 +16,30 @@ const nameSchema = z.object({ name: z.string() });
 
 const isCompared = (map: string) => map !== clientsMap && isServiceMap(map);
 
-function failOn(map: string): never {
+function throwUnreadableMap(map: string): never {
   throw new Error(`nft lists the map ${map} in a format that bramble cannot read`);
 }
 
 export function createServiceTable(run: RunCommand): ServiceTable {
   // An unreadable element in one of these maps is an error, because it would never be removed.
-  const table = createElementTable(run, serviceTableName, (map) => isCompared(map) && failOn(map));
+  const table = createElementTable(run, serviceTableName, (map) => isCompared(map) && throwUnreadableMap(map));
   const runLines = async (lines: readonly string[]) => {
     if (lines.length > 0) await run(["nft", "-f", "-"], `${lines.join("\n")}\n`);
   };
 
   const releaseListed = async (endpoints: readonly GoneEndpoint[]) => {
-    const gone = new Set(endpoints.map(describe));
-    const text = await unlessAbsent(run, serviceTableName, ["nft", "-j", "list", "map", ...tableWords, clientsMap]);
-    const lines = Array.from(text === undefined ? [] : parseElements(text, failOn)).flatMap(([id, data]) => {
-      const [, client = "", , mark = ""] = id.split(" ");
-      const [address = "", , port = ""] = data.split(" ");
-      if (!gone.has(describe({ mark, address, port }))) return [];
-      const element = `element ${serviceTableName} ${clientsMap} { ${client} . ${mark}`;
-      // Adds the element first, so that the deletion succeeds even if the element has expired meanwhile.
-      return [`add ${element} : ${data} }`, `delete ${element} }`];
-    });
+    const gone = new Set(endpoints.map(endpointKey));
+    const text = await runIfTableExists(run, serviceTableName, ["nft", "-j", "list", "map", ...tableWords, clientsMap]);
+    const lines = Array.from(text === undefined ? [] : parseElements(text, throwUnreadableMap)).flatMap(
+      ([id, data]) => {
+        const [, client = "", , mark = ""] = id.split(" ");
+        const [address = "", , port = ""] = data.split(" ");
+        if (!gone.has(endpointKey({ mark, address, port }))) return [];
+        const element = `element ${serviceTableName} ${clientsMap} { ${client} . ${mark}`;
+        // Adds the element first, so that the deletion succeeds even if the element has expired meanwhile.
+        return [`add ${element} : ${data} }`, `delete ${element} }`];
+      },
+    );
     await runLines(lines);
   };
 
@@ -73,6 +75,6 @@ export function createServiceTable(run: RunCommand): ServiceTable {
   };
 }
 
-function describe({ mark, address, port }: GoneEndpoint): string {
+function endpointKey({ mark, address, port }: GoneEndpoint): string {
   return `${mark} ${address} ${port}`;
 }

@@ -1,7 +1,7 @@
 import { CommandError, type RunCommand } from "../host/run-command.ts";
 
 /** Runs a command on a table, such as `ip bramble`. Undefined if it fails and the table does not exist. */
-export async function unlessAbsent(
+export async function runIfTableExists(
   run: RunCommand,
   table: string,
   command: Parameters<RunCommand>[0],

@@ -6,12 +6,12 @@ import { derSha256 } from "./fingerprint.ts";
 const handshakeTimeoutMs = 10_000;
 
 /**
- * The CA that stands behind the server at `host:port`, where its hash is the one that a join token names. Nothing is
- * sent but a handshake, because the server is still unverified. Throws `UsageError` if no server answers, or one of
- * another fleet. The caller must still verify its own connection against the CA that is returned, in PEM.
+ * Fetches the server's CA certificate as PEM, if its hash matches the join token's. Only a TLS handshake is made,
+ * because the server is unverified. Throws `UsageError` if the server is unreachable or of another fleet. The caller
+ * must still verify its own connection against this CA.
  */
-export async function authorityOfServer(server: string, caSha256: string): Promise<string> {
-  for (const certificate of await presentedChain(server)) {
+export async function fetchServerCa(server: string, caSha256: string): Promise<string> {
+  for (const certificate of await fetchCertificateChain(server)) {
     if (derSha256(certificate.raw) !== caSha256) continue;
     if (certificate.ca && certificate.verify(certificate.publicKey)) return certificate.toString();
   }
@@ -21,7 +21,7 @@ export async function authorityOfServer(server: string, caSha256: string): Promi
 }
 
 /** The server's certificate and its chain, still unverified. */
-function presentedChain(server: string): Promise<readonly X509Certificate[]> {
+function fetchCertificateChain(server: string): Promise<readonly X509Certificate[]> {
   const separator = server.lastIndexOf(":");
   return new Promise((resolve, reject) => {
     const fail = (reason: string, cause?: unknown) => {
@@ -38,7 +38,7 @@ function presentedChain(server: string): Promise<readonly X509Certificate[]> {
     const socket = connect({
       host: server.slice(0, separator),
       port: Number(server.slice(separator + 1)),
-      // The token's hash decides, not this machine's own list of authorities.
+      // The chain is verified by the token's hash, not by this machine's trusted CAs.
       rejectUnauthorized: false,
       timeout: handshakeTimeoutMs,
     });

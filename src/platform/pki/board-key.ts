@@ -4,23 +4,26 @@ import { nodesGroup, nodeUser } from "./certificate-names.ts";
 import { keyAlgorithm, loadX509, signingAlgorithm, type X509 } from "./x509.ts";
 
 export interface KeyAndCsr {
-  /** PKCS #8. */
+  /** The private key, in PKCS #8 format. */
   readonly keyPem: string;
-  /** PKCS #10, signed by the key. */
+  /** The certificate signing request (PKCS #10), signed with the key. */
   readonly csrPem: string;
 }
 
 export async function createKeyAndCsr(node: string): Promise<KeyAndCsr> {
   const x509 = await loadX509();
   const keys = await crypto.subtle.generateKey(keyAlgorithm, true, ["sign", "verify"]);
-  return { keyPem: await exportKeyPem(x509.PemConverter, keys.privateKey), csrPem: await requestFor(x509, node, keys) };
+  return {
+    keyPem: await exportKeyPem(x509.PemConverter, keys.privateKey),
+    csrPem: await createCsrPem(x509, node, keys),
+  };
 }
 
-/** A request for the key that a board has already, PKCS #10. */
-export async function csrOfKey(node: string, keyPem: string): Promise<string> {
+/** Creates a certificate signing request (PKCS #10) for a board's existing key. */
+export async function createCsrForKey(node: string, keyPem: string): Promise<string> {
   const privateKey = createPrivateKey(keyPem).toCryptoKey(keyAlgorithm, false, ["sign"]);
   const publicKey = createPublicKey(keyPem).toCryptoKey(keyAlgorithm, true, ["verify"]);
-  return requestFor(await loadX509(), node, { privateKey, publicKey });
+  return createCsrPem(await loadX509(), node, { privateKey, publicKey });
 }
 
 /** Whether the CA has signed the certificate, and for this key. */
@@ -33,7 +36,7 @@ export function isCertificateOf(
   return signed && certificate.checkPrivateKey(createPrivateKey(keyPem));
 }
 
-async function requestFor(x509: X509, node: string, keys: webcrypto.CryptoKeyPair): Promise<string> {
+async function createCsrPem(x509: X509, node: string, keys: webcrypto.CryptoKeyPair): Promise<string> {
   const csr = await x509.Pkcs10CertificateRequestGenerator.create({
     name: [{ CN: [nodeUser(node)] }, { O: [nodesGroup] }],
     keys,

@@ -35,7 +35,7 @@ export function nodeOfUser(user: string): string | undefined {
   return user.startsWith(nodeUserPrefix) ? user.slice(nodeUserPrefix.length) : undefined;
 }
 
-/** `bramble://<fleet>/voter/<voter id>` */
+/** Builds the URI that identifies a voter in its certificate. */
 function voterUri(fleet: string, voter: VoterId): string {
   return `bramble://${fleet}/voter/${voter}`;
 }
@@ -49,10 +49,10 @@ export function boardSubject({ node, voter }: BoardNames): Subject {
 
 export const administratorSubject: Subject = { commonName: "admin", organizations: [administratorsGroup] };
 
-/** The voters, when they pass requests on to extensions. No rights come with it. */
+/** The subject with which voters forward requests to extensions. It has no rights of its own. */
 export const frontProxySubject: Subject = { commonName: frontProxyName, organizations: [] };
 
-/** A board answers to its own names; a voter also serves the API, and so to those that pods know it by. */
+/** Lists a board's subject alternative names. A voter also gets the names under which pods reach the API. */
 export function boardAlternativeNames(
   { fleet, node, address, voter }: BoardNames,
   apiAddress: string,

@@ -13,7 +13,7 @@ import {
   frontProxySubject,
   type Subject,
 } from "./certificate-names.ts";
-import { requestedClient } from "./requested-client.ts";
+import { parseClientRequest } from "./requested-client.ts";
 import { authorityDays, boardDays, type Validity, validityFrom } from "./validity.ts";
 import { keyAlgorithm, loadX509, signingAlgorithm, type X509 } from "./x509.ts";
 
@@ -30,7 +30,7 @@ export interface SignBoardRequest extends BoardNames {
 
 export interface SignClientRequest {
   readonly csrPem: string;
-  /** A year at most, and by default. */
+  /** The certificate's lifetime. The default and the maximum is one year. */
   readonly lifetimeSeconds?: number | undefined;
 }
 
@@ -47,8 +47,8 @@ export interface FleetAuthority {
    */
   signBoard(request: SignBoardRequest): Promise<string>;
   /**
-   * Certifies a person or a program, as a client alone, under the name and groups that the request asks for.
-   * Throws `TerminalError` when it is not a request, not signed by its own key, or asks for what is the fleet's own.
+   * Signs a client-only certificate for the requested user and groups. Throws `TerminalError` if the request is
+   * malformed, is not signed by its own key, or asks for a name reserved for the fleet.
    */
   signClient(request: SignClientRequest): Promise<string>;
   /** A key and certificate that may do everything (`system:masters`). */
@@ -78,8 +78,8 @@ export async function createFleetAuthority(fleet: string, nowMs = Date.now()): P
 }
 
 /**
- * Throws `TerminalError` when the key is not the certificate's. `lifeDays`: of boards' certificates. `apiAddress`: at
- * which pods find the API, for voters' certificates.
+ * Throws `TerminalError` if the key does not match the certificate. `lifeDays` is the lifetime of board certificates.
+ * `apiAddress` is the API's address for pods, which voter certificates include.
  */
 export function openFleetAuthority(
   { caPem, caKeyPem }: AuthorityPems,
@@ -97,7 +97,7 @@ export function openFleetAuthority(
     publicKey: webcrypto.CryptoKey,
     subject: Subject,
     names: readonly AlternativeName[],
-    { usages, days } = boardTerms(x509, lifeDays),
+    { usages, days } = boardCertificateOptions(x509, lifeDays),
   ) => {
     const ca = await issuerOf(caPem, x509);
     const certificate = await x509.X509CertificateGenerator.create({
@@ -107,7 +107,7 @@ export function openFleetAuthority(
       signingKey: caKey.toCryptoKey(keyAlgorithm, false, ["sign"]),
       signingAlgorithm,
       serialNumber: newSerial(),
-      ...withinAuthority(validityFrom(nowMs(), days), ca.notAfter),
+      ...limitToCaValidity(validityFrom(nowMs(), days), ca.notAfter),
       extensions: [
         new x509.BasicConstraintsExtension(false, undefined, true),
         new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -124,18 +124,18 @@ export function openFleetAuthority(
     caPem,
     async signBoard({ csrPem, ...names }) {
       const x509 = await loadX509();
-      const publicKey = await requestedKey(x509, csrPem);
+      const publicKey = await verifiedPublicKey(x509, csrPem);
       return sign(x509, publicKey, boardSubject(names), boardAlternativeNames(names, apiAddress));
     },
     async signClient({ csrPem, lifetimeSeconds = Number.POSITIVE_INFINITY }) {
       const x509 = await loadX509();
-      const { publicKey, subject } = await requestedClient(x509, csrPem);
+      const { publicKey, subject } = await parseClientRequest(x509, csrPem);
       const days = Math.min(lifetimeSeconds / daySeconds, boardDays);
       return sign(x509, publicKey, subject, [], { usages: [x509.ExtendedKeyUsage.clientAuth], days });
     },
-    signAdmin: () => signPair((x509, publicKey) => sign(x509, publicKey, administratorSubject, [])),
+    signAdmin: () => createSignedKeyPair((x509, publicKey) => sign(x509, publicKey, administratorSubject, [])),
     signFrontProxy: () =>
-      signPair((x509, publicKey) =>
+      createSignedKeyPair((x509, publicKey) =>
         sign(x509, publicKey, frontProxySubject, [], { usages: [x509.ExtendedKeyUsage.clientAuth], days: boardDays }),
       ),
   };
@@ -151,8 +151,10 @@ const issuerOf = remembered(
   { keptMax: 1 },
 );
 
-/** Makes a key for a certificate. */
-async function signPair(sign: (x509: X509, publicKey: webcrypto.CryptoKey) => Promise<string>): Promise<KeyPair> {
+/** Generates a key pair and signs a certificate for it. */
+async function createSignedKeyPair(
+  sign: (x509: X509, publicKey: webcrypto.CryptoKey) => Promise<string>,
+): Promise<KeyPair> {
   const x509 = await loadX509();
   const keys = await crypto.subtle.generateKey(keyAlgorithm, true, ["sign", "verify"]);
   const keyPem = await exportKeyPem(x509.PemConverter, keys.privateKey);
@@ -160,12 +162,12 @@ async function signPair(sign: (x509: X509, publicKey: webcrypto.CryptoKey) => Pr
 }
 
 /** One certificate serves a board as client and as server. */
-function boardTerms({ ExtendedKeyUsage }: X509, days: number) {
+function boardCertificateOptions({ ExtendedKeyUsage }: X509, days: number) {
   return { usages: [ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth], days };
 }
 
-/** The public key that the request proves to hold the private half of. */
-async function requestedKey(x509: X509, csrPem: string): Promise<webcrypto.CryptoKey> {
+/** Returns a certificate request's public key, after verifying the request's signature. */
+async function verifiedPublicKey(x509: X509, csrPem: string): Promise<webcrypto.CryptoKey> {
   try {
     const csr = new x509.Pkcs10CertificateRequest(csrPem);
     const key = await csr.publicKey.export(keyAlgorithm, ["verify"]);
@@ -176,7 +178,7 @@ async function requestedKey(x509: X509, csrPem: string): Promise<webcrypto.Crypt
   throw new TerminalError("the certificate request is not signed by its own key");
 }
 
-function withinAuthority(validity: Validity, caNotAfter: Date): Validity {
+function limitToCaValidity(validity: Validity, caNotAfter: Date): Validity {
   return caNotAfter < validity.notAfter ? { ...validity, notAfter: caNotAfter } : validity;
 }
 

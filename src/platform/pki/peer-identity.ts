@@ -2,10 +2,10 @@
 import type { VoterId } from "../../replication/ports.ts";
 import { nodeOfUser, nodesGroup, votersGroup } from "./certificate-names.ts";
 
-/** The part of Node's `tls.PeerCertificate` that says who it is; `{}` where the peer sent none. */
+/** The name fields of Node's `tls.PeerCertificate`. The object is empty if the peer sent no certificate. */
 export interface PeerCertificateNames {
   readonly subject?: unknown;
-  /** `DNS:b1, IP Address:10.99.0.1, URI:bramble://home/voter/b1.0a1b2c3d` */
+  /** The alternative names, such as `DNS:b1, IP Address:10.99.0.1, URI:bramble://home/voter/b1.0a1b2c3d`. */
   readonly subjectaltname?: string | undefined;
 }
 
@@ -20,12 +20,12 @@ const nodePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 const voterUriPattern = /^URI:bramble:\/\/[a-z0-9-]+\/voter\/([a-z0-9-]+)\.([0-9a-f]{8})$/;
 
 /**
- * The board behind `certificate`, or undefined when it is not a board's (an administrator's, odd or empty). The
- * caller must know that the chain was verified: this reads names, it does not check signatures.
+ * Reads a board's identity from a certificate; undefined for any other certificate. Does not check signatures: the
+ * caller must have verified the chain.
  */
 export function identityOf(certificate: PeerCertificateNames): PeerIdentity | undefined {
-  const commonNames = attribute(certificate.subject, "CN");
-  const groups = attribute(certificate.subject, "O");
+  const commonNames = readSubjectAttribute(certificate.subject, "CN");
+  const groups = readSubjectAttribute(certificate.subject, "O");
   const [user] = commonNames;
   if (user === undefined || commonNames.length !== 1 || !groups.includes(nodesGroup)) return undefined;
   const node = nodeOfUser(user);
@@ -35,7 +35,7 @@ export function identityOf(certificate: PeerCertificateNames): PeerIdentity | un
   return voterId === undefined ? undefined : { node, voterId, groups };
 }
 
-/** Exactly one voter name, and the node's own: two would leave open which one speaks. */
+/** Reads the voter id. Requires exactly one URI, which must name this node, so that the identity is unambiguous. */
 function voterIdOf(alternativeNames: string, node: string): VoterId | undefined {
   const uris = alternativeNames.split(", ").filter((name) => name.startsWith("URI:"));
   const [uri] = uris;
@@ -45,7 +45,7 @@ function voterIdOf(alternativeNames: string, node: string): VoterId | undefined 
 }
 
 /** Node gives a subject's attribute as a string, or as an array where it occurs several times. */
-function attribute(subject: unknown, name: string): readonly string[] {
+function readSubjectAttribute(subject: unknown, name: string): readonly string[] {
   if (typeof subject !== "object" || subject === null || !Object.hasOwn(subject, name)) return [];
   const value: unknown = Object.getOwnPropertyDescriptor(subject, name)?.value;
   if (typeof value === "string") return [value];

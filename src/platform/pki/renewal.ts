@@ -1,16 +1,16 @@
-/** When a board asks for its next certificate. */
+/** Decides when a board renews its certificate. */
 import { fnv1a } from "../../lib/fnv.ts";
 import { boardDays } from "./validity.ts";
 
 const dayMs = 24 * 60 * 60 * 1000;
-/** The last third of its life is for trying: a board may be away for months. */
+/** Renewal starts when a third of the lifetime is left, because a board may be offline for months. */
 const remainingDays = boardDays / 3;
-/** Boards that joined on one day need not ask on one day. */
+/** Renewals are spread over this many days, so that boards that joined together do not renew together. */
 const spreadDays = 20;
 
 /**
- * Milliseconds since 1970. Counted from the certificate's end, because all begin in 1970; earlier by up to 20 days, the
- * same for a board each time.
+ * Returns the renewal time in milliseconds since 1970. It is counted back from the expiry, because all certificates
+ * start in 1970, and moved earlier by a fixed per-board offset of up to 20 days.
  */
 export function renewalDueMs(endMs: number, node: string): number {
   const share = fnv1a(node) / 2 ** 32;

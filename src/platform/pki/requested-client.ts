@@ -11,8 +11,8 @@ export interface RequestedClient {
   readonly subject: Subject;
 }
 
-/** Keys of people come from tools of theirs, so RSA will do. Throws `TerminalError`. */
-export async function requestedClient(x509: X509, csrPem: string): Promise<RequestedClient> {
+/** Validates a user's certificate request. Allows RSA, since users have their own tools. Throws `TerminalError`. */
+export async function parseClientRequest(x509: X509, csrPem: string): Promise<RequestedClient> {
   const { publicKey, commonNames, organizations } = await readRequest(x509, csrPem);
   const [commonName] = commonNames;
   if (commonName === undefined || commonName === "" || commonNames.length !== 1) {
@@ -41,13 +41,13 @@ async function readRequest(x509: X509, csrPem: string) {
     });
   }
   if (!isOwn) throw new TerminalError("the certificate request is not signed by its own key");
-  if (bitsOf(publicKey) < rsaBitsMin) throw new TerminalError(`an RSA key must have at least ${rsaBitsMin} bits`);
+  if (rsaKeyBits(publicKey) < rsaBitsMin) throw new TerminalError(`an RSA key must have at least ${rsaBitsMin} bits`);
   const { subjectName } = request;
   return { publicKey, commonNames: subjectName.getField("CN"), organizations: subjectName.getField("O") };
 }
 
-/** Infinite for a curve, whose strength is in its name. */
-function bitsOf({ algorithm }: webcrypto.CryptoKey): number {
+/** Returns an RSA key's size in bits, or Infinity for an elliptic curve key, which needs no size check. */
+function rsaKeyBits({ algorithm }: webcrypto.CryptoKey): number {
   return "modulusLength" in algorithm && typeof algorithm.modulusLength === "number"
     ? algorithm.modulusLength
     : Number.POSITIVE_INFINITY;

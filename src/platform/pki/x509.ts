@@ -1,6 +1,6 @@
 /**
- * `@peculiar/x509`, loaded when something is signed or asked to be signed and never before: it costs 12 MB of resident
- * memory, and a running board only verifies certificates, which Node does by itself.
+ * Loads `@peculiar/x509` on demand, to sign certificates and requests. It takes 12 MB of memory, and a running board
+ * only verifies certificates, which Node can do itself.
  */
 export async function loadX509() {
   // The package's dependency injection reads decorator metadata through this polyfill, which must be there first.

@@ -43,7 +43,7 @@ export const joinsLabel = "bramble.io/joins";
 /** Docker sets these in each network namespace that it makes. */
 const dockerSysctls = { "net.ipv4.ip_unprivileged_port_start": "0", "net.ipv4.ping_group_range": "0 2147483647" };
 
-/** Podman 5 changes no limit of a container whose check has no timeout. That is in nanoseconds. */
+/** Disables the health check. Without a timeout (in nanoseconds), Podman 5 cannot update the container's limits. */
 const noHealthCheck = { Test: ["NONE"], Timeout: 1e9, Retries: 1 };
 
 export function joinedIds({ network, ipc, pid }: RuntimeContainerSpec): readonly string[] {
@@ -209,7 +209,7 @@ export function parsePodmanContainer(
   const container = parseInspected({ ...found, State });
   return {
     ...container,
-    ...endOf(container, bootMs),
+    ...correctExitState(container, bootMs),
     ...(container.startedAtMs !== undefined && { logFile: found.LogPath }),
     hostname: found.Config.Hostname,
     directory,
@@ -218,7 +218,7 @@ export function parsePodmanContainer(
 }
 
 /** After a power cut, Podman 4 shows a container that was running as new, and Podman 5 as successful. */
-function endOf(container: RuntimeContainer, bootMs: number): Partial<RuntimeContainer> {
+function correctExitState(container: RuntimeContainer, bootMs: number): Partial<RuntimeContainer> {
   const { state, startedAtMs, finishedAtMs, error } = container;
   if (state === "running") return {};
   // The exit codes of a shell, as Docker reports them.

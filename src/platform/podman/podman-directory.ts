@@ -9,7 +9,7 @@ import { z } from "zod";
 import { NoSuchPathError } from "../../agent/ports/runtime.ts";
 import { hasErrorCode } from "../../lib/errors.ts";
 import { dial } from "../docker/dial.ts";
-import { asking } from "../docker/docker-errors.ts";
+import { callEngine } from "../docker/docker-errors.ts";
 import { tarArchiver } from "../host/volumes/tar-archiver.ts";
 
 const inspected = z.object({
@@ -26,12 +26,12 @@ export async function* readPodmanDirectory(
   directory: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const { State, Mounts } = inspected.parse(await asking(() => docker.getContainer(id).inspect()));
+  const { State, Mounts } = inspected.parse(await callEngine(() => docker.getContainer(id).inspect()));
   // Podman fills a volume from the image when the container first starts.
   const volume = Date.parse(State.StartedAt) > 0 && Mounts.find((each) => join(each.Destination, ".") === directory);
   if (volume) return yield* tarArchiver.pack(volume.Source, signal, undefined);
   const post = (action: string) =>
-    asking(() =>
+    callEngine(() =>
       dial(docker, {
         path: `/v4.3.0/libpod/containers/${id}/${action}`,
         method: "POST",
@@ -43,14 +43,14 @@ export async function* readPodmanDirectory(
   try {
     if ((await readdir(root)).length === 0)
       throw new Error(`Podman has mounted the image at ${root}, but Bramble runs in another mount namespace`);
-    yield* tarArchiver.pack(await directoryWithin(root, directory), signal, undefined);
+    yield* tarArchiver.pack(await resolveDirectoryInRoot(root, directory), signal, undefined);
   } finally {
     await post("unmount");
   }
 }
 
 /** Follows links as the container would, so none leads out of `root`. */
-async function directoryWithin(root: string, directory: string): Promise<string> {
+async function resolveDirectoryInRoot(root: string, directory: string): Promise<string> {
   const missing = new NoSuchPathError(`the image has no directory ${directory}`);
   const left = directory.split("/");
   let reached = "/";

@@ -4,7 +4,7 @@
  */
 import type Dockerode from "dockerode";
 import { digestPattern, fullImageName, shortImageName } from "../../api/rules/images/image-name.ts";
-import { unlessStatus } from "../docker/docker-errors.ts";
+import { callIgnoringStatuses } from "../docker/docker-errors.ts";
 
 const local = "localhost/";
 
@@ -24,6 +24,6 @@ export function podNames(name: string): readonly string[] {
 /** Undefined if Podman does not have the image. */
 export async function findPodmanName(docker: Dockerode, reference: string): Promise<string | undefined> {
   for (const name of podmanNames(reference))
-    if ((await unlessStatus([404], () => docker.getImage(name).inspect())) !== undefined) return name;
+    if ((await callIgnoringStatuses([404], () => docker.getImage(name).inspect())) !== undefined) return name;
   return undefined;
 }

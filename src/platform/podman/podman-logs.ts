@@ -26,8 +26,8 @@ export async function* readPodmanLog(
     for (let position = 0; !signal.aborted; ) {
       // Both checks come before the read, so that no later write is missed.
       const isLast = await hasEnded();
-      const isReplaced = await isOtherFile(path, current);
-      for await (const chunk of chunksOf(current, position)) {
+      const isReplaced = await wasFileReplaced(path, current);
+      for await (const chunk of readChunksFrom(current, position)) {
         position += chunk.length;
         yield chunk;
       }
@@ -41,19 +41,19 @@ export async function* readPodmanLog(
   }
 
   try {
-    const written = () => chunksOf(first, 0);
+    const written = () => readChunksFrom(first, 0);
     yield* readLog(written, options, options.follow ? followed(first) : written());
   } finally {
     await file.close();
   }
 }
 
-async function isOtherFile(path: string, file: FileHandle): Promise<boolean> {
+async function wasFileReplaced(path: string, file: FileHandle): Promise<boolean> {
   const named = await stat(path).catch(() => undefined);
   return named !== undefined && named.ino !== (await file.stat()).ino;
 }
 
-async function* chunksOf(file: FileHandle, start: number): AsyncGenerator<Uint8Array> {
+async function* readChunksFrom(file: FileHandle, start: number): AsyncGenerator<Uint8Array> {
   const { size } = await file.stat();
   for (let position = start; position < size; ) {
     const buffer = Buffer.allocUnsafe(Math.min(chunkBytes, size - position));

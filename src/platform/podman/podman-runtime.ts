@@ -11,7 +11,7 @@ import { InvalidImageNameError, type Runtime, type RuntimeContainerSpec } from "
 import { digestPattern, fullImageName, isImageName } from "../../api/rules/images/image-name.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { dial } from "../docker/dial.ts";
-import { asking, statusOf, unlessStatus } from "../docker/docker-errors.ts";
+import { callEngine, callIgnoringStatuses, httpStatusOf } from "../docker/docker-errors.ts";
 import { followEvents } from "../docker/docker-events.ts";
 import { boardAbilities, dockerRuntime, listInspected, requireWithinLimit } from "../docker/docker-runtime.ts";
 import { loadDockerode } from "../docker/load-dockerode.ts";
@@ -44,7 +44,7 @@ export function podmanRuntime(socketPath: string): Runtime {
   const bootMs = Math.round(Date.now() / 1_000 - uptime()) * 1_000;
 
   const inspectOnce = (id: string) =>
-    unlessStatus([404], async () =>
+    callIgnoringStatuses([404], async () =>
       oomKills.marked(parsePodmanContainer(await docker.getContainer(id).inspect(), readStartError, bootMs)),
     );
   const inspect = (id: string) => retryOnRemoval(() => inspectOnce(id));
@@ -54,7 +54,7 @@ export function podmanRuntime(socketPath: string): Runtime {
     try {
       return await attempt;
     } catch (thrown) {
-      const isRefusal = thrown instanceof Error && statusOf(thrown.cause) !== undefined;
+      const isRefusal = thrown instanceof Error && httpStatusOf(thrown.cause) !== undefined;
       const container = isRefusal ? await inspect(id) : undefined;
       if (container === undefined || container.state === "running") throw thrown;
       throw new Error("the container is not running", { cause: thrown });
@@ -73,10 +73,12 @@ export function podmanRuntime(socketPath: string): Runtime {
     const joined = new Map(await Promise.all(joinedIds(spec).map(async (id) => [id, await joinable(id)] as const)));
     const context = { ...abilities, image, joined, seccompFile, processLimits, boardHostname: hostname() };
     try {
-      return createdSchema.parse(await ask(docker, "POST", "containers/create", toSpecGenerator(spec, context))).Id;
+      return createdSchema.parse(
+        await callLibpodApi(docker, "POST", "containers/create", toSpecGenerator(spec, context)),
+      ).Id;
     } catch (thrown) {
       // Podman reports a name conflict with a generic error status.
-      const existing = statusOf(thrown) === undefined ? undefined : await inspect(spec.name);
+      const existing = httpStatusOf(thrown) === undefined ? undefined : await inspect(spec.name);
       if (existing === undefined) throw thrown;
       return existing.id;
     }
@@ -94,7 +96,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 
     inspect,
 
-    create: (spec) => asking(() => withSeccompFile(spec.security.seccomp, (file) => create(spec, file))),
+    create: (spec) => callEngine(() => withSeccompFile(spec.security.seccomp, (file) => create(spec, file))),
 
     async start(id) {
       const container = await inspect(id);
@@ -112,7 +114,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 
     async resize(id, resources) {
       if (await runtime.limitsMemory()) requireWithinLimit(await runtime.usage(id), resources.memoryBytes);
-      await asking(() => ask(docker, "POST", `containers/${id}/update`, toResources(resources)));
+      await callEngine(() => callLibpodApi(docker, "POST", `containers/${id}/update`, toResources(resources)));
     },
 
     async stop(id, graceSeconds) {
@@ -123,8 +125,8 @@ export function podmanRuntime(socketPath: string): Runtime {
     },
 
     async remove(id) {
-      await unlessStatus([404], () =>
-        ask(docker, "DELETE", `containers/${id}?`, { force: true, volumes: true, timeout: 0 }),
+      await callIgnoringStatuses([404], () =>
+        callLibpodApi(docker, "DELETE", `containers/${id}?`, { force: true, volumes: true, timeout: 0 }),
       );
     },
 
@@ -185,7 +187,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 
     // Podman 4.3 matches a label only together with its value.
     events: (label, onOpen, onChange, signal) =>
-      asking(() =>
+      callEngine(() =>
         followEvents(
           docker,
           { event: ["start", "died", "remove"] },
@@ -198,7 +200,7 @@ export function podmanRuntime(socketPath: string): Runtime {
 }
 
 /** A request to Podman's own API, in the oldest version that is supported. `options` are its query if `path` ends with `?`. */
-function ask(docker: Dockerode, method: "POST" | "DELETE", path: string, options: object): Promise<unknown> {
+function callLibpodApi(docker: Dockerode, method: "POST" | "DELETE", path: string, options: object): Promise<unknown> {
   const statusCodes = { 200: true, 201: true, 204: true };
   return dial(docker, { path: `/v4.3.0/libpod/${path}`, method, statusCodes, options });
 }
@@ -216,7 +218,7 @@ function readStartError(directory: string): string {
   return existsSync(path) ? readFileSync(path, "utf8") : "";
 }
 
-/** Podman reads a profile from a file, while it creates the container. */
+/** Runs `work` with the seccomp profile in a temporary file, which Podman reads while it creates the container. */
 async function withSeccompFile<T>(profile: string | undefined, work: (file?: string) => Promise<T>): Promise<T> {
   if (profile === undefined || profile === "unconfined") return work();
   const directory = await mkdtemp(join(tmpdir(), "bramble-seccomp-"));
@@ -248,7 +250,7 @@ async function retryOnRemoval<Answer>(read: () => Promise<Answer>): Promise<Answ
     try {
       return await read();
     } catch (thrown) {
-      if (reads === readsMax || !(thrown instanceof Error) || statusOf(thrown.cause) !== 500) throw thrown;
+      if (reads === readsMax || !(thrown instanceof Error) || httpStatusOf(thrown.cause) !== 500) throw thrown;
     }
   }
 }

@@ -7,7 +7,7 @@ import type { RunCommand } from "../host/run-command.ts";
 import { syncDirectory, writeDurably } from "../host/write-durably.ts";
 import { podmanFiles, podmanScratch, podmanSettings } from "./podman-files.ts";
 
-/** `root` is `/` on a board. */
+/** Access to the board's files and commands. `root` is `/` except in tests. */
 export interface ServiceContext {
   readonly root: string;
   readonly run: RunCommand;
@@ -23,9 +23,9 @@ export function runsSystemd(root: string): boolean {
 export async function installPodmanService({ root, run }: ServiceContext): Promise<void> {
   let hasChanged = false;
   for (const { path, text, mode } of podmanFiles)
-    hasChanged = (await place(join(root, path), text, mode)) || hasChanged;
+    hasChanged = (await writeIfChanged(join(root, path), text, mode)) || hasChanged;
   // Written last, because this file selects the engine.
-  if (!existsSync(join(root, podmanSettingsPath))) await place(join(root, podmanSettingsPath), podmanSettings);
+  if (!existsSync(join(root, podmanSettingsPath))) await writeIfChanged(join(root, podmanSettingsPath), podmanSettings);
   if (!runsSystemd(root)) return;
   await run(["systemctl", "daemon-reload"]);
   await run(["systemctl", hasChanged ? "restart" : "start", `${service}.service`]);
@@ -48,8 +48,8 @@ export async function removePodmanService({ root, run }: ServiceContext): Promis
   if (runsSystemd(root)) await run(["systemctl", "daemon-reload"]);
 }
 
-/** Resolves with whether the file's content changed. */
-async function place(path: string, text: string, mode = 0o644): Promise<boolean> {
+/** Writes a file unless it already has this content. Returns whether it changed. */
+async function writeIfChanged(path: string, text: string, mode = 0o644): Promise<boolean> {
   if ((await readFile(path, "utf8").catch(() => undefined)) === text) return false;
   // Podman fails for other users if they cannot read its settings, whatever the umask is.
   if ((await mkdir(dirname(path), { recursive: true })) !== undefined) await chmod(dirname(path), 0o755);

@@ -19,7 +19,7 @@ export function parseDump(text: string): TunnelPeer[] {
   });
 }
 
-/** What the same text says of handshakes and bytes. */
+/** Parses the handshake times and byte counters from the output of `wg show <interface> dump`. */
 export function parseTraffic(text: string): TunnelTraffic[] {
   return peerLines(text).map((line) => {
     const [publicKey = "", , endpoint, , handshake, received, sent] = line.split("\t");

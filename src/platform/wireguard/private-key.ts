@@ -17,17 +17,17 @@ export async function ensurePrivateKey(path: string, run: RunCommand): Promise<K
   const kept = await readFile(path, "utf8").catch(() => "");
   if (isKey(kept)) {
     await chmod(path, 0o600);
-    return pairOf(kept, run);
+    return deriveKeyPair(kept, run);
   }
   const made = await runWg(run, ["genkey"]);
   await writeDurably(path, made);
-  return pairOf(made, run);
+  return deriveKeyPair(made, run);
 }
 
 /** The key in `path`; undefined if there is none. */
 export async function readPrivateKey(path: string, run: RunCommand): Promise<KeyPair | undefined> {
   const kept = await readFile(path, "utf8").catch(() => "");
-  return isKey(kept) ? pairOf(kept, run) : undefined;
+  return isKey(kept) ? deriveKeyPair(kept, run) : undefined;
 }
 
 /** Replaces the key in `path` by the one in `next`, which is then gone. Survives a power cut. */
@@ -36,7 +36,7 @@ export async function replacePrivateKey(path: string, next: string): Promise<voi
   await syncDirectory(dirname(path));
 }
 
-async function pairOf(privateKey: string, run: RunCommand): Promise<KeyPair> {
+async function deriveKeyPair(privateKey: string, run: RunCommand): Promise<KeyPair> {
   return { privateKey, publicKey: (await runWg(run, ["pubkey"], privateKey)).trim() };
 }
 

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { connect } from "node:net";
 import { tunnelName } from "../../network/ports.ts";
 import { FreezeDetector, findOwnProcesses, isFrozen, signalProcess } from "../host/frozen-process.ts";
-import { kernelText } from "../host/measurements/kernel-text.ts";
+import { readKernelFile } from "../host/measurements/kernel-text.ts";
 
 const socketPath = `/run/wireguard/${tunnelName}.sock`;
 const answerMsMax = 2_000;
@@ -12,7 +12,7 @@ const silence = new FreezeDetector();
 /** Returns false at once if the kernel has WireGuard. */
 export async function isUserspaceTunnelFrozen(): Promise<boolean> {
   const askedMs = performance.now();
-  if (existsSync(socketPath) && !(await closesConnection()))
+  if (existsSync(socketPath) && !(await isTunnelResponsive()))
     return silence.miss(tunnelProcesses(), askedMs, performance.now());
   silence.end();
   return false;
@@ -26,11 +26,13 @@ export function endFrozenTunnel(silentMs: number): boolean {
 }
 
 function tunnelProcesses(): readonly number[] {
-  return findOwnProcesses((directory) => kernelText(`${directory}/cmdline`).endsWith(`wireguard-go\0${tunnelName}\0`));
+  return findOwnProcesses((directory) =>
+    readKernelFile(`${directory}/cmdline`).endsWith(`wireguard-go\0${tunnelName}\0`),
+  );
 }
 
 /** A live wireguard-go closes a connection that ends without a request. An error means that it exited, not froze. */
-function closesConnection(): Promise<boolean> {
+function isTunnelResponsive(): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(socketPath).setTimeout(answerMsMax, () => {
       resolve(false);

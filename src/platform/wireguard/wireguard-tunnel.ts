@@ -18,7 +18,7 @@ import { endFrozenTunnel } from "./userspace-tunnel.ts";
 export interface WireguardTunnelOptions {
   readonly run: RunCommand;
   readonly keyPath: string;
-  /** UDP. */
+  /** WireGuard's UDP port. */
   readonly listenPort: number;
   readonly clock: Clock;
   readonly log: Logger;
@@ -64,7 +64,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       if (error.stderr.includes("not permitted")) throw new UsageError("WireGuard needs root: run bramble as root");
       log.info("the kernel has no WireGuard, using wireguard-go", { cause: error.stderr.trim() });
     }
-    // It puts itself into the background; a session of its own keeps it from our terminal's and our service's signals.
+    // wireguard-go daemonizes itself. `setsid` shields it from signals to our terminal and our service.
     await run(["setsid", "wireguard-go", tunnelName]).catch((error: unknown) => {
       const unknown = error instanceof CommandError && error.status === notFoundStatus;
       throw unknown
@@ -131,7 +131,7 @@ export function createWireguardTunnel({ run, keyPath, listenPort, clock, log }: 
       } catch (error) {
         if (!(error instanceof CommandError) || (await hasLink(run, tunnelName))) throw error;
       }
-      // wireguard-go ends when its interface is gone, and takes its control socket along.
+      // wireguard-go exits when its interface is deleted, and removes its control socket.
       await waitUntil(async () => (await dump()) === undefined, `${tunnelName} did not go away`);
     },
   };

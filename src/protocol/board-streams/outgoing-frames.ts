@@ -10,7 +10,7 @@ export class OutgoingFrames {
   #last: { readonly frame: StreamFrame; readonly isUrgent: boolean } | undefined;
   #turn = 0;
 
-  /** Nothing can be added any more. */
+  /** Whether the last frame is set, so that no more frames can be added. */
   get isEnding(): boolean {
     return this.#last !== undefined;
   }

@@ -17,7 +17,7 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
   #isDiscarding = false;
   #wake: (() => void) | undefined;
 
-  /** `onGrant` is called when `takeGrant` has something, `onDrained` when a reader has come to the end. */
+  /** `onGrant` is called when credit is ready for `takeGrant`, and `onDrained` when the reader has finished. */
   constructor(onGrant: () => void, onDrained: () => void) {
     this.#onGrant = onGrant;
     this.#onDrained = onDrained;
@@ -28,12 +28,12 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
     return this.#hasReader;
   }
 
-  /** False for what was not granted, or came after the end. */
+  /** Buffers received bytes. Returns false if they exceed the granted credit or arrive after the end. */
   accept(bytes: Uint8Array): boolean {
     const cost = costOf(bytes);
     if (this.#isFinished || cost > this.#granted) return false;
     this.#granted -= cost;
-    if (this.#isDiscarding) this.#taken(cost);
+    if (this.#isDiscarding) this.#releaseCredit(cost);
     else this.#chunks.push(bytes);
     this.#wake?.();
     return true;
@@ -44,13 +44,13 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
     this.#wake?.();
   }
 
-  /** Ends it without what waits. */
+  /** Ends the channel and discards its unread data. */
   abandon(): void {
     this.#chunks.length = 0;
     this.finish();
   }
 
-  /** The bytes that can be granted beyond those granted so far. */
+  /** Returns the credit to send to the other end now, or 0. */
   takeGrant(): number {
     if (this.#read < grantCost || this.#isFinished) return 0;
     const grant = this.#read;
@@ -66,8 +66,8 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
         const chunk = this.#chunks.shift();
         if (chunk !== undefined) {
           yield chunk;
-          // Only now: what a reader still works on counts as waiting.
-          this.#taken(costOf(chunk));
+          // Return the credit only after the reader has processed the chunk.
+          this.#releaseCredit(costOf(chunk));
         } else if (this.#isFinished) return;
         else {
           await new Promise<void>((resolve) => {
@@ -86,10 +86,10 @@ export class ReceiveChannel implements AsyncIterable<Uint8Array> {
   /** A reader that has stopped must not delay the writer of the other channels. */
   #discard(): void {
     this.#isDiscarding = true;
-    for (const chunk of this.#chunks.splice(0)) this.#taken(costOf(chunk));
+    for (const chunk of this.#chunks.splice(0)) this.#releaseCredit(costOf(chunk));
   }
 
-  #taken(cost: number): void {
+  #releaseCredit(cost: number): void {
     this.#read += cost;
     if (this.#read >= grantCost && !this.#isFinished) this.#onGrant();
   }

@@ -3,7 +3,7 @@ import type { StreamChannel } from "../board-stream.ts";
 import { windowCost } from "./receive-channel.ts";
 import { costOf, dataBytesMax, type StreamFrame } from "./stream-frame.ts";
 
-/** So much is taken from a writer in advance, that it may fetch more while this travels. */
+/** How many bytes are queued before a writer must wait, so that it can fetch more while these are sent. */
 const aheadBytes = 2 * dataBytesMax;
 
 interface Waiting {
@@ -46,7 +46,7 @@ export class SendChannel {
     if (this.#state === "open") this.#state = "finishing";
   }
 
-  /** False for a grant larger than any valid one. */
+  /** Adds credit from the other end. Returns false if the total exceeds the window. */
   grant(cost: number): boolean {
     this.#credit += cost;
     return this.#credit <= windowCost;
@@ -68,7 +68,7 @@ export class SendChannel {
     return { type: "data", channel: this.#channel, bytes: chunk };
   }
 
-  /** Forgets what was not sent. */
+  /** Discards the unsent data, and rejects the waiting writers. */
   abandon(reason: Error): void {
     this.#state = "finished";
     this.#chunks.length = 0;

@@ -2,7 +2,7 @@
 
 /** The board's end of a stream, which connects to the board's current home voter. */
 export interface HomeStreamCarrier {
-  /** Sends at once or not at all. */
+  /** Sends a frame to the home voter, or drops it if it cannot be sent now. */
   sendStream(message: Uint8Array): void;
   onStream(handler: (message: Uint8Array) => void): void;
   /** Called with true at every (re)connection, possibly to another voter, and with false at every loss. */
@@ -13,10 +13,10 @@ export interface HomeStreamCarrier {
 export interface BoardStreamCarrier {
   /** Boards connected here now. */
   readonly connected: ReadonlySet<string>;
-  /** Sends at once or not at all. */
+  /** Sends a frame to a board, or drops it if it cannot be sent now. */
   sendStream(node: string, message: Uint8Array): void;
   onStream(handler: (node: string, message: Uint8Array) => void): void;
-  /** The board has a new connection here: whatever was open on an older one is over. */
+  /** `handler` is called when a board makes a new connection, which ends all streams of its older one. */
   onArrival(handler: (node: string) => void): void;
   onPresence(handler: (node: string, connected: boolean) => void): void;
 }
@@ -24,7 +24,7 @@ export interface BoardStreamCarrier {
 /** The other voters. `from` is proven by its certificate. */
 export interface VoterStreamCarrier {
   readonly others: readonly string[];
-  /** Sends at once or not at all. */
+  /** Sends a frame to another voter, or drops it if it cannot be sent now. */
   send(to: string, message: Uint8Array): void;
   onMessage(handler: (from: string, message: Uint8Array) => void): void;
 }

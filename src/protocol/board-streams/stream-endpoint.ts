@@ -1,8 +1,8 @@
-/** One end of a stream, at the voter that opened it or on the board: frames in, frames out, and what a reader sees. */
+/** One end of a stream, on the voter that opened it or on the board. Converts between frames and channel data. */
 import type { BoardStream, StreamChannel, StreamEnd, StreamFailure, StreamRequest } from "../board-stream.ts";
 import { OutgoingFrames, streamChannels } from "./outgoing-frames.ts";
 import { ReceiveChannel } from "./receive-channel.ts";
-import { errorOf, unavailable } from "./stream-failures.ts";
+import { toStreamError, unavailableFailure } from "./stream-failures.ts";
 import { decodeFrame, encodeFrame, readHeader, type StreamFrame } from "./stream-frame.ts";
 
 /**
@@ -19,7 +19,7 @@ export interface EndpointOptions {
   /** The other end's name for error messages: `board b9`. */
   readonly peer: string;
   readonly nowMs: () => number;
-  /** `nextMessage` has something. */
+  /** Called when `nextMessage` has a message to send. */
   readonly onReady: () => void;
   /** The stream has ended, by either side; last frames of this end may still be in transit. */
   readonly onEnd?: () => void;
@@ -57,7 +57,7 @@ export class StreamEndpoint implements BoardStream {
     this.ended = ended.promise;
     this.#resolveOpened = opened.resolve;
     this.#resolveEnded = ended.resolve;
-    const receiver = () => new ReceiveChannel(options.onReady, () => this.#settle());
+    const receiver = () => new ReceiveChannel(options.onReady, () => this.#resolveIfDrained());
     this.#receive = [receiver(), receiver(), receiver()];
     if (options.open !== undefined) this.#outgoing.send({ type: "open", ...options.open });
     else this.#heard = 1;
@@ -70,7 +70,7 @@ export class StreamEndpoint implements BoardStream {
   write(channel: StreamChannel, bytes: Uint8Array): Promise<void> {
     const sender = this.#outgoing.channels[channel];
     const isOver = this.#end !== undefined || this.#outgoing.isEnding || sender.isFinished;
-    if (isOver) return Promise.reject(errorOf(this.#end ?? { type: "closed" }));
+    if (isOver) return Promise.reject(toStreamError(this.#end ?? { type: "closed" }));
     const written = sender.write(bytes);
     this.#options.onReady();
     return written;
@@ -96,12 +96,12 @@ export class StreamEndpoint implements BoardStream {
     this.#sendLast(this.#isBoard ? { type: "end", end: { type: "closed" } } : { type: "close" }, true);
   }
 
-  /** The board's: what was asked for is there. */
+  /** Accepts the stream request. Only for the board's end. */
   accept(): void {
     this.#send({ type: "opened" });
   }
 
-  /** The board's: ends the stream after all that was written; before `accept`, refuses it. */
+  /** Ends the stream after all written data, or refuses it before `accept`. Only for the board's end. */
   end(end: StreamEnd): void {
     this.#sendLast({ type: "end", end }, false);
   }
@@ -119,22 +119,22 @@ export class StreamEndpoint implements BoardStream {
   /** Ends the stream on this side: the other end is gone. */
   drop(failure: StreamFailure): void {
     this.#finish(failure);
-    this.#leave();
+    this.#markOver();
   }
 
-  /** To be called every second or so. */
+  /** Sends keep-alives and detects a silent peer. Call it about once a second. */
   tick(): void {
     if (this.#isOver) return;
     const nowMs = this.#options.nowMs();
-    const silence = unavailable(`nothing was heard of ${this.#options.peer} for ${silentMsMax / 1_000} s`);
+    const silence = unavailableFailure(`nothing was heard of ${this.#options.peer} for ${silentMsMax / 1_000} s`);
     if (nowMs - this.#lastHeardMs > 2 * silentMsMax) {
-      // Not even the last word could be sent.
+      // Even the final frame could not be sent, so give up.
       this.drop(silence);
     } else if (nowMs - this.#lastHeardMs > silentMsMax) {
       // There is no answer, but the other end may still be receiving.
       this.fail(silence);
     } else if (nowMs - this.#lastSentMs >= aliveMs && !this.#outgoing.hasControlFrames) {
-      // Also while the last word waits for a slow reader to take what was written before.
+      // Keep-alives continue while the final frame waits for a slow reader.
       this.#outgoing.send({ type: "alive" });
       this.#options.onReady();
     }
@@ -150,31 +150,31 @@ export class StreamEndpoint implements BoardStream {
     const message = encodeFrame(header, frame);
     if (this.#outgoing.isLast(frame)) {
       this.#finish(frame.type === "end" ? frame.end : { type: "closed" });
-      this.#leave();
+      this.#markOver();
     }
     return message;
   }
 
-  /** Takes the other end's next message; whatever it is, it concerns this stream alone. */
+  /** Handles the other end's next message. An invalid message ends only this stream. */
   receive(message: Uint8Array): void {
     if (this.#isOver) return;
     this.#lastHeardMs = this.#options.nowMs();
     const frame = decodeFrame(message);
     const isInOrder = readHeader(message)?.sequence === this.#heard;
-    // That it is over is true whatever was lost before.
+    // A close or failure frame is valid even if earlier frames were lost.
     const isOver = frame?.type === "close" || (frame?.type === "end" && frame.end.type === "failed");
     if (!isInOrder && !isOver) {
-      this.fail(unavailable(`a message from ${this.#options.peer} was lost`));
+      this.fail(unavailableFailure(`a message from ${this.#options.peer} was lost`));
       return;
     }
     this.#heard += 1;
-    if (frame === undefined || !this.#take(frame)) {
+    if (frame === undefined || !this.#handleFrame(frame)) {
       this.fail({ type: "failed", reason: "Internal", message: `${this.#options.peer} violated the stream protocol` });
     }
   }
 
-  /** False if the frame may not be sent now. */
-  #take(frame: StreamFrame): boolean {
+  /** Handles a frame. Returns false if the frame violates the protocol. */
+  #handleFrame(frame: StreamFrame): boolean {
     switch (frame.type) {
       case "data":
         // After an end frame, the other side reads nothing more.
@@ -194,13 +194,13 @@ export class StreamEndpoint implements BoardStream {
       case "end":
         if (this.#isBoard) return false;
         this.#finish(frame.end);
-        this.#leave();
+        this.#markOver();
         return true;
       case "close":
         if (!this.#isBoard) return false;
         for (const receiver of this.#receive) receiver.abandon();
         this.#finish({ type: "closed" });
-        this.#leave();
+        this.#markOver();
         return true;
       case "resize":
         this.#onResize?.(frame.columns, frame.rows);
@@ -237,17 +237,17 @@ export class StreamEndpoint implements BoardStream {
       this.#end = end;
       this.#options.onEnd?.();
     }
-    this.#outgoing.abandon(errorOf(this.#end));
+    this.#outgoing.abandon(toStreamError(this.#end));
     for (const receiver of this.#receive) receiver.finish();
     this.#resolveOpened(this.#end);
-    this.#settle();
+    this.#resolveIfDrained();
   }
 
-  #settle(): void {
+  #resolveIfDrained(): void {
     if (this.#end !== undefined && !this.#receive.some(({ isBeingRead }) => isBeingRead)) this.#resolveEnded(this.#end);
   }
 
-  #leave(): void {
+  #markOver(): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#options.onOver();

@@ -14,12 +14,12 @@ import {
 } from "../board-stream.ts";
 
 export type StreamFrame =
-  /** The first of an opener's frames; `node` is the board that is meant. */
+  /** The first frame from the end that opens the stream. `node` is the target board. */
   | { readonly type: "open"; readonly node: string; readonly request: StreamRequest }
   /** The first of a board's frames, unless it refuses with `end`. */
   | { readonly type: "opened" }
   | { readonly type: "data"; readonly channel: StreamChannel; readonly bytes: Uint8Array }
-  /** The other end may send so much more on the channel; see `costOf`. */
+  /** Allows the other end to send `cost` more on the channel; see `costOf`. */
   | { readonly type: "credit"; readonly channel: StreamChannel; readonly cost: number }
   /** Nothing more will come on the channel. */
   | { readonly type: "finish"; readonly channel: StreamChannel }
@@ -33,7 +33,7 @@ export type StreamFrame =
   /** Between voters: the board is not connected here. */
   | { readonly type: "absent" };
 
-/** A frame's code is its place here. */
+/** A frame type's code is its index in this list. */
 const types = [
   "open",
   "opened",
@@ -51,7 +51,7 @@ const fromBoard = 0x80;
 const headerBytes = 9;
 /** The maximum data in one frame: short enough to let other messages pass between two of them. */
 export const dataBytesMax = 32 * 1024;
-/** A command's arguments may be long; anything else is short. */
+/** The size limit for a frame's JSON body. It is large because a command's arguments may be long. */
 const textBytesMax = 256 * 1024;
 /** The overhead of a frame beside its bytes, so that a window also bounds the number of tiny frames. */
 const frameCost = 128;
@@ -82,7 +82,7 @@ export function encodeFrame(header: Omit<FrameHeader, "type">, frame: StreamFram
   return message;
 }
 
-/** Undefined for what is no frame at all. */
+/** Parses a frame's header. Returns undefined if the message is too short. */
 export function readHeader(message: Uint8Array): FrameHeader | undefined {
   if (message.length < headerBytes) return undefined;
   const view = viewOf(message);
@@ -95,14 +95,14 @@ export function readHeader(message: Uint8Array): FrameHeader | undefined {
   };
 }
 
-/** The same frame under another stream's number, as the next link knows it. */
+/** Copies a frame with another stream id, for forwarding on the next link. */
 export function withStreamId(message: Uint8Array, id: number): Uint8Array {
   const copy = new Uint8Array(message);
   new DataView(copy.buffer).setUint32(1, id);
   return copy;
 }
 
-/** The frame behind its header, with bytes of its own; undefined if it is invalid. */
+/** Decodes a frame, copying its data. Returns undefined if it is invalid. */
 export function decodeFrame(message: Uint8Array): StreamFrame | undefined {
   const type = readHeader(message)?.type;
   const body = message.subarray(headerBytes);

@@ -1,11 +1,11 @@
 /**
- * Frames to one neighbour, a board or another voter, on a connection that carries more important things as well: the
- * streams take turns, and little of theirs is under way at any time, however slow the link.
+ * Sends frames to one board or voter, on a connection that also carries more important messages. The streams take
+ * turns, and the bytes in transit are limited, however slow the link is.
  */
 
 /** A source of frames for the link. */
 export interface FrameSource {
-  /** The next, or undefined where there is none for now. */
+  /** Returns the next message to send, or undefined if there is none now. */
   nextMessage(): Uint8Array | undefined;
 }
 
@@ -15,18 +15,18 @@ export interface FrameSource {
  */
 const linkBytesMax = 128 * 1024;
 const confirmBytes = linkBytesMax / 4;
-/** A confirmation may be lost, as everything may. */
+/** How long to wait for a confirmation, which may have been lost. */
 const confirmMsMax = 10_000;
 
 /** The maximum number of queued answers for unknown streams: only a client that violates the protocol needs more. */
 const queuedMax = 256;
 
-/** No frame begins with this byte. */
+/** The first byte of a confirmation message. No frame starts with it. */
 const confirmation = 0xff;
 const confirmationBytes = 5;
 
 export interface StreamLinkOptions {
-  /** Sends at once or not at all. */
+  /** Sends a message, or drops it if it cannot be sent now. */
   readonly send: (message: Uint8Array) => void;
   readonly nowMs: () => number;
   /** Whether anything can be sent yet; `begin` is called when that changes. */
@@ -35,7 +35,7 @@ export interface StreamLinkOptions {
 
 export class StreamLink {
   readonly #options: StreamLinkOptions;
-  /** In the order of their turns. */
+  /** The sources that have data to send, in round-robin order. */
   readonly #ready = new Set<FrameSource>();
   readonly #queued: Uint8Array[] = [];
   #underWay = 0;
@@ -47,46 +47,46 @@ export class StreamLink {
     this.#options = options;
   }
 
-  /** `source` has something to send. */
+  /** Call this when `source` has a message to send. */
   wake(source: FrameSource): void {
     this.#ready.add(source);
-    this.#pump();
+    this.#sendPending();
   }
 
-  /** Sends a message of no stream that could take its turn, or none where too many wait. */
+  /** Queues a message that belongs to no open stream. Drops it if the queue is full. */
   send(message: Uint8Array): void {
     if (this.#queued.length < queuedMax) this.#queued.push(message);
-    this.#pump();
+    this.#sendPending();
   }
 
-  /** Takes what came from the neighbour; returns the frame in it, if it is one. */
+  /** Handles a received message. Returns it if it is a frame, or undefined for a confirmation. */
   receive(message: Uint8Array): Uint8Array | undefined {
     if (message[0] === confirmation) {
       if (message.length === confirmationBytes) {
         const count = new DataView(message.buffer, message.byteOffset).getUint32(1);
         this.#underWay = Math.max(0, this.#underWay - count);
-        this.#pump();
+        this.#sendPending();
       }
       return undefined;
     }
     this.#unconfirmed += message.length;
-    if (this.#unconfirmed >= confirmBytes) this.#confirm();
+    if (this.#unconfirmed >= confirmBytes) this.#sendConfirmation();
     return message;
   }
 
   begin(): void {
-    this.#pump();
+    this.#sendPending();
   }
 
-  /** To be called every second or so while there are streams. */
+  /** Resumes sending after a lost confirmation. Call it about once a second while there are streams. */
   tick(): void {
     if (this.#ready.size + this.#queued.length === 0 || this.#options.nowMs() - this.#sentMs < confirmMsMax) return;
     this.#underWay = 0;
-    this.#pump();
+    this.#sendPending();
   }
 
-  #pump(): void {
-    // A source may wake the link while it is asked.
+  #sendPending(): void {
+    // Guard against reentry: a source may call `wake` from `nextMessage`.
     if (this.#isPumping || this.#options.isUp?.() === false) return;
     this.#isPumping = true;
     try {
@@ -101,7 +101,7 @@ export class StreamLink {
         const message = source.nextMessage();
         if (message === undefined) continue;
         this.#send(message);
-        // Behind the others: the loop comes to it again.
+        // Move the source to the end of the set, so that this loop visits it again.
         this.#ready.add(source);
       }
     } finally {
@@ -115,7 +115,7 @@ export class StreamLink {
     this.#options.send(message);
   }
 
-  #confirm(): void {
+  #sendConfirmation(): void {
     const message = new Uint8Array(confirmationBytes);
     message[0] = confirmation;
     new DataView(message.buffer).setUint32(1, this.#unconfirmed);

@@ -27,7 +27,7 @@ const copyAgeSchema = z.object({
 });
 export type CopyAge = z.infer<typeof copyAgeSchema>;
 
-/** `up/telemetry`, at most once. */
+/** The message `up/telemetry`, with a board's measurements. It is delivered at most once. */
 export const boardTelemetrySchema = z.object({
   metrics: nodeMetricsSchema.optional(),
   mesh: nodeMeshSchema.optional(),
@@ -41,31 +41,31 @@ export const boardTelemetrySchema = z.object({
 });
 export type BoardTelemetry = z.infer<typeof boardTelemetrySchema>;
 
-/** The board's end. */
+/** Sends a board's measurements to its home voter. */
 export interface HomeTelemetryCarrier {
-  /** Sends at once or not at all. */
+  /** Sends the payload, or drops it if it cannot be sent now. */
   sendTelemetry(payload: Uint8Array): void;
 }
 
-/** The voter's end, beside its links to boards. */
+/** Receives the measurements and connection events of a voter's boards. */
 export interface BoardTelemetryCarrier {
   /** `node` is proven by its certificate. */
   onTelemetry(handler: (node: string, payload: Uint8Array) => void): void;
-  /** A board's connection ended without a goodbye, and left its last will. */
+  /** `handler` is called when a board's connection breaks and the broker gets its last will. */
   onWill(handler: (node: string) => void): void;
-  /** Told of every new connection of a board, in place of an older one or not. */
+  /** `handler` is called for every new connection of a board, even if it replaces an older one. */
   onArrival(handler: (node: string) => void): void;
   onPresence(handler: (node: string, connected: boolean) => void): void;
   /** Boards connected to this voter now. */
   readonly connected: ReadonlySet<string>;
 }
 
-/** Between voters. */
+/** Exchanges measurements between voters. */
 export interface VoterTelemetryCarrier {
-  /** To every other voter; what cannot be sent now is lost. */
+  /** Sends the payload to every other voter, dropping it for those that cannot be reached now. */
   sendToOthers(payload: Uint8Array): void;
   /** `from` is the voter's id, proven by its certificate. */
   onMessage(handler: (from: string, payload: Uint8Array) => void): void;
-  /** The process of another voter seems to have ended. A mere hint. */
+  /** `handler` is called when another voter's process seems to have exited. This is only a hint. */
   onEnded(handler: (id: string) => void): void;
 }

@@ -15,9 +15,9 @@ import {
 import { claimTelemetrySchema, podTelemetrySchema, workloadTelemetrySchema } from "./workload-telemetry.ts";
 
 export interface CataloguedTopic {
-  /** Below the root, with `<names>` where names stand. */
+  /** The topic below the telemetry root, with placeholders such as `<node>`. */
   readonly pattern: string;
-  /** Also the name of its exported schema. */
+  /** The topic's title, which is also the name of its exported schema. */
   readonly title: string;
   readonly schema: z.ZodType;
   readonly retained: boolean;

@@ -2,8 +2,8 @@
 import type { Identity } from "../../api/exchange.ts";
 
 export interface TelemetryGate {
-  /** Whose token this is; undefined for one that is not, or no longer, good. */
+  /** Returns the token's user, or undefined if the token is invalid or has expired. */
   ofToken(token: string): Promise<Identity | undefined>;
-  /** Whether all that the filter fits may be heard. */
+  /** Whether the user may read every topic that the filter matches. */
   mayHear(identity: Identity, filter: string): Promise<boolean>;
 }

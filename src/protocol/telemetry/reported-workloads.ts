@@ -6,9 +6,8 @@ import { cronJobResource } from "../../api/kinds/batch/cron-job.ts";
 import { jobResource } from "../../api/kinds/batch/job.ts";
 
 /**
- * Those of `namespaces/<namespace>/workloads/<resource>/<name>`, each with the objects that its readers must be allowed
- * to list. CronJobs came later than the others: with a right of their own, `workloads/+/+` would be refused to readers
- * whose roles are older.
+ * The published workload kinds, each with the resource that readers must be allowed to list. CronJobs were added later
+ * and use the right for Jobs, so that older roles can still subscribe to `workloads/+/+`.
  */
 export const reportedWorkloads = [
   { workload: daemonSetResource, right: daemonSetResource },

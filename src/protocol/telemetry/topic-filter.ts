@@ -2,7 +2,7 @@
 
 const filterLengthMax = 1_024;
 
-/** The levels of a filter; undefined for a text that is none, and for shared and `$` ones, which are not offered. */
+/** Splits a filter into levels. Undefined if it is invalid, or starts with `$`, as shared subscriptions do. */
 export function parseTopicFilter(text: string): readonly string[] | undefined {
   if (text === "" || text.length > filterLengthMax || text.startsWith("$") || text.includes("\0")) return undefined;
   const levels = text.split("/");
@@ -13,10 +13,10 @@ export function parseTopicFilter(text: string): readonly string[] | undefined {
   return isWellFormed ? levels : undefined;
 }
 
-/** Whether some topic fits both, where `+` in `pattern` stands for a level that is still open. */
-export function filtersMeet(filter: readonly string[], pattern: readonly string[]): boolean {
+/** Whether at least one topic matches both the filter and the pattern. `+` in `pattern` matches any level. */
+export function filtersOverlap(filter: readonly string[], pattern: readonly string[]): boolean {
   for (const [index, level] of filter.entries()) {
-    // `a/#` is about `a` as well.
+    // `a/#` also matches `a`.
     if (level === "#") return index <= pattern.length;
     const other = pattern[index];
     if (other === undefined) return false;

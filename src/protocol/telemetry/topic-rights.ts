@@ -1,26 +1,26 @@
 /** The rights that a topic filter needs: readers of a topic must be allowed to list its objects. */
 import { reportedWorkloads } from "./reported-workloads.ts";
-import { filtersMeet, parseTopicFilter } from "./topic-filter.ts";
+import { filtersOverlap, parseTopicFilter } from "./topic-filter.ts";
 import { discoveryRoot, telemetryRoot } from "./topics.ts";
 
-/** To list the objects of one resource. */
+/** The permission to list the objects of one resource. */
 export interface TopicRight {
   /** Empty for the core group. */
   readonly group: string;
   readonly resource: string;
-  /** Empty for all namespaces, and for what is in none. */
+  /** Empty for all namespaces, and for cluster-scoped resources. */
   readonly namespace: string;
 }
 
 interface Family {
-  /** Below the root; `+` for names. */
+  /** The topic's levels below the root, with `+` in place of names. */
   readonly pattern: readonly string[];
   readonly group: string;
   readonly resource: string;
   readonly isNamespaced: boolean;
 }
 
-const family = (pattern: string, group: string, resource: string): Family => ({
+const topicFamily = (pattern: string, group: string, resource: string): Family => ({
   pattern: pattern.split("/"),
   group,
   resource,
@@ -28,16 +28,16 @@ const family = (pattern: string, group: string, resource: string): Family => ({
 });
 
 const families: readonly Family[] = [
-  family("fleet", "", "nodes"),
-  family("availability", "", "nodes"),
-  family("attention/+", "", "nodes"),
-  family("nodes/+/+", "", "nodes"),
-  family("namespaces/+/pods/+", "", "pods"),
+  topicFamily("fleet", "", "nodes"),
+  topicFamily("availability", "", "nodes"),
+  topicFamily("attention/+", "", "nodes"),
+  topicFamily("nodes/+/+", "", "nodes"),
+  topicFamily("namespaces/+/pods/+", "", "pods"),
   ...reportedWorkloads.map(({ workload, right }) =>
-    family(`namespaces/+/workloads/${workload.plural}/+`, right.group, right.plural),
+    topicFamily(`namespaces/+/workloads/${workload.plural}/+`, right.group, right.plural),
   ),
-  family("namespaces/+/claims/+", "", "persistentvolumeclaims"),
-  family("namespaces/+/events", "", "events"),
+  topicFamily("namespaces/+/claims/+", "", "persistentvolumeclaims"),
+  topicFamily("namespaces/+/events", "", "events"),
 ];
 
 /** The rights that a subscription to this filter requires. Undefined if it matches none of the fleet's public topics. */
@@ -46,18 +46,18 @@ export function rightsToSubscribe(fleet: string, filter: string): readonly Topic
   if (levels === undefined) return undefined;
   if (levels[0] === discoveryRoot) return [{ group: "", resource: "nodes", namespace: "" }];
   const root = telemetryRoot(fleet).split("/");
-  // A filter that leaves the root open would hear of what other roots there may come to be.
+  // Refuse wildcards in the root, because they would also match roots that are added later.
   if (!root.every((level, index) => levels[index] === level)) return undefined;
   const below = levels.slice(root.length);
-  const met = families.filter(({ pattern }) => filtersMeet(below, pattern));
+  const met = families.filter(({ pattern }) => filtersOverlap(below, pattern));
   if (met.length === 0) return undefined;
   return met.map(({ group, resource, isNamespaced }) => ({
     group,
     resource,
-    namespace: isNamespaced ? literal(below[1]) : "",
+    namespace: isNamespaced ? literalLevelOrEmpty(below[1]) : "",
   }));
 }
 
-function literal(level: string | undefined): string {
+function literalLevelOrEmpty(level: string | undefined): string {
   return level === undefined || level === "+" || level === "#" ? "" : level;
 }

@@ -1,6 +1,6 @@
 /** The names of a fleet's public topics, built and parsed here. */
 
-/** Changes with every change that an old reader would misunderstand; new fields and topics are no such change. */
+/** The version of the public topics. It changes only for incompatible changes, not for new fields or topics. */
 const version = "v1";
 
 /** The prefix of Home Assistant's discovery topics. */
@@ -20,17 +20,17 @@ export type TelemetryTopic =
 export const nodeTopicNames = ["availability", "status", "metrics", "mesh", "history", "uplink"] as const;
 export type NodeTopicName = (typeof nodeTopicNames)[number];
 
-/** `bramble/<fleet>/telemetry/v1` */
+/** Returns the prefix of all public topics of a fleet. */
 export function telemetryRoot(fleet: string): string {
   return `bramble/${fleet}/telemetry/${version}`;
 }
 
-/** `bramble/home/telemetry/v1/nodes/pi-1/status` */
+/** Builds a public topic's name, such as `bramble/home/telemetry/v1/nodes/pi-1/status`. */
 export function telemetryTopic(fleet: string, topic: TelemetryTopic): string {
-  return `${telemetryRoot(fleet)}/${pathOf(topic)}`;
+  return `${telemetryRoot(fleet)}/${topicPathOf(topic)}`;
 }
 
-function pathOf(topic: TelemetryTopic): string {
+function topicPathOf(topic: TelemetryTopic): string {
   switch (topic.about) {
     case "fleet":
       return "fleet";
@@ -51,7 +51,7 @@ function pathOf(topic: TelemetryTopic): string {
   }
 }
 
-/** Undefined for what is no topic of this fleet's telemetry, of this version. */
+/** Parses a public topic. Returns undefined for unknown topics, and those of other fleets or versions. */
 export function parseTelemetryTopic(fleet: string, text: string): TelemetryTopic | undefined {
   const root = `${telemetryRoot(fleet)}/`;
   if (!text.startsWith(root)) return undefined;

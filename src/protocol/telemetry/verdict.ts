@@ -1,7 +1,7 @@
 /** The verdict on an application. The dashboard, the topics, alerts and `bramble status` all show the same one. */
 import { z } from "zod";
 
-/** The worst first. */
+/** The states of an application, from worst to best. */
 export const verdictStates = ["Down", "Degraded", "Updating", "Running", "Stopped"] as const;
 
 export const verdictSchema = z.object({
@@ -10,7 +10,7 @@ export const verdictSchema = z.object({
 });
 export type Verdict = z.infer<typeof verdictSchema>;
 
-/** `Down: shed is offline` */
+/** Formats a verdict, such as `Down: shed is offline`. */
 export function verdictText({ state, reason }: Verdict): string {
   return reason === undefined ? state : `${state}: ${reason}`;
 }

@@ -3,7 +3,7 @@ import { ByteReader, ByteWriter, MalformedError } from "./byte-codec.ts";
 
 export interface Envelope {
   readonly proposal: ProposalId;
-  /** See `store/command.ts`. */
+  /** The encoded command; see `store/command.ts`. */
   readonly command: Uint8Array;
 }
 
@@ -18,8 +18,8 @@ export interface ProposalId {
 const formatVersion = 1;
 
 /**
- * In memory of its own: the leader keeps thousands of recent entries, and each would hold the whole of Node's buffer pool
- * that it was made in.
+ * Encodes into a separate buffer. The leader keeps thousands of recent entries, and each would otherwise keep a whole
+ * Node buffer pool in memory.
  */
 export function encodeEnvelope({ proposal, command }: Envelope): Uint8Array {
   const writer = new ByteWriter(command.byteLength + 64).byte(formatVersion);

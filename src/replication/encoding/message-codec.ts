@@ -38,7 +38,7 @@ export interface Received {
 }
 
 export function encodeMessage(message: Message, senderContext: string): Uint8Array {
-  const writer = new ByteWriter(bytesExpectedOf(message));
+  const writer = new ByteWriter(estimateEncodedBytes(message));
   writer.byte(formatVersion).byte(types.indexOf(message.type)).integer(message.term);
   if (introducingTypes.includes(message.type)) writer.text(senderContext);
   switch (message.type) {
@@ -85,14 +85,14 @@ export function encodeMessage(message: Message, senderContext: string): Uint8Arr
   return writer.finish();
 }
 
-/** Rather too much than too little: a writer that is too small copies what it has. */
-function bytesExpectedOf(message: Message): number {
+/** Estimates a message's encoded size generously, because a writer that is too small must copy its buffer. */
+function estimateEncodedBytes(message: Message): number {
   if (message.type === "installSnapshot") return message.data.byteLength + 1024;
   if (message.type === "appendEntries") return totalBytes(message.entries) + 256;
   return 256;
 }
 
-/** Undefined for bytes of another format, which count as lost. */
+/** Decodes a Raft message. Returns undefined for an unknown format, and the message then counts as lost. */
 export function decodeMessage(bytes: Uint8Array, from: PeerId, to: PeerId): Received | undefined {
   try {
     const reader = new ByteReader(bytes);

@@ -10,9 +10,9 @@ export interface Disk {
    */
   create(name: string, byteCount: number): Promise<void>;
   open(name: string): Promise<DiskFile>;
-  /** Durable. A file `to` must not exist. */
+  /** Renames a file durably. The file `to` must not exist. */
   rename(from: string, to: string): Promise<void>;
-  /** Durable. */
+  /** Removes a file durably. */
   remove(name: string): Promise<void>;
   freeBytes(): Promise<number>;
   /** CRC-32 of `bytes`, continued from `previous`, the checksum of the bytes before them. */

@@ -33,7 +33,7 @@ export class DurableMark {
     if (!names.includes(fileName)) return new DurableMark(disk, 0, false, 0);
     const file = Buffer.from(await disk.read(fileName));
     if (file.byteLength < slots * slotSpacing) {
-      // A crash interrupted its creation.
+      // The file is too short, because a crash interrupted its creation.
       await disk.remove(fileName);
       return new DurableMark(disk, 0, false, 0);
     }
@@ -47,7 +47,7 @@ export class DurableMark {
     return this.#sequence;
   }
 
-  /** Durable when it resolves. One at a time. */
+  /** Stores the sequence number durably. Calls must not overlap. */
   async write(sequence: number): Promise<void> {
     if (!this.#exists) await this.#disk.create(fileName, slots * slotSpacing);
     this.#exists = true;

@@ -11,7 +11,7 @@ import type { Disk } from "./disk.ts";
 import { sectorContentBytes } from "./sectors.ts";
 
 const magic = 0x4c4d5242;
-/** At least two, so that a single byte that becomes zero does not make the last sector look unwritten. */
+/** The padding byte of a frame. There are at least two, so that one zeroed byte cannot make a sector look unwritten. */
 const endMark = 0xa5;
 const endMarksMin = 2;
 const headerBytes = 32;
@@ -82,7 +82,7 @@ export function readFrame(content: SegmentContent, at: number, checksum: Checksu
   if (isZero(header)) {
     return isZero(segment.subarray(at)) ? { kind: "end" } : { kind: "damaged", isUnfinished: true };
   }
-  if (!isHeaderWhole(header, checksum)) {
+  if (!isHeaderIntact(header, checksum)) {
     return { kind: "damaged", isUnfinished: isUnfinished(segment, at, at + headerBytes) };
   }
   const payloadBytes = header.readUInt32LE(4);
@@ -127,7 +127,7 @@ export function usedBytes({ bytes }: SegmentContent): number {
   return used;
 }
 
-function isHeaderWhole(header: Buffer, checksum: Checksum): boolean {
+function isHeaderIntact(header: Buffer, checksum: Checksum): boolean {
   return (
     header.readUInt32LE(0) === magic &&
     header.readUInt32LE(headerChecksumAt) === checksum(header.subarray(0, headerChecksumAt))

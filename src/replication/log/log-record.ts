@@ -46,7 +46,7 @@ export function encodeLogRecord({ hardState, change }: LogRecord): Uint8Array {
   return writer.finish();
 }
 
-/** Throws `MalformedError`, and `TerminalError` for a record of a later format, which is not damaged. */
+/** Decodes a record. Throws `MalformedError` if it is damaged, and `TerminalError` if it has a newer format. */
 export function decodeLogRecord(bytes: Uint8Array): LogRecord {
   const reader = new ByteReader(bytes);
   if (reader.byte() !== formatVersion) {

@@ -31,13 +31,13 @@ export class MeasuredDisk implements Disk {
 
   async read(name: string): Promise<Uint8Array> {
     const bytes = await this.#disk.read(name);
-    this.#note(name, bytes.byteLength);
+    this.#recordSegmentSize(name, bytes.byteLength);
     return bytes;
   }
 
   async create(name: string, byteCount: number): Promise<void> {
     await this.#disk.create(name, byteCount);
-    this.#note(name, byteCount);
+    this.#recordSegmentSize(name, byteCount);
   }
 
   async open(name: string): Promise<DiskFile> {
@@ -56,7 +56,7 @@ export class MeasuredDisk implements Disk {
     await this.#disk.rename(from, to);
     const byteCount = this.#segmentBytes.get(from);
     this.#segmentBytes.delete(from);
-    if (byteCount !== undefined) this.#note(to, byteCount);
+    if (byteCount !== undefined) this.#recordSegmentSize(to, byteCount);
   }
 
   async remove(name: string): Promise<void> {
@@ -72,7 +72,7 @@ export class MeasuredDisk implements Disk {
     return this.#disk.checksum(bytes, previous);
   }
 
-  #note(name: string, byteCount: number): void {
+  #recordSegmentSize(name: string, byteCount: number): void {
     if (segmentOrdinal(name) !== undefined) this.#segmentBytes.set(name, byteCount);
   }
 }

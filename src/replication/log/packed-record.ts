@@ -32,7 +32,7 @@ export function packLogRecord(record: LogRecord): Uint8Array {
   return packed.byteLength < byteLength && !compressed.includes(unwritten) ? packed : plain;
 }
 
-/** Throws as `decodeLogRecord`. */
+/** Decompresses a record if needed, and decodes it. Throws the same errors as `decodeLogRecord`. */
 export function unpackLogRecord(bytes: Uint8Array): LogRecord {
   if (bytes[0] !== packedVersion) return decodeLogRecord(bytes);
   const reader = new ByteReader(bytes.subarray(1));

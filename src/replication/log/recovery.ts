@@ -18,7 +18,7 @@ export interface FoundSegment {
   readonly byteCount: number;
   /** Where the next frame begins in the file's content. */
   end: number;
-  /** The highest index of an entry in it; 0 without entries. */
+  /** The highest entry index in the segment; 0 if it has no entries. */
   indexMax: number;
   /** The content before `end` in the sector that the next frame shares. */
   tail: Buffer;
@@ -28,7 +28,7 @@ export interface FoundSegment {
 
 export interface Recovery {
   readonly log: ReplayedLog;
-  /** Oldest first. The last may be empty. */
+  /** The segments, oldest first. The last may be empty. */
   readonly segments: FoundSegment[];
   /** The sequence number of the next frame, and the checksum of the frame before it. */
   nextSequence: number;
@@ -44,12 +44,13 @@ export async function recover(disk: Disk, durableSequence: number): Promise<Reco
   ordinals.sort((a, b) => a - b);
   const recovery: Recovery = { log: new ReplayedLog(), segments: [], nextSequence: 1, previousChecksum: 0 };
   for (const [place, ordinal] of ordinals.entries()) {
-    if (ordinal !== (ordinals[0] ?? 0) + place) throw damaged(segmentName(ordinal - 1), 0, "the file is missing");
+    if (ordinal !== (ordinals[0] ?? 0) + place)
+      throw damagedLogError(segmentName(ordinal - 1), 0, "the file is missing");
     await readSegment(disk, ordinal, recovery);
   }
   if (recovery.nextSequence <= durableSequence) {
     const last = recovery.segments.findLast(({ end }) => end > 0);
-    throw damaged(segmentName(last?.ordinal ?? 1), last?.end ?? 0, "durable records are missing");
+    throw damagedLogError(segmentName(last?.ordinal ?? 1), last?.end ?? 0, "durable records are missing");
   }
   return recovery;
 }
@@ -59,7 +60,7 @@ async function readSegment(disk: Disk, ordinal: number, recovery: Recovery): Pro
   const file = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const checksum = disk.checksum.bind(disk);
   const segment = { bytes: readContent(file, ordinal, checksum), fileBytes: file.byteLength };
-  const found = newSegment(ordinal, file.byteLength);
+  const found = emptySegment(ordinal, file.byteLength);
   const unfinishedBefore = recovery.segments.find((each) => each.unfinishedBytes > 0);
   const emptyBefore = recovery.segments.find((each) => each.end === 0);
   recovery.segments.push(found);
@@ -67,17 +68,18 @@ async function readSegment(disk: Disk, ordinal: number, recovery: Recovery): Pro
     const reading = readFrame(segment, found.end, checksum);
     if (reading.kind === "end") break;
     // A segment is begun only after the one before it holds a record.
-    if (emptyBefore !== undefined) throw damaged(segmentName(emptyBefore.ordinal), 0, "its records are missing");
+    if (emptyBefore !== undefined)
+      throw damagedLogError(segmentName(emptyBefore.ordinal), 0, "its records are missing");
     const broken = unfinishedBefore ?? found;
     if (reading.kind === "frame" && unfinishedBefore === undefined) {
       const { frame } = reading;
       const isFirst = recovery.log.recordCount === 0;
       const follows = frame.sequence === recovery.nextSequence && frame.previousChecksum === recovery.previousChecksum;
       if (!isFirst && !follows)
-        throw damaged(segmentName(ordinal), found.end, "a record does not follow its predecessor");
-      const record = parse(frame.payload, ordinal, found.end);
+        throw damagedLogError(segmentName(ordinal), found.end, "a record does not follow its predecessor");
+      const record = parseRecord(frame.payload, ordinal, found.end);
       if (!recovery.log.add(record))
-        throw damaged(segmentName(ordinal), found.end, "entries before this record are missing");
+        throw damagedLogError(segmentName(ordinal), found.end, "entries before this record are missing");
       found.indexMax = Math.max(found.indexMax, indexMaxOf(record));
       found.end = frame.end;
       recovery.nextSequence = frame.sequence + 1;
@@ -89,25 +91,24 @@ async function readSegment(disk: Disk, ordinal: number, recovery: Recovery): Pro
       reading.isUnfinished &&
       unfinishedBefore === undefined &&
       !hasLaterFrame(segment, found.end, recovery.nextSequence, checksum);
-    if (!isTail) throw damaged(segmentName(broken.ordinal), broken.end, "a record is damaged");
+    if (!isTail) throw damagedLogError(segmentName(broken.ordinal), broken.end, "a record is damaged");
     found.unfinishedBytes = usedBytes(segment) - found.end;
     break;
   }
-  // A copy: a view would keep the whole segment in memory.
+  // Copy the bytes, because a view would keep the whole segment in memory.
   found.tail = Buffer.from(segment.bytes.subarray(found.end - (found.end % sectorContentBytes), found.end));
 }
 
-/** An empty segment. */
-export function newSegment(ordinal: number, byteCount: number): FoundSegment {
+export function emptySegment(ordinal: number, byteCount: number): FoundSegment {
   return { ordinal, byteCount, end: 0, indexMax: 0, tail: Buffer.alloc(0), unfinishedBytes: 0 };
 }
 
-function parse(payload: Uint8Array, ordinal: number, at: number): LogRecord {
+function parseRecord(payload: Uint8Array, ordinal: number, at: number): LogRecord {
   try {
     return unpackLogRecord(payload);
   } catch (error) {
     if (!(error instanceof MalformedError)) throw error;
-    throw damaged(segmentName(ordinal), at, error.message);
+    throw damagedLogError(segmentName(ordinal), at, error.message);
   }
 }
 
@@ -115,6 +116,6 @@ function indexMaxOf({ change }: LogRecord): number {
   return change.type === "entries" ? (change.entries.at(-1)?.index ?? change.previous.index) : change.position.index;
 }
 
-function damaged(file: string, at: number, what: string): DamagedVoterError {
+function damagedLogError(file: string, at: number, what: string): DamagedVoterError {
   return new DamagedVoterError(`the Raft log of this voter is damaged (${file} at byte ${at}: ${what})`);
 }

@@ -10,7 +10,7 @@ export class ReplayedLog {
   entries: Entry[] = [];
   /** A snapshot whose installation may or may not have finished. */
   openSnapshot: EntryPosition | undefined;
-  /** 0 if this voter has never promised anything. */
+  /** The number of replayed records; 0 if this voter has never written to its log. */
   recordCount = 0;
 
   /** Returns false if the record cannot follow the earlier ones. */

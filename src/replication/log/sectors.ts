@@ -11,10 +11,10 @@ import type { Disk, DiskFile } from "./disk.ts";
 const sectorBytes = 512;
 const stampBytes = 8;
 export const sectorContentBytes = sectorBytes - stampBytes;
-/** Most of a segment is unwritten: it is compared in runs of so many sectors, a hundred times as fast. */
+/** Most of a segment is unwritten. Comparing this many sectors at once is a hundred times as fast. */
 const runSectors = 128;
 const zeros = Buffer.alloc(runSectors * sectorBytes);
-/** Differs from zeros, which mean "unwritten", and from the first byte of a frame. */
+/** The fill byte for damaged sectors. It differs from zero ("unwritten") and from the first byte of a frame. */
 const damage = 0xff;
 
 type Checksum = Disk["checksum"];
@@ -44,18 +44,18 @@ export function readContent(file: Buffer, ordinal: number, checksum: Checksum): 
     const content = sector.byteLength > stampBytes ? sector.subarray(stampBytes) : sector;
     const isCurrent = stamp.equals(sector.subarray(0, stampBytes));
     if (isCurrent || isUnwritten(sector)) file.set(content, length);
-    else file.fill(isOfEarlierUse(sector, ordinal, checksum) ? 0 : damage, length, length + content.byteLength);
+    else file.fill(hasEarlierSegmentStamp(sector, ordinal, checksum) ? 0 : damage, length, length + content.byteLength);
     length += content.byteLength;
   }
   return file.subarray(0, length);
 }
 
-/** `sectors` are one or a run. */
+/** Whether one or more sectors contain only zeros. */
 function isUnwritten(sectors: Buffer): boolean {
   return sectors.equals(zeros.subarray(0, sectors.byteLength));
 }
 
-function isOfEarlierUse(sector: Buffer, ordinal: number, checksum: Checksum): boolean {
+function hasEarlierSegmentStamp(sector: Buffer, ordinal: number, checksum: Checksum): boolean {
   if (sector.byteLength < stampBytes) return false;
   const stamped = sector.readUInt32LE(0);
   return stamped < ordinal && stampOf(stamped, checksum).equals(sector.subarray(0, stampBytes));
@@ -90,13 +90,13 @@ export class SectorWriter {
     this.#tail = tail;
   }
 
-  /** Durable when it resolves. */
+  /** Appends the bytes. They are on disk when the promise resolves. */
   async append(bytes: Buffer): Promise<void> {
     const content = this.#tail.byteLength === 0 ? bytes : Buffer.concat([this.#tail, bytes]);
-    await this.#file.write(this.#sector * sectorBytes, this.#stamped(content));
+    await this.#file.write(this.#sector * sectorBytes, this.#toStampedSectors(content));
     const fullSectors = Math.floor(content.byteLength / sectorContentBytes);
     this.#sector += fullSectors;
-    // A copy: a view would keep the whole group in memory.
+    // Copy the bytes, because a view would keep the whole write in memory.
     this.#tail = Buffer.from(content.subarray(fullSectors * sectorContentBytes));
   }
 
@@ -104,7 +104,7 @@ export class SectorWriter {
     return this.#file.close();
   }
 
-  #stamped(content: Buffer): Buffer {
+  #toStampedSectors(content: Buffer): Buffer {
     const sectors = Buffer.alloc(fileBytesFor(content.byteLength));
     for (let from = 0, at = 0; at < sectors.byteLength; from += sectorContentBytes, at += sectorBytes) {
       sectors.set(this.#stamp, at);

@@ -21,10 +21,10 @@ import { defaultSegmentLogTuning, type SegmentLogTuning, SegmentSupply } from ".
 export class SegmentLog {
   /** Payload and frames written since the start. */
   bytesWritten = 0;
-  /** The same without compression: the memory that the next start needs for them. */
+  /** The bytes written, counted before compression. The next start needs this much memory for them. */
   plainBytesWritten = 0;
   readonly #disk: Disk;
-  /** Oldest first; the last is written to. */
+  /** The segments, oldest first. New records go to the last one. */
   readonly #segments: FoundSegment[];
   readonly #supply: SegmentSupply;
   readonly #checksum: Disk["checksum"];
@@ -67,8 +67,8 @@ export class SegmentLog {
   }
 
   /**
-   * Durable when it resolves. One call at a time. Throws `DiskFullError`, having written nothing, if there is no space
-   * for another segment; the call may be repeated. After any other failure every call fails, and the process must end.
+   * Appends a record durably. Calls must not overlap. Throws `DiskFullError` without writing if there is no space for
+   * another segment; the call may be repeated. After any other failure every call fails, and the process must end.
    */
   async append(record: LogRecord): Promise<void> {
     assert(!this.#writing, "records are written one at a time");
@@ -104,12 +104,12 @@ export class SegmentLog {
    */
   async restartAt(position: EntryPosition, hardState: LogRecord["hardState"]): Promise<void> {
     await this.append({ hardState, change: { type: "snapshotInstalled", position } });
-    await this.#removeOlderThan(this.#current());
+    await this.#removeOlderThan(this.#currentSegment());
   }
 
   /** Removes segments without entries after `index`. A durable checkpoint must contain all entries up to `index`. */
   async removeThrough(index: number): Promise<void> {
-    const keepFrom = this.#segments.find((segment) => segment.indexMax > index) ?? this.#current();
+    const keepFrom = this.#segments.find((segment) => segment.indexMax > index) ?? this.#currentSegment();
     await this.#removeOlderThan(keepFrom);
   }
 
@@ -138,7 +138,7 @@ export class SegmentLog {
     await this.#writer?.close();
   }
 
-  #current(): FoundSegment | undefined {
+  #currentSegment(): FoundSegment | undefined {
     return this.#segments.at(-1);
   }
 
@@ -153,7 +153,7 @@ export class SegmentLog {
 
   /** The present segment, unless `record` needs a new one. */
   #segmentWithSpace(byteCount: number, record: LogRecord): FoundSegment | undefined {
-    const current = this.#current();
+    const current = this.#currentSegment();
     const startsAnew = record.change.type === "snapshotInstalled" && (current?.end ?? 0) > 0;
     const isFull = current === undefined || current.end + byteCount > contentBytesOf(current.byteCount);
     return isFull || startsAnew ? undefined : current;
@@ -177,10 +177,10 @@ export class SegmentLog {
     this.plainBytesWritten += Math.max(frame.bytes.byteLength, entryBytes);
     this.#nextSequence += 1;
     this.#previousChecksum = frame.checksum;
-    if (this.#supply.isEmpty && segment.end > contentBytesOf(segment.byteCount) / 2) this.#prepare();
+    if (this.#supply.isEmpty && segment.end > contentBytesOf(segment.byteCount) / 2) this.#prepareSpareSegment();
   }
 
-  #prepare(): void {
+  #prepareSpareSegment(): void {
     if (this.#isPreparing) return;
     this.#isPreparing = true;
     this.#supply.prepare().then(

@@ -3,7 +3,7 @@ export function segmentName(ordinal: number): string {
   return `${String(ordinal).padStart(10, "0")}.segment`;
 }
 
-/** Undefined for other files. */
+/** Returns the number in a segment's file name, or undefined for other files. */
 export function segmentOrdinal(name: string): number | undefined {
   const digits = /^(\d{10})\.segment$/.exec(name)?.[1];
   return digits === undefined ? undefined : Number(digits);

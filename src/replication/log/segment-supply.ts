@@ -4,7 +4,7 @@
  */
 import { DiskFullError } from "../ports.ts";
 import type { Disk } from "./disk.ts";
-import { type FoundSegment, newSegment } from "./recovery.ts";
+import { emptySegment, type FoundSegment } from "./recovery.ts";
 import { contentBytesOf, fileBytesFor } from "./sectors.ts";
 import { segmentName } from "./segment-name.ts";
 
@@ -25,7 +25,7 @@ export const defaultSegmentLogTuning: SegmentLogTuning = {
 
 const segmentsPerSize = 4;
 
-/** A checkpoint frees at once all segments that were filled since the last one. */
+/** The maximum number of spare segments. A checkpoint frees all segments filled since the previous one at once. */
 const sparesMax = 8;
 
 export class SegmentSupply {
@@ -59,25 +59,30 @@ export class SegmentSupply {
   /** The next segment, with space for a record of this size. Throws `DiskFullError`, having changed nothing. */
   async take(contentBytes: number): Promise<FoundSegment> {
     const spare = this.#takeSpare(contentBytes);
-    return spare ?? this.#change(async () => this.#takeSpare(contentBytes) ?? this.#make(contentBytes));
+    return (
+      spare ??
+      this.#enqueueFileOperation(
+        async () => this.#takeSpare(contentBytes) ?? this.#discardSparesAndCreate(contentBytes),
+      )
+    );
   }
 
   /** Makes a spare segment if there is none. */
   prepare(): Promise<void> {
-    return this.#change(async () => {
+    return this.#enqueueFileOperation(async () => {
       if (this.isEmpty) this.#spares.push(await this.#create(0));
     });
   }
 
   /** Recycles or removes a segment that the log no longer needs. Call it for the log's oldest segment each time. */
   retire({ ordinal, byteCount }: FoundSegment): Promise<void> {
-    return this.#change(async () => {
+    return this.#enqueueFileOperation(async () => {
       const isOfUse = byteCount === this.#tuning.segmentBytes && this.#spares.length < sparesMax;
       if (!isOfUse) return this.#disk.remove(segmentName(ordinal));
       const next = this.#ordinalMax + 1;
       await this.#disk.rename(segmentName(ordinal), segmentName(next));
       this.#ordinalMax = next;
-      this.#spares.push(newSegment(next, byteCount));
+      this.#spares.push(emptySegment(next, byteCount));
     });
   }
 
@@ -93,7 +98,7 @@ export class SegmentSupply {
   }
 
   /** First removes spares that are too small, because an empty segment before a used one would look like damage. */
-  async #make(contentBytes: number): Promise<FoundSegment> {
+  async #discardSparesAndCreate(contentBytes: number): Promise<FoundSegment> {
     for (let last = this.#spares.at(-1); last !== undefined; last = this.#spares.at(-1)) {
       await this.#disk.remove(segmentName(last.ordinal));
       this.#spares.pop();
@@ -107,7 +112,7 @@ export class SegmentSupply {
     const byteCount = Math.max(this.#usualBytes(next), fileBytesFor(contentBytes));
     await this.#disk.create(segmentName(next), byteCount);
     this.#ordinalMax = next;
-    return newSegment(next, byteCount);
+    return emptySegment(next, byteCount);
   }
 
   /** The size of a new segment with this number, unless a single record is larger. */
@@ -116,8 +121,8 @@ export class SegmentSupply {
     return Math.min(segmentBytes, firstSegmentBytes * 2 ** Math.floor((ordinal - 1) / segmentsPerSize));
   }
 
-  /** After a failure every later operation fails, and the process must end. A full disk is no such failure. */
-  #change<T>(change: () => Promise<T>): Promise<T> {
+  /** Queues a file operation. After a failure other than a full disk, all later ones fail and the process must end. */
+  #enqueueFileOperation<T>(change: () => Promise<T>): Promise<T> {
     const changed = this.#changes.then(change);
     this.#changes = changed.then(
       () => undefined,

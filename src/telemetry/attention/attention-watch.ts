@@ -3,9 +3,9 @@ import type { Clock } from "../../lib/clock.ts";
 import type { Attention } from "../../protocol/telemetry/news.ts";
 import { planAttention, type TroubleSource, type TroubleView } from "./plan.ts";
 
-/** Checking everything takes a while in a large fleet, and a short delay does no harm. */
+/** Changes are batched for this long, because a full check is slow in a large fleet. */
 const gatherMs = 1_000;
-/** A clock may be wrong by years, which is more than a timer can wait. */
+/** The longest delay until the next check. A wrong clock could give a delay of years, too long for a timer. */
 const recheckMsMax = 10 * 60_000;
 
 /** The problems, by the id of their topic. */
@@ -38,7 +38,7 @@ export class AttentionWatch {
     return this.#isCurrent ? this.#attentions : new Map();
   }
 
-  /** Something has changed. */
+  /** Schedules a check after a change. */
   touch(): void {
     this.#cancel ??= this.#options.clock.after(gatherMs, () => this.look());
   }
@@ -56,7 +56,7 @@ export class AttentionWatch {
     onCheck(view, before);
   }
 
-  /** Looks no more until it is touched. */
+  /** Stops checking until the next call of `touch` or `look`. */
   stop(): void {
     this.#cancelTimers();
     this.#isCurrent = false;

@@ -12,7 +12,7 @@ import type { Trouble } from "./trouble.ts";
 
 export interface HeardMetrics {
   readonly metrics: NodeMetrics;
-  /** By this voter's clock, in milliseconds since 1970. */
+  /** When the metrics were received, by this voter's clock, in milliseconds since 1970. */
   readonly heardMs: number;
 }
 
@@ -27,19 +27,19 @@ export interface BoardUnderView {
   readonly metrics: HeardMetrics | undefined;
   readonly isVoter: boolean;
   readonly nowMs: number;
-  /** Whether a trouble of that kind has been told of already. */
+  /** Whether the previous check already found a problem of this kind. */
   readonly lasts: (kind: string) => boolean;
 }
 
-/** A voter that restarts is back by then; one that stays away leaves the fleet with less to spare. */
+/** How long a voter may be offline before the problem is critical. A restart takes less time. */
 export const voterAwayMs = 5 * 60_000;
-/** An engine that restarts is back by then. */
+/** How long a board may be not ready before it counts as a problem. An engine restart takes less time. */
 const notReadyMs = 60_000;
-/** Beyond it, tokens and certificates are judged wrongly. */
+/** The largest accepted clock difference. Beyond it, the validity checks of tokens and certificates go wrong. */
 const skewMsMax = 60_000;
 
 export function boardTroubles(view: BoardUnderView): BoardFindings {
-  const away = awayTrouble(view);
+  const away = findAvailabilityTrouble(view);
   const troubles = [...away.troubles];
   // Reports from before the board went offline are outdated.
   if (view.presence.state === "online") {
@@ -49,7 +49,7 @@ export function boardTroubles(view: BoardUnderView): BoardFindings {
   return { troubles, recheckMs: away.recheckMs };
 }
 
-function awayTrouble({ node, presence, isVoter, nowMs }: BoardUnderView): BoardFindings {
+function findAvailabilityTrouble({ node, presence, isVoter, nowMs }: BoardUnderView): BoardFindings {
   const { name } = node.metadata;
   const ready = findCondition(node.status.conditions, "Ready");
   const since =
@@ -130,7 +130,7 @@ function faultTrouble({ node: { metadata }, metrics }: BoardUnderView, fault: Bo
   return [kind ?? faultKind(fault), trouble];
 }
 
-/** The result becomes part of an MQTT topic, so special characters must not appear in it. */
+/** Builds a fault's id from its part and reason, without special characters, for use in an MQTT topic. */
 export function faultKind({ part = "", reason }: BoardFault): string {
   return `${part}-${reason}`.toLowerCase().replaceAll(/[^a-z0-9-]/g, "");
 }

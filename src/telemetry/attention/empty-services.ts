@@ -4,7 +4,7 @@ import { isPodFinished } from "../../api/kinds/pod-state.ts";
 import type { Service } from "../../api/kinds/service.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { labelsText } from "../../api/printing.ts";
-import { type Application, selects } from "../verdicts/application.ts";
+import { type Application, serviceSelectsLabels } from "../verdicts/application.ts";
 import type { Trouble } from "./trouble.ts";
 
 type Labels = Application["podLabels"];
@@ -32,7 +32,9 @@ export function emptyServices(
   const isMatched = (service: Service) => {
     const [[key, value] = []] = Object.entries(service.spec.selector ?? {});
     if (key === undefined || service.spec.type === "ExternalName") return true;
-    return byLabel.get(`${service.metadata.namespace} ${key}=${value}`)?.some((labels) => selects(service, labels));
+    return byLabel
+      .get(`${service.metadata.namespace} ${key}=${value}`)
+      ?.some((labels) => serviceSelectsLabels(service, labels));
   };
   for (const { namespace, podLabels } of applications) add(namespace, podLabels);
   const open = services.filter((service) => !isMatched(service));
@@ -41,12 +43,12 @@ export function emptyServices(
   return open
     .filter((service) => !isMatched(service))
     .map((service) => ({
-      trouble: troubleOf(service),
+      trouble: emptyServiceTrouble(service),
       fromMs: (parseTime(service.metadata.creationTimestamp ?? "") ?? 0) + graceMs,
     }));
 }
 
-function troubleOf({ metadata: { namespace = "", name }, spec }: Service): Trouble {
+function emptyServiceTrouble({ metadata: { namespace = "", name }, spec }: Service): Trouble {
   const command = `kubectl get pods -n ${namespace} --show-labels`;
   return {
     severity: "warning",

@@ -52,9 +52,9 @@ export interface TroubleSource {
 }
 
 export interface AttentionPlan {
-  /** By the id of their topic. */
+  /** The problems, by the id of their topic. */
   readonly attentions: ReadonlyMap<string, Attention>;
-  /** When to look again although nothing may have changed. */
+  /** The delay until the next check, even if nothing changes. */
   readonly recheckMs: number | undefined;
 }
 
@@ -71,27 +71,27 @@ export function planAttention(
 ): AttentionPlan {
   const found = new Findings(before, view.nowMs);
   for (const find of [findInBoards, findInPods, findInWorkloads, findInOtherObjects]) find(view, sources, found);
-  const applications = new Map(view.applications.map((each) => [placeOf(each.namespace, each), each]));
+  const applications = new Map(view.applications.map((each) => [workloadKey(each.namespace, each), each]));
   const applicationOf = ({ namespace, workload }: Trouble) => {
-    const own = workload && applications.get(placeOf(namespace, workload));
-    return own?.rollout.owner === undefined ? own : applications.get(placeOf(namespace, own.rollout.owner));
+    const own = workload && applications.get(workloadKey(namespace, workload));
+    return own?.rollout.owner === undefined ? own : applications.get(workloadKey(namespace, own.rollout.owner));
   };
   const explained = new Set(found.troubles.values().map((each) => (each.isPast ? undefined : applicationOf(each))));
   const failing = view.applications.filter((each) => isOwnApplication(each) && isFailingVerdict(each.verdict));
   for (const each of failing.filter((each) => !explained.has(each) && each.offline.length === 0))
-    found.note(`application.${placeOf(each.namespace, each)}`, verdictTrouble(each));
+    found.note(`application.${workloadKey(each.namespace, each)}`, verdictTrouble(each));
 
   const now = new Date(view.nowMs).toISOString();
   const attentions = Array.from(found.troubles, ([id, trouble]): [string, Attention] => {
     const { since, workload: _, isPast: __, ...rest } = trouble;
     const application = applicationOf(trouble);
-    const isLost = id === boardId(trouble.node ?? "", "offline");
+    const isLost = id === boardTroubleId(trouble.node ?? "", "offline");
     const concerned = isLost
       ? failing.filter(({ offline }) => offline.includes(trouble.node ?? ""))
       : [application ?? []].flat();
     // Keep the earlier date: pods and runs are replaced while their problem lasts. A lost board has its own date.
     const began = (isLost ? since : undefined) ?? before.get(id)?.since ?? since ?? now;
-    return [id, { ...rest, ...(application && named(application)), ...impactOf(concerned), since: began }];
+    return [id, { ...rest, ...(application && applicationField(application)), ...impactOf(concerned), since: began }];
   });
   return { attentions: new Map(attentions), recheckMs: Number.isFinite(found.recheckMs) ? found.recheckMs : undefined };
 }
@@ -105,9 +105,9 @@ function findInBoards(view: TroubleView, sources: readonly TroubleSource[], foun
       metrics: view.metrics(name),
       isVoter: view.isVoter(name),
       nowMs: view.nowMs,
-      lasts: (kind) => found.lasts(boardId(name, kind)),
+      lasts: (kind) => found.lasts(boardTroubleId(name, kind)),
     });
-    for (const [kind, trouble] of troubles) found.note(boardId(name, kind), trouble);
+    for (const [kind, trouble] of troubles) found.note(boardTroubleId(name, kind), trouble);
     for (const source of sources) source.findInBoard?.(found, node, view);
     found.recheck(recheckMs);
   }
@@ -134,7 +134,7 @@ function findInPods(view: TroubleView, sources: readonly TroubleSource[], found:
 function findInWorkloads(view: TroubleView, sources: readonly TroubleSource[], found: Findings): void {
   for (const application of view.applications) {
     const { namespace, name, untilMs } = application;
-    found.note(`rollout.${placeOf(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
+    found.note(`rollout.${workloadKey(namespace, application)}`, rolloutTrouble(application, isOfflineIn(view)));
     for (const source of sources) source.findInApplication?.(found, application);
     found.note(`schedule.${namespace}.${name}`, scheduleTrouble(application));
     found.recheck(untilMs && untilMs - view.nowMs);
@@ -147,7 +147,7 @@ function findInOtherObjects(view: TroubleView, sources: readonly TroubleSource[]
   for (const source of sources) source.findInFleet?.(found, view);
 }
 
-function named({ resource, name, verdict }: Application): Pick<Attention, "application"> {
+function applicationField({ resource, name, verdict }: Application): Pick<Attention, "application"> {
   return { application: { resource, name, verdict } };
 }
 
@@ -160,10 +160,13 @@ function impactOf(applications: readonly Application[]): Pick<Attention, "impact
   return lines.length === 0 ? {} : { impact: [...lines.slice(0, impactsMax), ...more].join("; ") };
 }
 
-function placeOf(namespace: string | undefined, { resource, name }: Pick<Application, "resource" | "name">): string {
+function workloadKey(
+  namespace: string | undefined,
+  { resource, name }: Pick<Application, "resource" | "name">,
+): string {
   return `${namespace}.${resource}.${name}`;
 }
 
-function boardId(node: string, kind: string): string {
+function boardTroubleId(node: string, kind: string): string {
   return `node.${node}.${kind}`;
 }

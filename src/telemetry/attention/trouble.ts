@@ -14,7 +14,7 @@ export interface Trouble extends Omit<Attention, "since" | "application" | "impa
 
 /** The problems found so far, and the next time at which the result may change without any event. */
 export class Findings {
-  /** By the id of their topic. */
+  /** The problems, by the id of their topic. */
   readonly troubles = new Map<string, Trouble>();
   recheckMs = Number.POSITIVE_INFINITY;
   readonly #before: ReadonlyMap<string, Attention>;

@@ -3,19 +3,19 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { findCondition } from "../../api/meta/condition.ts";
 import { parseTime } from "../../api/meta/time.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
-import { failureOf } from "../topics/pod-trouble.ts";
+import { findFailureReason } from "../topics/pod-trouble.ts";
 import type { Trouble } from "./trouble.ts";
 
 export interface WaitingPods {
-  /** By the id of their topic. */
+  /** The problems, by the id of their topic. */
   readonly troubles: ReadonlyMap<string, Trouble>;
-  /** When the next one will have waited for too long, if it goes on waiting. */
+  /** The delay until the next waiting pod exceeds its time limit. */
   readonly recheckMs: number | undefined;
 }
 
-/** Within this time, resources may be freed or a board may return. */
+/** How long a pod may be unscheduled before it is a problem. Resources may be freed or a board may return. */
 const unscheduledMs = 30_000;
-/** A large image over a slow link takes a while. */
+/** How long a pod may take to start, allowing for a large image over a slow link. */
 const startingMs = 10 * 60_000;
 
 const kinds: Readonly<Record<string, string>> = {
@@ -26,13 +26,13 @@ const kinds: Readonly<Record<string, string>> = {
   jobs: "Job",
 };
 
-/** `isOffline` tells of boards that are named themselves. */
+/** Finds the pods that have waited too long. Skips pods on offline boards, which are reported separately. */
 export function waitingPods(pods: Iterable<Pod>, isOffline: (node: string) => boolean, nowMs: number): WaitingPods {
   const unscheduled = new Map<string, Unscheduled>();
   const troubles = new Map<string, Trouble>();
   const rechecks: number[] = [];
   for (const pod of pods) {
-    const wait = waitOf(pod, isOffline);
+    const wait = pendingStateOf(pod, isOffline);
     if (wait === undefined) continue;
     const leftMs = wait.sinceMs + wait.timeoutMs - nowMs;
     if (leftMs > 0) {
@@ -41,7 +41,7 @@ export function waitingPods(pods: Iterable<Pod>, isOffline: (node: string) => bo
     }
     const { namespace = "", name } = pod.metadata;
     if (pod.spec.nodeName !== undefined) {
-      troubles.set(`waiting.${namespace}.${name}`, slowTrouble(pod, wait.since));
+      troubles.set(`waiting.${namespace}.${name}`, slowStartTrouble(pod, wait.since));
       continue;
     }
     const { resource, name: owner } = podOwner(pod) ?? { resource: "pods", name };
@@ -61,13 +61,13 @@ interface Unscheduled {
   readonly name: string;
   readonly count: number;
   readonly since: string;
-  /** The scheduler's, of the pod that waits longest. */
+  /** The scheduler's message for the pod that has waited longest. */
   readonly message: string;
 }
 
-function waitOf(pod: Pod, isOffline: (node: string) => boolean) {
+function pendingStateOf(pod: Pod, isOffline: (node: string) => boolean) {
   const { metadata, spec, status } = pod;
-  if (status.phase !== "Pending" || metadata.deletionTimestamp !== undefined || failureOf(pod) !== undefined) {
+  if (status.phase !== "Pending" || metadata.deletionTimestamp !== undefined || findFailureReason(pod) !== undefined) {
     return undefined;
   }
   const scheduled = findCondition(status.conditions, "PodScheduled");
@@ -94,7 +94,7 @@ function unscheduledTrouble({ namespace, resource, name, count, since, message }
   };
 }
 
-function slowTrouble(pod: Pod, since: string): Trouble {
+function slowStartTrouble(pod: Pod, since: string): Trouble {
   const { name, namespace = "" } = pod.metadata;
   const command = `bramble describe -n ${namespace} pod ${name}`;
   return {

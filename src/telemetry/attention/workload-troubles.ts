@@ -8,7 +8,7 @@ import type { Application } from "../verdicts/application.ts";
 import { type ContainerFailure, restartsMin } from "../verdicts/container-failure.ts";
 import type { Trouble } from "./trouble.ts";
 
-/** What a container that waits for such a reason says about its pod. */
+/** The problem's title for each reason why a container is failing. */
 const failureWords: Readonly<Record<string, (pod: string) => string>> = {
   CrashLoopBackOff: (pod) => `${pod} keeps crashing`,
   OOMKilled: (pod) => `${pod} was killed because it ran out of memory`,

@@ -25,7 +25,7 @@ import {
 } from "./plan.ts";
 import { decodeBoardTelemetry, decodeVoterMessage, encodeVoterMessage } from "./voter-messages.ts";
 
-/** Changes within so long are told to the other voters at once. */
+/** Changes are batched for this long before they are sent to the other voters. */
 const gatherMs = 50;
 
 export interface BoardStatesOptions {
@@ -71,26 +71,26 @@ export class BoardStates {
     this.#options = options;
     this.#signal = signal;
     const { boards, voters } = options;
-    boards.onArrival((board) => this.#setOwn(new Set(this.#own).add(board)));
+    boards.onArrival((board) => this.#setOwnBoards(new Set(this.#own).add(board)));
     boards.onPresence((board, connected) => {
-      if (!connected) this.#lose(board);
+      if (!connected) this.#removeOwnBoard(board);
     });
-    boards.onWill((board) => this.#lose(board));
+    boards.onWill((board) => this.#removeOwnBoard(board));
     boards.onTelemetry((board, payload) => {
       const telemetry = decodeBoardTelemetry(payload);
       if (telemetry === undefined) return;
-      this.#take(board, telemetry);
+      this.#storeTelemetry(board, telemetry);
       voters.sendToOthers(encodeVoterMessage({ type: "board", board, telemetry }));
     });
     voters.onMessage((from, payload) => {
       const message = decodeVoterMessage(payload);
-      if (message?.type === "board") this.#take(message.board, message.telemetry);
-      else if (message !== undefined) this.#hear(from, new Set(message.boards));
+      if (message?.type === "board") this.#storeTelemetry(message.board, message.telemetry);
+      else if (message !== undefined) this.#recordVoterReport(from, new Set(message.boards));
     });
     voters.onEnded((id) => {
       if (!this.#view.voters.has(id)) return;
       this.#view = withoutVoter(this.#view, id);
-      this.#changed(undefined);
+      this.#refreshPresence(undefined);
     });
     signal.addEventListener(
       "abort",
@@ -100,7 +100,7 @@ export class BoardStates {
       },
       { once: true },
     );
-    this.#setOwn(new Set(boards.connected));
+    this.#setOwnBoards(new Set(boards.connected));
   }
 
   /** `ready` is the Ready condition of the board's Node, as it is now. */
@@ -109,7 +109,7 @@ export class BoardStates {
     if (known !== undefined && known.written.ready === ready) return;
     const written = { ready, seenMs: this.#options.clock.monotonicMs() };
     this.#known.set(board, { written, presence: known?.presence ?? { state: "offline" } });
-    this.#look(board, known === undefined);
+    this.#updatePresence(board, known === undefined);
   }
 
   forget(board: string): void {
@@ -134,7 +134,7 @@ export class BoardStates {
     return ages.map((age) => (age.ageMs === undefined ? age : { ...age, ageMs: age.ageMs + sinceMs }));
   }
 
-  #take(board: string, { metrics, mesh, volumes, uplink, downloads, copies }: BoardTelemetry): void {
+  #storeTelemetry(board: string, { metrics, mesh, volumes, uplink, downloads, copies }: BoardTelemetry): void {
     if (copies !== undefined) {
       this.#copies.set(board, { ages: copies, heardMs: this.#options.clock.monotonicMs() });
       this.#options.onCopies?.(copies);
@@ -155,53 +155,53 @@ export class BoardStates {
     else this.#options.onDownloads([...(before?.downloads ?? []), ...downloads]);
   }
 
-  #lose(board: string): void {
+  #removeOwnBoard(board: string): void {
     if (!this.#own.has(board)) return;
     const rest = new Set(this.#own);
     rest.delete(board);
-    this.#setOwn(rest);
+    this.#setOwnBoards(rest);
   }
 
-  #setOwn(own: ReadonlySet<string>): void {
-    // Boards that leave now leave because this voter stops.
+  #setOwnBoards(own: ReadonlySet<string>): void {
+    // Ignore boards that disconnect because this voter is stopping.
     if (this.#signal.aborted) return;
     this.#own = own;
-    this.#hear(this.#options.self, own);
+    this.#recordVoterReport(this.#options.self, own);
     if (this.#isGathering) return;
     this.#isGathering = true;
-    this.#speakIn(gatherMs);
+    this.#scheduleReport(gatherMs);
   }
 
-  #speakIn(delayMs: number): void {
+  #scheduleReport(delayMs: number): void {
     const { clock, self, voters } = this.#options;
     this.#cancelBeat();
     this.#cancelBeat = clock.after(delayMs, () => {
       this.#isGathering = false;
       voters.sendToOthers(encodeVoterMessage({ type: "boards", boards: [...this.#own] }));
       // Renews the time at which these boards were last seen.
-      this.#hear(self, this.#own);
-      this.#speakIn(repeatEveryMs);
+      this.#recordVoterReport(self, this.#own);
+      this.#scheduleReport(repeatEveryMs);
     });
   }
 
-  #hear(voter: string, boards: ReadonlySet<string>): void {
+  #recordVoterReport(voter: string, boards: ReadonlySet<string>): void {
     const before = this.#view.voters.get(voter)?.boards;
     this.#view = withVoter(this.#view, voter, { boards, heardMs: this.#options.clock.monotonicMs() });
     const touched = before === undefined ? boards : before.symmetricDifference(boards);
-    for (const board of touched) this.#look(board);
+    for (const board of touched) this.#updatePresence(board);
     // A repeated report may overrule the Ready condition.
-    for (const board of boards) if (this.presence(board).state === "offline") this.#look(board);
-    this.#watchSilence();
+    for (const board of boards) if (this.presence(board).state === "offline") this.#updatePresence(board);
+    this.#scheduleExpiryCheck();
   }
 
-  #changed(board: string | undefined): void {
-    if (board !== undefined) this.#look(board);
-    else for (const name of this.#known.keys()) this.#look(name);
-    this.#watchSilence();
+  #refreshPresence(board: string | undefined): void {
+    if (board !== undefined) this.#updatePresence(board);
+    else for (const name of this.#known.keys()) this.#updatePresence(name);
+    this.#scheduleExpiryCheck();
   }
 
-  /** `isNew`: the board was unknown, so the start of its state is unknown, too. */
-  #look(board: string, isNew = false): void {
+  /** Recomputes a board's presence. For a new board (`isNew`), the start time of its state is unknown. */
+  #updatePresence(board: string, isNew = false): void {
     const known = this.#known.get(board);
     if (known === undefined) return;
     const { clock, onPresence } = this.#options;
@@ -212,11 +212,11 @@ export class BoardStates {
     onPresence(board);
   }
 
-  #watchSilence(): void {
+  #scheduleExpiryCheck(): void {
     this.#cancelChange();
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
     const nextMs = nextChangeMs(this.#view, nowMs);
-    if (nextMs !== undefined) this.#cancelChange = clock.after(nextMs - nowMs, () => this.#changed(undefined));
+    if (nextMs !== undefined) this.#cancelChange = clock.after(nextMs - nowMs, () => this.#refreshPresence(undefined));
   }
 }

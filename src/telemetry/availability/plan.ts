@@ -18,21 +18,21 @@ export interface VoterBoards {
 }
 
 export interface AvailabilityView {
-  /** By voter, this one among them. */
+  /** The latest report of each voter, including this one. */
   readonly voters: ReadonlyMap<string, VoterBoards>;
-  /** When a board was last seen to leave a voter that lives. */
+  /** The time at which each board last disconnected from a running voter. */
   readonly leftMs: ReadonlyMap<string, number>;
 }
 
-/** The Ready condition of the board's Node, and when it was seen to become what it is. */
+/** The Ready condition of the board's Node, and when this voter saw it change. */
 export interface ReadyState {
   readonly ready: ConditionStatus | undefined;
   readonly seenMs: number;
 }
 
 /**
- * A board is online if a valid report of a voter contains it. Otherwise it is offline if it left a voter recently. Of
- * all others the leader's word counts, which is also newer than that of a voter that has said nothing since.
+ * A board is online if a voter's valid report lists it, unless the leader has marked it as lost since then. Otherwise
+ * it is offline if it recently left a voter. In all other cases its Ready condition decides.
  */
 export function availabilityOf(
   { voters, leftMs }: AvailabilityView,
@@ -50,7 +50,7 @@ export function availabilityOf(
   return isLost ? "offline" : "online";
 }
 
-/** The view after `voter` has said which boards it has. */
+/** Returns the view updated with a voter's report of its connected boards. */
 export function withVoter(view: AvailabilityView, voter: string, heard: VoterBoards): AvailabilityView {
   const before = view.voters.get(voter)?.boards ?? new Set<string>();
   const leftMs = new Map(view.leftMs);
@@ -59,14 +59,14 @@ export function withVoter(view: AvailabilityView, voter: string, heard: VoterBoa
   return { voters: new Map(view.voters).set(voter, heard), leftMs };
 }
 
-/** The view without `voter`, of which it is not known what became of its boards. */
+/** Returns the view without a voter's report. Its boards are not marked as gone, since their state is unknown. */
 export function withoutVoter(view: AvailabilityView, voter: string): AvailabilityView {
   const voters = new Map(view.voters);
   voters.delete(voter);
   return { ...view, voters };
 }
 
-/** When silence alone may change an answer; undefined where it cannot. */
+/** Returns the next time at which a report or a disconnection expires, or undefined if there is none. */
 export function nextChangeMs({ voters, leftMs }: AvailabilityView, nowMs: number): number | undefined {
   const moments = [
     ...Array.from(voters.values(), ({ heardMs }) => heardMs + reportValidMs + 1),

@@ -4,9 +4,9 @@ import { jsonAs } from "../../lib/json-of.ts";
 import { type BoardTelemetry, boardTelemetrySchema } from "../../protocol/telemetry/carriers.ts";
 
 const voterWordSchema = z.discriminatedUnion("type", [
-  /** All the boards that the voter has. */
+  /** All boards that are connected to the sending voter. */
   z.object({ type: z.literal("boards"), boards: z.array(z.string().max(253)).max(100_000) }),
-  /** What one of them has measured. */
+  /** The measurements of one board. */
   z.object({ type: z.literal("board"), board: z.string().max(253), telemetry: boardTelemetrySchema }),
 ]);
 export type VoterMessage = z.infer<typeof voterWordSchema>;
@@ -15,12 +15,12 @@ export function encodeVoterMessage(message: VoterMessage): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(message));
 }
 
-/** Undefined for what no voter would send. */
+/** Decodes a voter's message. Returns undefined if it is invalid. */
 export function decodeVoterMessage(payload: Uint8Array): VoterMessage | undefined {
   return jsonAs(voterWordSchema, payload);
 }
 
-/** Undefined for what no board would send. */
+/** Decodes a board's measurements. Returns undefined if they are invalid. */
 export function decodeBoardTelemetry(payload: Uint8Array): BoardTelemetry | undefined {
   return jsonAs(boardTelemetrySchema, payload);
 }

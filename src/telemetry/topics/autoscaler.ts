@@ -1,4 +1,4 @@
-/** A HorizontalPodAutoscaler, as the topic of its workload has it. */
+/** Summarizes a HorizontalPodAutoscaler for the topic of its workload. */
 import { type HorizontalPodAutoscaler, targetsText } from "../../api/kinds/autoscaling/horizontal-pod-autoscaler.ts";
 import type { WorkloadTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 

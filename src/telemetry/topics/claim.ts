@@ -8,7 +8,7 @@ import { boardLabel } from "../../api/volume-names.ts";
 import { ownValue } from "../../lib/own-value.ts";
 import type { ClaimTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
-/** `volume` is the one that the claim names, and `storageClass` its class, if they are there. */
+/** Builds a claim's payload. `volume` and `storageClass` are the ones that the claim names, if they exist. */
 export function claimTelemetry(
   claim: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
@@ -21,7 +21,7 @@ export function claimTelemetry(
   const phase = status.phase ?? "Pending";
   return {
     phase,
-    ...(phase === "Pending" && { reason: whyPending(claim, volume, storageClass) }),
+    ...(phase === "Pending" && { reason: pendingReason(claim, volume, storageClass) }),
     ...(spec.volumeName !== undefined && { volume: spec.volumeName }),
     ...(requested !== undefined && { requestedBytes: quantityValue(requested) }),
     ...(capacity !== undefined && { capacityBytes: quantityValue(capacity) }),
@@ -31,7 +31,7 @@ export function claimTelemetry(
   };
 }
 
-function whyPending(
+function pendingReason(
   { spec: { volumeName, storageClassName = "" } }: PersistentVolumeClaim,
   volume: PersistentVolume | undefined,
   storageClass: StorageClass | undefined,

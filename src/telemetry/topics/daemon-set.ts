@@ -58,12 +58,12 @@ function boardProgress({ set, nodes, pods, isAway }: DaemonSetView, targets: Tar
   }));
 }
 
-/** A board that went away during its update has failed for as long as others wait for it (`isAwaited`). */
+/** Returns a board's rollout state. A board that went offline mid-update is `failed` while the rollout waits for it. */
 function progressOf(pods: readonly Pod[], hash: string, away: boolean, isAwaited: boolean): BoardProgress["state"] {
   const isEnding = (pod: Pod) => pod.metadata.deletionTimestamp !== undefined || isPodFinished(pod);
   const current = pods.find((pod) => !isEnding(pod) && pod.metadata.labels?.[hashLabel] === hash);
   if (current !== undefined) {
-    // Of a board that is away its pods are not ready; that they ran is in their containers.
+    // Pods on an offline board are never Ready, so check whether their containers were.
     if (isPodReady(current) || (away && isConditionTrue(current.status.conditions, "ContainersReady"))) {
       return "updated";
     }

@@ -76,7 +76,7 @@ export function applicationDiscovery(fleet: string, version: string, workload: W
   };
 }
 
-/** `metrics` says which sensors the board has; those that every board has are always there. */
+/** Builds a board's discovery message. Optional sensors are included only if `metrics` has their values. */
 export function boardDiscovery(
   fleet: string,
   version: string,
@@ -116,8 +116,13 @@ export function boardDiscovery(
         icon: "mdi:chip",
         value_template: "{{ (value_json.cpuShare | default(0)) * 100 }}",
       }),
-      memory: sensor("memory", { ...percent, name: "Memory", icon: "mdi:memory", value_template: shareOf("memory") }),
-      disk: sensor("disk", { ...percent, name: "Disk", icon: "mdi:sd", value_template: shareOf("disk") }),
+      memory: sensor("memory", {
+        ...percent,
+        name: "Memory",
+        icon: "mdi:memory",
+        value_template: usedPercentTemplate("memory"),
+      }),
+      disk: sensor("disk", { ...percent, name: "Disk", icon: "mdi:sd", value_template: usedPercentTemplate("disk") }),
       ...(metrics?.temperatureCelsius !== undefined && {
         temperature: sensor("temperature", {
           name: "Temperature",
@@ -148,7 +153,7 @@ export function boardDiscovery(
   };
 }
 
-function shareOf(field: "memory" | "disk"): string {
+function usedPercentTemplate(field: "memory" | "disk"): string {
   return `{{ value_json.${field}.usedBytes / value_json.${field}.totalBytes * 100 }}`;
 }
 

@@ -16,7 +16,7 @@ export interface FleetLeadership {
   readonly term: number;
 }
 
-/** Whether a board's connection to the fleet stands, and since when it does or does not, where that was seen. */
+/** Whether a board is connected to the fleet, and since when, if this voter saw the change. */
 export interface BoardPresence {
   readonly state: Availability;
   readonly since?: string;
@@ -29,7 +29,7 @@ export interface FleetView {
   readonly voters: readonly FleetVoter[];
   readonly nodes: readonly Node[];
   readonly presence: (node: string) => BoardPresence;
-  /** By this voter's clock, in milliseconds since 1970. */
+  /** The current time by this voter's clock, in milliseconds since 1970. */
   readonly nowMs: number;
 }
 

@@ -9,7 +9,7 @@ const recentSeconds = 60 * 60;
 const periodSeconds = 15 * 60;
 const keptSeconds = 24 * 60 * 60;
 
-/** The same history where the last sample is too recent. `heardMs` is by this voter's clock. */
+/** Adds a sample to the history, unless the last one is too recent. `heardMs` is by this voter's clock. */
 export function withMeasurement(
   history: NodeHistory | undefined,
   { cpuShare, memory, temperatureCelsius }: NodeMetrics,
@@ -24,11 +24,11 @@ export function withMeasurement(
     Math.round(memoryShare * 100),
     temperatureCelsius === undefined ? null : Math.round(temperatureCelsius),
   ];
-  return { samples: [...thinned(history?.samples ?? [], sample[0]), sample] };
+  return { samples: [...downsampleHistory(history?.samples ?? [], sample[0]), sample] };
 }
 
 /** A period is averaged once, when all of it is older than `recentSeconds`. */
-function thinned(samples: readonly Sample[], nowSeconds: number): Sample[] {
+function downsampleHistory(samples: readonly Sample[], nowSeconds: number): Sample[] {
   const kept = samples.filter(([seconds]) => seconds > nowSeconds - keptSeconds && seconds < nowSeconds);
   const periods = Map.groupBy(kept, ([seconds]) => Math.floor(seconds / periodSeconds));
   return Array.from(periods).flatMap(([period, all]) =>

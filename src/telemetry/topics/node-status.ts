@@ -15,7 +15,7 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
   const { state, since } = view.presence(name);
   const ready = findCondition(status.conditions, "Ready");
   const isReady = ready?.status === "True" && state === "online";
-  const reason = isReady ? undefined : reasonOf(state, ready?.status === "True" ? undefined : ready?.message);
+  const reason = isReady ? undefined : notReadyReason(state, ready?.status === "True" ? undefined : ready?.message);
   const address = status.addresses?.find(({ type }) => type === "InternalIP")?.address;
   const health = state === "online" ? healthOf(node) : [];
   const model = ownValue(labels, modelLabel);
@@ -36,18 +36,18 @@ export function nodeStatus(node: Node, view: Pick<FleetView, "leadership" | "vot
     kernel: kernelVersion,
     engine: containerRuntimeVersion,
     version: kubeletVersion,
-    cpus: amount(status.capacity, "cpu"),
-    memoryBytes: amount(status.capacity, "memory"),
+    cpus: readQuantity(status.capacity, "cpu"),
+    memoryBytes: readQuantity(status.capacity, "memory"),
     labels,
   };
 }
 
-function reasonOf(state: "online" | "offline", message: string | undefined): string {
+function notReadyReason(state: "online" | "offline", message: string | undefined): string {
   if (message !== undefined && message !== "") return message;
   return state === "offline" ? "its connection to the fleet is lost" : "it has not reported yet";
 }
 
-function amount(list: Readonly<Record<string, string>> | undefined, name: string): number {
+function readQuantity(list: Readonly<Record<string, string>> | undefined, name: string): number {
   const text = list === undefined ? undefined : ownValue(list, name);
   return text === undefined ? 0 : quantityValue(text);
 }

@@ -1,6 +1,6 @@
 import type { Pod } from "../../api/kinds/pod.ts";
 
-/** Reasons for which a container waits that do not pass by themselves. */
+/** The waiting reasons of a container that indicate a lasting failure. */
 const failures: ReadonlySet<string> = new Set([
   "CrashLoopBackOff",
   "ImagePullBackOff",
@@ -12,8 +12,8 @@ const failures: ReadonlySet<string> = new Set([
   "RunContainerError",
 ]);
 
-/** Why the first of the pod's containers that cannot run does not; undefined where none is in such trouble. */
-export function failureOf({ status }: Pod): string | undefined {
+/** Returns the waiting reason of the pod's first failing container, or undefined if none is failing. */
+export function findFailureReason({ status }: Pod): string | undefined {
   for (const { state } of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
     const reason = state.waiting?.reason;
     if (reason !== undefined && failures.has(reason)) return reason;
@@ -22,5 +22,5 @@ export function failureOf({ status }: Pod): string | undefined {
 }
 
 export function isFailing(pod: Pod): boolean {
-  return pod.status.phase === "Failed" || failureOf(pod) !== undefined;
+  return pod.status.phase === "Failed" || findFailureReason(pod) !== undefined;
 }

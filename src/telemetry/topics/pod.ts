@@ -4,10 +4,10 @@ import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { PodDownload } from "../../protocol/telemetry/carriers.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
 
-/** `downloads` are those of the pod's board. */
+/** Builds a pod's payload. `downloads` are the image downloads on the pod's board. */
 export function podTelemetry(pod: Pod, downloads: readonly PodDownload[] = []): PodTelemetry {
   const { metadata, spec, status } = pod;
-  const message = messageOf(pod);
+  const message = findErrorMessage(pod);
   const owner = podOwner(pod);
   const download = downloadOf(pod, downloads);
   return {
@@ -35,8 +35,8 @@ function downloadOf({ metadata, status }: Pod, downloads: readonly PodDownload[]
   return download;
 }
 
-/** The first that something has to say about what went wrong. */
-function messageOf({ status }: Pod): string | undefined {
+/** Returns the first error message of the pod, its containers or the scheduler. */
+function findErrorMessage({ status }: Pod): string | undefined {
   if (status.message !== undefined && status.message !== "") return status.message;
   for (const { state } of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
     const message = state.waiting?.message ?? state.terminated?.message;

@@ -6,14 +6,14 @@ interface Named {
   readonly namespace?: string | undefined;
 }
 
-export function place({ name, namespace = "" }: Named) {
+export function namespacedName({ name, namespace = "" }: Named) {
   return { namespace, name };
 }
 
 export function podTopic(pod: Named): TelemetryTopic {
-  return { about: "pod", ...place(pod) };
+  return { about: "pod", ...namespacedName(pod) };
 }
 
 export function claimTopic(claim: Named): TelemetryTopic {
-  return { about: "claim", ...place(claim) };
+  return { about: "claim", ...namespacedName(claim) };
 }

@@ -23,10 +23,10 @@ export function deploymentTelemetry({ metadata, spec, status }: Deployment): Rol
     ready: status.readyReplicas ?? 0,
     available: status.availableReplicas ?? 0,
   };
-  const isSettled = isObserved(metadata, status) && (status.replicas ?? 0) === figures.desired;
+  const isSettled = isGenerationObserved(metadata, status) && (status.replicas ?? 0) === figures.desired;
   const reason = stuckReason(status.conditions);
   return {
-    ...telemetry(metadata, spec.template.spec, figures, isSettled && isWhole(figures)),
+    ...buildRolloutTelemetry(metadata, spec.template.spec, figures, isSettled && isFullyRolledOut(figures)),
     ...(reason !== undefined && { reason }),
     suspended: spec.paused === true,
   };
@@ -40,7 +40,7 @@ function stuckReason(conditions: Deployment["status"]["conditions"]): string | u
 }
 
 export function statefulSetTelemetry({ metadata, spec, status }: StatefulSet): RolloutTelemetry {
-  // Without an update under way no pod counts as updated, although all are.
+  // Outside an update, the status counts no pod as updated, although all are.
   const isUpToDate = status.updateRevision === status.currentRevision;
   const figures = {
     desired: spec.replicas ?? 1,
@@ -50,11 +50,16 @@ export function statefulSetTelemetry({ metadata, spec, status }: StatefulSet): R
   };
   // The pods below the partition keep their revision.
   const partition = spec.updateStrategy.rollingUpdate?.partition ?? 0;
-  const isRolledOut = isWhole({ ...figures, updated: figures.updated + partition });
-  return telemetry(metadata, spec.template.spec, figures, isObserved(metadata, status) && isRolledOut);
+  const isRolledOut = isFullyRolledOut({ ...figures, updated: figures.updated + partition });
+  return buildRolloutTelemetry(
+    metadata,
+    spec.template.spec,
+    figures,
+    isGenerationObserved(metadata, status) && isRolledOut,
+  );
 }
 
-/** `available` are the pods that ended well, of which `desired` must. */
+/** Builds a Job's payload. `available` counts the succeeded pods, and `desired` the required completions. */
 export function jobTelemetry(job: Job): RolloutTelemetry {
   const { metadata, spec, status } = job;
   const figures = {
@@ -66,7 +71,7 @@ export function jobTelemetry(job: Job): RolloutTelemetry {
   const failure = findCondition(status.conditions, "Failed");
   const owner = controllerOf(job);
   return {
-    ...telemetry(metadata, spec.template.spec, figures, isConditionTrue(status.conditions, "Complete")),
+    ...buildRolloutTelemetry(metadata, spec.template.spec, figures, isConditionTrue(status.conditions, "Complete")),
     ...(failure?.status === "True" && { reason: failure.message || "a pod has failed" }),
     ...(owner?.kind === "CronJob" && { owner: { resource: "cronjobs", name: owner.name } }),
     suspended: spec.suspend === true,
@@ -86,7 +91,7 @@ export function cronJobTelemetry(
   const nextMs =
     typeof schedule === "string" || suspend ? undefined : nextTime(schedule, timeZones(timeZone ?? "UTC"), nowMs);
   return {
-    ...telemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
+    ...buildRolloutTelemetry(metadata, spec.jobTemplate.spec.template.spec, figures, true),
     suspended: suspend,
     schedule: {
       cron: spec.schedule,
@@ -98,7 +103,7 @@ export function cronJobTelemetry(
   };
 }
 
-function telemetry(
+function buildRolloutTelemetry(
   { uid = "", creationTimestamp }: ApiObject["metadata"],
   pod: PodSpec,
   figures: Figures,
@@ -107,14 +112,14 @@ function telemetry(
   return { uid, ...figures, complete, images: imagesOf(pod), created: creationTimestamp ?? formatTime(0) };
 }
 
-function isObserved(
+function isGenerationObserved(
   { generation = 0 }: ApiObject["metadata"],
   { observedGeneration = 0 }: { observedGeneration?: number | undefined },
 ): boolean {
   return observedGeneration >= generation;
 }
 
-function isWhole({ desired, updated, available }: Figures): boolean {
+function isFullyRolledOut({ desired, updated, available }: Figures): boolean {
   return updated >= desired && available >= desired;
 }
 

@@ -35,7 +35,7 @@ export function isOwnApplication({ rollout }: Pick<Application, "rollout">): boo
 }
 
 /** A Service without a selector selects nothing. */
-export function selects({ spec }: Service, labels: Readonly<Record<string, string>>): boolean {
+export function serviceSelectsLabels({ spec }: Service, labels: Readonly<Record<string, string>>): boolean {
   const { selector: matchLabels = {} } = spec;
   return Object.keys(matchLabels).length > 0 && matchesLabelSelector({ matchLabels }, labels);
 }

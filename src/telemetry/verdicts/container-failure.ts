@@ -3,7 +3,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { controllerOf } from "../../api/meta/owner.ts";
 import { parseTime } from "../../api/meta/time.ts";
-import { failureOf } from "../topics/pod-trouble.ts";
+import { findFailureReason } from "../topics/pod-trouble.ts";
 
 export interface ContainerFailure {
   /** `OOMKilled`, or why the container waits, such as `CrashLoopBackOff`. */
@@ -24,8 +24,8 @@ export function containerFailure(pod: Pod, nowMs: number): ContainerFailure | un
   const containers = [...(pod.status.initContainerStatuses ?? []), ...(pod.status.containerStatuses ?? [])];
   // Ignore a finished pod that has a controller: the controller replaces the pod, or reports its own failure.
   if (isPodFinished(pod))
-    return controllerOf(pod) === undefined && containers.some(wasKilled) ? { reason: "OOMKilled" } : undefined;
-  const waiting = failureOf(pod);
+    return controllerOf(pod) === undefined && containers.some(wasOomKilled) ? { reason: "OOMKilled" } : undefined;
+  const waiting = findFailureReason(pod);
   if (waiting !== undefined && waiting !== "CrashLoopBackOff") return { reason: waiting };
   for (const container of containers) {
     const failure = restartFailure(container, nowMs);
@@ -36,33 +36,33 @@ export function containerFailure(pod: Pod, nowMs: number): ContainerFailure | un
 
 function restartFailure(container: ContainerStatus, nowMs: number): ContainerFailure | undefined {
   const { waiting, running } = container.state;
-  const reason = wasKilled(container) ? "OOMKilled" : "CrashLoopBackOff";
+  const reason = wasOomKilled(container) ? "OOMKilled" : "CrashLoopBackOff";
   if (waiting?.reason === "CrashLoopBackOff") return { reason };
   if (reason !== "OOMKilled" && !endedEarly(container)) return undefined;
   if (running === undefined) return { reason };
-  const startedMs = momentOf(running.startedAt);
+  const startedMs = parseTimeOrZero(running.startedAt);
   // The board's clock may be wrong in either direction.
   return Math.abs(nowMs - startedMs) < steadyMs ? { reason, untilMs: startedMs + steadyMs } : undefined;
 }
 
-function lastEnd({ state, lastState }: ContainerStatus) {
+function lastTermination({ state, lastState }: ContainerStatus) {
   return state.terminated ?? lastState.terminated;
 }
 
-function wasKilled(container: ContainerStatus): boolean {
-  return lastEnd(container)?.reason === "OOMKilled";
+function wasOomKilled(container: ContainerStatus): boolean {
+  return lastTermination(container)?.reason === "OOMKilled";
 }
 
 function endedEarly(container: ContainerStatus): boolean {
-  const end = lastEnd(container);
+  const end = lastTermination(container);
   const { terminated } = container.state;
   // After its back-off a container shows as terminated, and `restartCount` does not yet include that end.
   const ends = container.restartCount + (terminated === undefined ? 0 : 1);
   // An init container that finally succeeded has not failed.
   if (end === undefined || ends < restartsMin || terminated?.exitCode === 0) return false;
-  return momentOf(end.finishedAt) - momentOf(end.startedAt) < steadyMs;
+  return parseTimeOrZero(end.finishedAt) - parseTimeOrZero(end.startedAt) < steadyMs;
 }
 
-function momentOf(time: string | undefined): number {
+function parseTimeOrZero(time: string | undefined): number {
   return parseTime(time ?? "") ?? 0;
 }

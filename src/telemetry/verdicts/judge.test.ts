@@ -3,7 +3,7 @@ import { formatTime } from "../../api/meta/time.ts";
 import { makePod } from "../../client/testing/objects.ts";
 import { verdictText } from "../../protocol/telemetry/verdict.ts";
 import type { RolloutTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
-import { type JudgedWorkload, judge } from "./judge.ts";
+import { type JudgedWorkload, judgeWorkload } from "./judge.ts";
 
 const nowMs = Date.UTC(2026, 0, 2);
 const ago = (seconds: number) => formatTime(nowMs - seconds * 1000);
@@ -50,7 +50,7 @@ function judged(
     images: [],
     created: ago(900),
   };
-  return judge(
+  return judgeWorkload(
     { resource: "deployments", pods, rollout: { ...figures, ...rollout }, ...rest },
     (node) => node.startsWith("shed"),
     nowMs,

@@ -26,7 +26,11 @@ export interface Judgement {
   readonly untilMs: number | undefined;
 }
 
-export function judge(workload: JudgedWorkload, isOffline: (node: string) => boolean, nowMs: number): Judgement {
+export function judgeWorkload(
+  workload: JudgedWorkload,
+  isOffline: (node: string) => boolean,
+  nowMs: number,
+): Judgement {
   const { resource, rollout, pods } = workload;
   const running = pods.filter((pod) => isKnownToRun(pod, isOffline)).length;
   const boards = rollout.boards?.map(({ node }) => node) ?? [];
@@ -39,7 +43,7 @@ export function judge(workload: JudgedWorkload, isOffline: (node: string) => boo
         .sort();
   const obstacles = [
     ...pods.flatMap((pod) => podObstacle(pod, isOffline, nowMs) ?? []).filter(({ kind }) => kind !== "offline"),
-    ...(offline.length === 0 ? [] : [{ kind: "offline", words: offlineText(offline) } as const]),
+    ...(offline.length === 0 ? [] : [{ kind: "offline", words: describeOfflineBoards(offline) } as const]),
   ].sort((one, other) => obstacleKinds.indexOf(one.kind) - obstacleKinds.indexOf(other.kind));
   const trouble = obstacles.find(({ kind }) => kind !== "starting");
   const moments = obstacles.flatMap(({ untilMs }: Obstacle) => untilMs ?? []);
@@ -65,7 +69,7 @@ function offlineBoardOf(pod: Pod, isOffline: (node: string) => boolean, nowMs: n
   return podObstacle(pod, isOffline, nowMs)?.kind === "offline" ? [pod.spec.nodeName ?? ""] : [];
 }
 
-function offlineText([first, second, ...more]: readonly string[]): string {
+function describeOfflineBoards([first, second, ...more]: readonly string[]): string {
   if (second === undefined) return `${first} is offline`;
   return more.length === 0 ? `${first} and ${second} are offline` : `${more.length + 2} boards are offline`;
 }

@@ -26,11 +26,11 @@ const failureWords: Readonly<Record<string, string>> = {
   CreateContainerConfigError: "its configuration is incomplete",
 };
 
-/** A claim may still be waiting for its volume. */
+/** How long a pod may be unscheduled before that counts, since its claim may still be waiting for a volume. */
 const unscheduledMs = 10_000;
 /** The time for a started program to become ready. A startup probe allows more. */
 const warmUpMs = 2 * 60_000;
-/** A large image over a slow link takes a while. */
+/** How long a pod may take to start, allowing for a large image over a slow link. */
 const startingMs = 10 * 60_000;
 
 /** Returns undefined for a pod that serves, and for one that has ended or is ending normally. */
@@ -51,16 +51,16 @@ export function podObstacle(pod: Pod, isOffline: (node: string) => boolean, nowM
 
 /** Returns the obstacle of a pod that is not ready, and the time from which that obstacle counts. */
 function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle: Obstacle; readonly fromMs: number } {
-  const createdMs = momentOf(metadata.creationTimestamp);
+  const createdMs = parseTimeOrZero(metadata.creationTimestamp);
   if (spec.nodeName === undefined)
     return { obstacle: { kind: "unscheduled", words: "no board can take it" }, fromMs: createdMs + unscheduledMs };
   const containers = status.containerStatuses ?? [];
-  const unreadyMs = momentOf(
+  const unreadyMs = parseTimeOrZero(
     findCondition(status.conditions, "Ready")?.lastTransitionTime ?? metadata.creationTimestamp,
   );
   if (containers.length === 0 || containers.some(({ state, started }) => !state.running || started === false))
     return { obstacle: { kind: "unready", words: "it does not start" }, fromMs: unreadyMs + startingMs };
-  const startedMs = Math.max(...containers.map(({ state }) => momentOf(state.running?.startedAt)));
+  const startedMs = Math.max(...containers.map(({ state }) => parseTimeOrZero(state.running?.startedAt)));
   const probeMs =
     Math.max(...spec.containers.map(({ readinessProbe }) => readinessProbe?.initialDelaySeconds ?? 0)) * 1000;
   // Times are in whole seconds.
@@ -71,6 +71,6 @@ function pendingObstacleOf({ metadata, spec, status }: Pod): { readonly obstacle
   };
 }
 
-function momentOf(time: string | undefined): number {
+function parseTimeOrZero(time: string | undefined): number {
   return parseTime(time ?? "") ?? 0;
 }

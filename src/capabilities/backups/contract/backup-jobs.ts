@@ -7,7 +7,7 @@
 import { z } from "zod";
 import type { Node } from "../../../api/kinds/node.ts";
 import { runsReleaseBefore } from "../../../api/release-version.ts";
-import { jsonLine, jsonLines } from "../../../protocol/json-lines.ts";
+import { encodeJsonLine, readJsonLines } from "../../../protocol/json-lines.ts";
 import { snapshotListSchema } from "./backup-catalogue.ts";
 
 const jobLineBytesMax = 16 * 1024 * 1024;
@@ -135,12 +135,12 @@ export class BackupError extends Error {
   }
 }
 
-export const encodeJobLine: (value: BackupJob | JobOutcome) => Uint8Array = jsonLine;
+export const encodeJobLine: (value: BackupJob | JobOutcome) => Uint8Array = encodeJsonLine;
 
 /** Reads a channel to its end; undefined if the stream has ended before its line. */
 export async function readJobLine(channel: AsyncIterable<Uint8Array>): Promise<unknown> {
   let last: unknown;
-  for await (const line of jsonLines(channel, jobLineBytesMax)) last = line;
+  for await (const line of readJsonLines(channel, jobLineBytesMax)) last = line;
   return last;
 }
 

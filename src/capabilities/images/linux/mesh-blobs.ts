@@ -9,7 +9,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from "node:ht
 import { z } from "zod";
 import { FetchError } from "../../../agent/ports/images.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
-import { exchange, textOf, writeChunk } from "../../../platform/http/http-exchange.ts";
+import { readLimitedBody, sendHttpRequest, writeChunk } from "../../../platform/http/http-exchange.ts";
 import { readSocket } from "../../../platform/http/read-socket.ts";
 import type { BlobQuestion, BlobService, Chunks, Neighbours, Peer } from "../board/ports.ts";
 
@@ -37,7 +37,7 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
     const options = { ...given, who: peer.name, headers, agent: false, localAddress: ownAddress() };
     return {
       options,
-      response: await exchange(new URL(`http://${peer.address}:${port}/v1/blobs/${digest}${rest}`), options),
+      response: await sendHttpRequest(new URL(`http://${peer.address}:${port}/v1/blobs/${digest}${rest}`), options),
     };
   };
   return {
@@ -50,7 +50,7 @@ export function meshNeighbours(ownAddress: () => string | undefined, port = blob
         if (!hasErrorCode(thrown, "ECONNREFUSED")) throw thrown;
       });
       if (sent === undefined) return undefined;
-      const body = await textOf(sent.response, sent.options, 1_000);
+      const body = await readLimitedBody(sent.response, sent.options, 1_000);
       return sent.response.statusCode === 200 ? offerSchema.parse(JSON.parse(body.toString())) : undefined;
     },
     async *read(peer, question, from, signal) {

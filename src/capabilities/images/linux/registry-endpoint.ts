@@ -4,11 +4,11 @@ import { z } from "zod";
 import { FetchError, type RegistryCredential } from "../../../agent/ports/images.ts";
 import {
   basicAuthorization,
-  discard,
+  discardBody,
   type Exchange,
-  exchange,
   followRedirects,
-  textOf,
+  readLimitedBody,
+  sendHttpRequest,
 } from "../../../platform/http/http-exchange.ts";
 import { createHttpAgent, type EngineNetwork, isInsecureRegistry } from "./engine-network.ts";
 
@@ -95,7 +95,7 @@ export class RegistryEndpoint {
     const challenge = response.statusCode === 401 ? (response.headers["www-authenticate"] ?? "") : undefined;
     for (const credential of credentials.length === 0 ? [undefined] : credentials) {
       if (challenge === undefined || ![401, 403].includes(response.statusCode ?? 0)) break;
-      discard(response);
+      discardBody(response);
       const authorization = await this.#answerAuthChallenge(challenge, credential, request.signal);
       if (authorization === undefined) continue;
       this.#authorization = authorization;
@@ -165,7 +165,7 @@ export class RegistryEndpoint {
     if (service !== undefined) url.searchParams.set("service", service);
     url.searchParams.set("scope", `repository:${this.#place.path}:pull`);
     const response = await this.#fetchUrl(url, "GET", basic === undefined ? {} : { authorization: basic }, signal);
-    const body = await textOf(response, options, tokenBytesMax);
+    const body = await readLimitedBody(response, options, tokenBytesMax);
     const { statusCode: status = 0 } = response;
     if (status === 429) throw rateLimitError(options.who);
     if (status >= 500) throw new FetchError("unreachable", `${options.who} answers with status ${status}`);
@@ -190,7 +190,7 @@ export class RegistryEndpoint {
       );
     this.#agents.set(url.origin, agent);
     const options = { ...this.exchangeOptions(signal), method, agent: await agent };
-    return exchange(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
+    return sendHttpRequest(url, { ...options, headers: { "user-agent": "bramble", ...headers } });
   }
 
   #isInsecureRegistry(): Promise<boolean> {

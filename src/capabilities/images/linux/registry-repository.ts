@@ -2,7 +2,7 @@
 
 import { type Credentials, FetchError } from "../../../agent/ports/images.ts";
 import { digestPattern, splitImageName } from "../../../api/rules/images/image-name.ts";
-import { bodyOf, textOf } from "../../../platform/http/http-exchange.ts";
+import { readLimitedBody, streamBody } from "../../../platform/http/http-exchange.ts";
 import { describeBlob } from "../board/bytes.ts";
 import { documentBytesMax, mediaTypes } from "../board/manifests.ts";
 import { type Blob, type Chunks, isFetchFailure, type Repository } from "../board/ports.ts";
@@ -73,7 +73,7 @@ async function resolveVersion(endpoint: RegistryEndpoint, version: string, signa
   const size = Number(headers["content-length"]);
   if (digestPattern.test(digest) && size > 0) return { digest, size };
   const response = await endpoint.request({ ...request, method: "GET" });
-  const found = describeBlob(await textOf(response, endpoint.exchangeOptions(signal), documentBytesMax));
+  const found = describeBlob(await readLimitedBody(response, endpoint.exchangeOptions(signal), documentBytesMax));
   return isDigest ? { ...found, digest } : found;
 }
 
@@ -94,7 +94,7 @@ async function readBlob(endpoint: RegistryEndpoint, blob: Blob, from: number, si
     response.destroy();
     throw new FetchError("final", `${options.who} returned something other than the image: check proxies and mirrors`);
   }
-  return start === from ? bodyOf(response, options) : skipBytes(bodyOf(response, options), from - start);
+  return start === from ? streamBody(response, options) : skipBytes(streamBody(response, options), from - start);
 }
 
 /** Skips the first `bytes`, for a server that ignores the Range header. */

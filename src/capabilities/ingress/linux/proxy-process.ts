@@ -3,12 +3,12 @@ import { open, readFile, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { UsageError } from "../../../lib/errors.ts";
-import { activityOf, childrenOf } from "../../../platform/host/frozen-process.ts";
+import { childrenOf, readProcessActivity } from "../../../platform/host/frozen-process.ts";
 import {
   identifyProcess,
   isRunning,
   type LastingProcess,
-  spawnLasting,
+  spawnDetachedServer,
 } from "../../../platform/host/lasting-process.ts";
 import { programVersion } from "../../../platform/host/program-version.ts";
 import { CommandError, runCommand } from "../../../platform/host/run-command.ts";
@@ -55,7 +55,7 @@ export async function startProxy(directory: string, clock: Clock): Promise<Lasti
   const log = await open(join(directory, proxyPaths.log), "a", 0o600);
   try {
     const before = await readStateBeforeLoad(directory);
-    const child = spawnLasting([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
+    const child = spawnDetachedServer([program, "-W", "-f", join(directory, proxyPaths.config)], log.fd);
     const failed = new Promise<never>((_, reject) => {
       child.on("error", (cause) => reject(new UsageError(`${program} cannot be started: ${cause.message}`, { cause })));
     });
@@ -93,7 +93,7 @@ export async function reloadProxy(proxy: LastingProcess, directory: string, cloc
     await waitUntilLoaded(proxy, directory, before, clock);
   } catch (error) {
     const isSilent = (await queryWorkerPid(join(directory, proxyPaths.socket))) === undefined;
-    if (isSilent || activityOf(proxy.pid) === "stopped") killProxy(proxy);
+    if (isSilent || readProcessActivity(proxy.pid) === "stopped") killProxy(proxy);
     throw error;
   } finally {
     cancel();

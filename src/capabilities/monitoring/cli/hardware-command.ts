@@ -6,7 +6,7 @@ import { formatOption, type OutputFormat, textTable } from "../../../cli/output.
 import { administratorOptions } from "../../../cli/shared-options.ts";
 import { successBody } from "../../../client/reply.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { type BoardHardware, boardHardwareSchema, wifiText } from "../../../protocol/board-hardware.ts";
+import { type BoardHardware, boardHardwareSchema, formatWifi } from "../../../protocol/board-hardware.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 
 export function addHardwareCommand(program: Command, actions: CliActions & MonitoringActions, io: CliContext): void {
@@ -52,7 +52,7 @@ function formatHardware({
       [disk.name, `${(disk.sizeBytes / 1e9).toFixed(1)} GB`, disk.model, ...disk.mounts].filter(Boolean).join(", "),
     ]),
     ...usb.map(({ id, name }) => ["USB", `${id} ${name}`]),
-    ...wifi.map((connection) => ["Wi-Fi", wifiText(connection)]),
+    ...wifi.map((connection) => ["Wi-Fi", formatWifi(connection)]),
     ...notes.map((note) => ["note", note]),
   ];
   return textTable(rows.filter(([, value]) => value !== "").map((row) => row.map((cell) => oneLine(cell))));

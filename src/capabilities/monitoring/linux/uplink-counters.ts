@@ -1,7 +1,7 @@
 /** Counts the IPv4 packets that cross the board's default route beyond its LAN, in a dedicated nftables table. */
 import { z } from "zod";
 import type { RunCommand } from "../../../platform/host/run-command.ts";
-import { unlessAbsent } from "../../../platform/nftables/unless-absent.ts";
+import { runIfTableExists } from "../../../platform/nftables/unless-absent.ts";
 import type { WireBytes } from "../board/uplink/plan.ts";
 
 const name = "bramble-uplink";
@@ -45,7 +45,7 @@ const listingSchema = z.object({
 
 /** Reads and resets the kernel's byte counters. Returns undefined if the nftables table does not exist. */
 export async function takeUplinkCounts(run: RunCommand): Promise<WireBytes | undefined> {
-  const listing = await unlessAbsent(run, table, ["nft", "--json", "reset", "counters", "table", "ip", name]);
+  const listing = await runIfTableExists(run, table, ["nft", "--json", "reset", "counters", "table", "ip", name]);
   const counters = listingSchema
     .parse(JSON.parse(listing || '{"nftables":[]}'))
     .nftables.flatMap(({ counter }) => counter ?? []);
@@ -60,5 +60,5 @@ export async function takeUplinkCounts(run: RunCommand): Promise<WireBytes | und
 }
 
 export async function removeUplinkTable(run: RunCommand): Promise<void> {
-  await unlessAbsent(run, table, ["nft", "delete", "table", "ip", name]);
+  await runIfTableExists(run, table, ["nft", "delete", "table", "ip", name]);
 }

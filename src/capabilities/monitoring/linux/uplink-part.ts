@@ -11,7 +11,7 @@ import { formatPrefix } from "../../../lib/ipv4.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { type ContextFor, definePart, startLoop } from "../../../platform/board/board-part.ts";
-import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
+import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
 import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { lanLinks } from "../../../platform/host/network/own-address.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
@@ -124,7 +124,7 @@ async function readSavedUsage(path: string): Promise<UplinkUse> {
 }
 
 function desiredCounterTable({ board: { identity } }: Context): string | undefined {
-  const link = defaultLink(kernelText("/proc/self/net/route"));
+  const link = defaultLink(readKernelFile("/proc/self/net/route"));
   if (link === undefined) return undefined;
   const { api, mqtt, telemetry, wireguard } = identity.ports;
   const shared = Number(URL.parse(identity.sharedBroker?.url ?? "")?.port || mqtt);

@@ -9,7 +9,7 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { type Outcome, type PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
 import { FreezeDetector } from "../../../platform/host/frozen-process.ts";
 import { endProcess, isRunning } from "../../../platform/host/lasting-process.ts";
-import { kernelNames } from "../../../platform/host/measurements/kernel-text.ts";
+import { listKernelDirectory } from "../../../platform/host/measurements/kernel-text.ts";
 import { renderServerConfig, type ServerConfig } from "../board/server-config.ts";
 import { askNameServer } from "./ask-name-server.ts";
 import { detectSupportedSettings, startServer } from "./server-process.ts";
@@ -89,7 +89,7 @@ export class NameServer {
   /** Whether unbound is waiting for a resolver. Each such query holds a socket, so this counts open files. */
   isWaiting(): boolean {
     const [current] = this.#servers;
-    const files = current === undefined ? 0 : kernelNames(`/proc/${current.pid}/fd`).length;
+    const files = current === undefined ? 0 : listKernelDirectory(`/proc/${current.pid}/fd`).length;
     if (files > 0) this.#filesMin = Math.min(this.#filesMin, files);
     return files > this.#filesMin;
   }

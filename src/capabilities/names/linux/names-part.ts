@@ -9,10 +9,10 @@ import { dnsRouteFeed } from "../../../network/network-services.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
 import {
   type ContextFor,
+  combineParts,
   definePart,
   type RunningPart,
   startLoop,
-  together,
 } from "../../../platform/board/board-part.ts";
 import { boardsOfSlice } from "../../../platform/board/read-slice.ts";
 import { type BoardResolvers, readBoardResolvers } from "../../../platform/host/network/board-resolvers.ts";
@@ -88,7 +88,7 @@ async function startBoardNames(context: Context): Promise<RunningPart> {
     names,
     onChange: (next) => change({ resolvers: next }),
   });
-  return together(started, startLoop(resolvers, context));
+  return combineParts(started, startLoop(resolvers, context));
 }
 
 function applyNamesState(

@@ -1,7 +1,7 @@
 /** Starts the process of the board's name server, which may outlive this process. */
 import { UsageError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
-import { identifyProcess, type LastingProcess, spawnLasting } from "../../../platform/host/lasting-process.ts";
+import { identifyProcess, type LastingProcess, spawnDetachedServer } from "../../../platform/host/lasting-process.ts";
 import { programVersion } from "../../../platform/host/program-version.ts";
 import { isInstalled, runCommand } from "../../../platform/host/run-command.ts";
 import { type NewerSetting, newerSettings } from "../board/server-config.ts";
@@ -39,7 +39,7 @@ export async function startServer(config: string, log: Logger): Promise<StartedS
   if (!hasServerProgram())
     throw new UsageError(`The program ${program} is missing; install it with: apt-get install ${program}`);
   const script = `exec ${program} -d -c /dev/stdin <<'END'\n${config}END\n`;
-  const child = spawnLasting(["sh", "-c", script], "pipe");
+  const child = spawnDetachedServer(["sh", "-c", script], "pipe");
   child.on("error", (error) => log.warn("cannot start the name server", { cause: error.message }));
   let output = "";
   child.stderr?.setEncoding("utf8").on("data", (text: string) => {

@@ -2,7 +2,7 @@
 
 import { controllerOf } from "../../../api/meta/owner.ts";
 import type { TelemetryExtension } from "../../../telemetry/extension.ts";
-import { place } from "../../../telemetry/topics/topic-of.ts";
+import { namespacedName } from "../../../telemetry/topics/topic-of.ts";
 import { pausedAnnotation, readBooleanAnnotation, rollbackWarnings } from "../contract/annotations.ts";
 import { boardSteps } from "../contract/board-steps.ts";
 import { rolloutStateResource } from "../contract/rollout-state.ts";
@@ -12,7 +12,7 @@ import { findRolloutProblem } from "./staging-trouble.ts";
 export const rolloutsTelemetry: TelemetryExtension = ({ follow }) => {
   const states = follow(rolloutStateResource, (state) => {
     const { kind = "", name = "" } = controllerOf(state) ?? {};
-    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...place({ ...state.metadata, name }) }];
+    return [{ about: "workload", resource: `${kind.toLowerCase()}s`, ...namespacedName({ ...state.metadata, name }) }];
   });
   return {
     boardSteps: (view) => boardSteps({ ...view, status: findRolloutState(states, view.set)?.status }),

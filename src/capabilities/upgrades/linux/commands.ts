@@ -1,6 +1,6 @@
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { boardOnly } from "../../../platform/host/board-only.ts";
+import { restrictToLinux } from "../../../platform/host/board-only.ts";
 import { addRebootCommand } from "../cli/reboot-command.ts";
 import { addReleaseCommands } from "../cli/release-commands.ts";
 import type { UpgradeActions } from "../cli/upgrade-actions.ts";
@@ -16,7 +16,7 @@ export function upgradeCommands(uploadFile: UploadFile): CommandSet<UpgradeActio
       openRelease: async (...given) => (await import("./open-release.ts")).openRelease(uploadFile, ...given),
       readPublicKey: async (path) => (await import("./key-files.ts")).readPublicKey(path),
       signKeyList: async (list, keyPath) => (await import("./trusted-keys.ts")).signKeyList(list, keyPath),
-      ...boardOnly<Pick<UpgradeActions, "keepKeys">>({
+      ...restrictToLinux<Pick<UpgradeActions, "keepKeys">>({
         keepKeys: async (dataDir, keys) => (await import("./trusted-keys.ts")).keepKeys(dataDir, keys),
       }),
     },

@@ -5,7 +5,7 @@
  * client takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
  */
 import { z } from "zod";
-import { jsonLine, jsonLines } from "../../../protocol/json-lines.ts";
+import { encodeJsonLine, readJsonLines } from "../../../protocol/json-lines.ts";
 
 export const volumesPath = "/bramble/v1/volumes/";
 
@@ -35,9 +35,9 @@ export type VolumeNote = Readonly<z.infer<typeof volumeNoteSchema>>;
 export type NoteOf<Type extends VolumeNote["type"]> = Extract<VolumeNote, { readonly type: Type }>;
 
 /** Encodes a note as one JSON line for a board's stream. */
-export const encodeNote: (note: VolumeNote) => Uint8Array = jsonLine;
+export const encodeNote: (note: VolumeNote) => Uint8Array = encodeJsonLine;
 
 /** Parses the JSON lines of a board's stream as notes. Throws on an invalid line. */
 export async function* readNotes(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<VolumeNote, void, undefined> {
-  for await (const line of jsonLines(chunks, Number.POSITIVE_INFINITY)) yield volumeNoteSchema.parse(line);
+  for await (const line of readJsonLines(chunks, Number.POSITIVE_INFINITY)) yield volumeNoteSchema.parse(line);
 }

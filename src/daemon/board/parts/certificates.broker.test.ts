@@ -19,7 +19,7 @@ import { readKubeconfig, votersOfKubeconfig } from "../../../platform/host/clien
 import { type BoardPki, FleetDirectory } from "../../../platform/host/fleet-directory.ts";
 import { systemClock, systemRandom } from "../../../platform/host/system-clock.ts";
 import { MqttAgentLink } from "../../../platform/mqtt/mqtt-agent-link.ts";
-import { createKeyAndCsr, csrOfKey } from "../../../platform/pki/board-key.ts";
+import { createCsrForKey, createKeyAndCsr } from "../../../platform/pki/board-key.ts";
 import { type AuthorityPems, openFleetAuthority } from "../../../platform/pki/fleet-authority.ts";
 import { renewPath } from "../../../protocol/operations-exchange.ts";
 import { initFleet } from "../../commands/init.ts";
@@ -59,7 +59,7 @@ beforeAll(async () => {
   pems = { caPem, caKeyPem: (await directory.readCaKey()) ?? "" };
   // It lay in a drawer for longer than its certificates are good for.
   const past = openFleetAuthority(pems, Date.now, -400);
-  const csrPem = await csrOfKey("b1", keyPem);
+  const csrPem = await createCsrForKey("b1", keyPem);
   const voterId = identity.voterId;
   const ended = await past.signBoard({
     csrPem,

@@ -8,7 +8,7 @@ import type { Fault } from "../../../lib/parts/fault.ts";
 import { rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
 import { type ContextFor, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
 import { readFirewall } from "../../../platform/host/doctor/firewall-facts.ts";
-import { kernelText } from "../../../platform/host/measurements/kernel-text.ts";
+import { readKernelFile } from "../../../platform/host/measurements/kernel-text.ts";
 import { defaultLink } from "../../../platform/host/network/default-link.ts";
 import { runCommand } from "../../../platform/host/run-command.ts";
 
@@ -49,7 +49,7 @@ function startFirewall(context: Context): RunningPart {
 /** Lists the firewall rules, usually with one process. Empty if nft fails, which other parts report. */
 async function listRules(): Promise<string> {
   const ofNft = await runCommand(["nft", "--stateless", "--terse", "list", "ruleset"]).catch(() => "");
-  const hasLegacyTables = kernelText("/proc/self/net/ip_tables_names") !== "";
+  const hasLegacyTables = readKernelFile("/proc/self/net/ip_tables_names") !== "";
   return hasLegacyTables ? ofNft + (await runCommand(["iptables", "-w", "-S"]).catch(() => "")) : ofNft;
 }
 
@@ -60,7 +60,7 @@ function findFirewallFaults(
   const { ports, podCidr, voterId } = board.identity;
   const hasPeers = desired.slice.value.objects.some(({ kind, metadata }) => kind === "Node" && metadata.name !== node);
   const isVoter = voterId !== undefined;
-  const lanLinks = [defaultLink(kernelText("/proc/self/net/route")) ?? "eth0"];
+  const lanLinks = [defaultLink(readKernelFile("/proc/self/net/route")) ?? "eth0"];
   // Other boards only connect outwards, so their closed port matters only once a peer is unreachable.
   const needsPorts =
     isVoter && board.identity.sharedBroker === undefined ? hasPeers : services.unreachable.value.size > 0;

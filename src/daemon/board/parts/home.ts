@@ -1,7 +1,7 @@
 /** Finds the board's home voter, at the known addresses or by a search on the LAN. */
 import { podsService } from "../../../agent/agent-services.ts";
 import { type ContextFor, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
-import { ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
+import { ownBrokerAddress, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isInvited } from "../../voter/voter-invitations.ts";
 import { membershipService, votersFeed, votersOnLanFeed } from "../board-services.ts";
 import { searchLanForVoters } from "../lan-discovery.ts";
@@ -15,7 +15,7 @@ export const homePart = definePart({ name: "home", needs: { ...needs, pods: pods
 export const lanSearchPart = definePart({ name: "lan-search", needs, start: startLanSearch });
 
 function startHome({ node, board, desired, link, services }: Context): RunningPart {
-  const own = ownVoterOf(board.identity);
+  const own = ownBrokerAddress(board.identity);
   let known = board.identity.voters;
   const connect = () => {
     // After a change of this voter's address, the slice still has the old one.

@@ -17,7 +17,12 @@ import { judgeTunnel, type TunnelObservation } from "../../../network/reachabili
 import { pathMtuPart } from "../../../network/reachability/path-mtu-part.ts";
 import { peersPart } from "../../../network/reachability/watch-peers.ts";
 import { gatewayOf } from "../../../network/render/links.ts";
-import { type BoardPartContext, type RunningPart, startLoop, together } from "../../../platform/board/board-part.ts";
+import {
+  type BoardPartContext,
+  combineParts,
+  type RunningPart,
+  startLoop,
+} from "../../../platform/board/board-part.ts";
 import { type SliceVoter, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { isReachable } from "../../../platform/host/network/is-reachable.ts";
 import { carriesPacket } from "../../../platform/host/network/network-probes.ts";
@@ -63,7 +68,7 @@ export function startNeighbours(context: Context, network: BoardNetwork, keepali
   const tunnel = startLoop(tunnelPart(context, counters), context);
   services.unreachable.subscribe(() => tunnel.wake());
   isConnected.subscribe(() => tunnel.wake());
-  return together(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
+  return combineParts(startLoop(peers, context), tunnel, startLoop(mtuPart(context, network, counters), context));
 }
 
 /** Returns a peer's traffic counters. A relayed peer gets those of its relay, as the tunnel counts them together. */

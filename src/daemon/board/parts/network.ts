@@ -10,8 +10,8 @@ import { ApiServerSelector } from "../../../network/api-server-selector.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import type { ReportRefusal } from "../../../network/kernel-support/ports.ts";
 import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
-import { type ContextFor, definePart, type RunningPart, together } from "../../../platform/board/board-part.ts";
-import { boardsOfSlice, nodesOfSlice, ownVoterOf, votersOfSlice } from "../../../platform/board/read-slice.ts";
+import { type ContextFor, combineParts, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
+import { boardsOfSlice, nodesOfSlice, ownBrokerAddress, votersOfSlice } from "../../../platform/board/read-slice.ts";
 import { answersTcp } from "../../../platform/host/network/is-reachable.ts";
 import { networkProbes } from "../../../platform/host/network/network-probes.ts";
 import { startNetwork } from "../../../platform/host/network/start-network.ts";
@@ -74,7 +74,7 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
   services.dnsRoute.subscribe((route) => route && network.routeDnsTo(route));
   services.rulesChanged.subscribe(network.check);
   reporter.overwritten.subscribe(() => network.renewSessions());
-  const running = together(
+  const running = combineParts(
     network,
     startApiRoute(context, network),
     startNeighbours(context, network, keepaliveSeconds),
@@ -91,7 +91,7 @@ function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
     onVoter: (voter) => network.routeApiTo({ service, voter }),
   });
   context.services.voters.subscribe((brokers) => {
-    const order = homeOrder(identity.node, brokers, ownVoterOf(identity));
+    const order = homeOrder(identity.node, brokers, ownBrokerAddress(identity));
     selector.setVoters(order.map((broker) => ({ address: hostOf(broker), port: identity.ports.api })));
   });
   // A change of the board's connection may mean that the voter which pods use has failed or returned.

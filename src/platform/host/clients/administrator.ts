@@ -8,7 +8,7 @@ import { textOfBytes } from "../../../lib/text-of-bytes.ts";
 import { certificateSha256 } from "../../pki/fingerprint.ts";
 import { FleetDirectory } from "../fleet-directory.ts";
 import { systemClock } from "../system-clock.ts";
-import { answeringVoter } from "./answering-voter.ts";
+import { findRespondingVoter } from "./answering-voter.ts";
 import { executeInPod } from "./exec-client.ts";
 import { HttpsTransport } from "./https-transport.ts";
 import { type KubeconfigFile, type KubeconfigUser, readKubeconfigs } from "./read-kubeconfig.ts";
@@ -31,7 +31,7 @@ export async function administratorKubeconfig({ dataDir, kubeconfig }: Administr
   }
 }
 
-/** How to ask the fleet as its administrator. Throws `UsageError`. */
+/** Creates an HTTPS transport to the fleet with the administrator's credentials. Throws `UsageError`. */
 export async function administratorTransport(files: AdministratorFiles) {
   const { server, at, user } = await reachFleet(files);
   return { transport: at(server), at, server, user };
@@ -54,10 +54,10 @@ export async function executeAsAdministrator(files: AdministratorFiles, request:
 
 /** The user and the fleet of the selected kubeconfig. Throws `UsageError`. */
 export async function kubeconfigUser(files: AdministratorFiles): Promise<KubeconfigUser> {
-  return readKubeconfigs(await kubeconfigsOf(files), files.context);
+  return readKubeconfigs(await loadKubeconfigFiles(files), files.context);
 }
 
-/** The voter that the kubeconfig names, or another one of the same fleet where that is silent. */
+/** Chooses a voter: the one in the kubeconfig, or another of the same fleet if that one does not answer. */
 async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}) {
   const user = await kubeconfigUser(files);
   const transports = new Map<string, HttpsTransport>();
@@ -66,22 +66,22 @@ async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}
     transports.set(server, transport);
     return transport;
   };
-  const named = hostOf(user.server);
-  const others = user.otherServers.map(hostOf);
+  const named = hostAndPortOf(user.server);
+  const others = user.otherServers.map(hostAndPortOf);
   const isByVariable = files.kubeconfig === undefined && files.kubeconfigList !== undefined;
   if (others.length === 0 && !isByVariable && !mustAnswer) return { server: named, at, user };
   const ask = (server: string, signal: AbortSignal) => at(server).request({ method: "GET", path: "/livez" }, signal);
   try {
-    return { server: await answeringVoter([named, ...others], ask, systemClock), at, user };
+    return { server: await findRespondingVoter([named, ...others], ask, systemClock), at, user };
   } catch (cause) {
-    // It may name another kind of cluster, and its user may have forgotten that it is set.
+    // KUBECONFIG may point to another cluster, and the user may have forgotten that it is set.
     const hint = isByVariable ? `; the address comes from KUBECONFIG (${files.kubeconfigList})` : "";
     throw new UsageError(`${messageOf(cause)}${hint}`, { cause });
   }
 }
 
-/** Those of `KUBECONFIG` that are there, as for kubectl; otherwise the one file that is meant. */
-async function kubeconfigsOf(files: AdministratorFiles): Promise<readonly KubeconfigFile[]> {
+/** Reads the existing files listed in `KUBECONFIG`, as kubectl does, or else the given or default kubeconfig. */
+async function loadKubeconfigFiles(files: AdministratorFiles): Promise<readonly KubeconfigFile[]> {
   const { kubeconfig, kubeconfigList } = files;
   if (kubeconfig !== undefined || kubeconfigList === undefined) return [await administratorKubeconfig(files)];
   const found = await Promise.all(kubeconfigList.split(delimiter).filter(Boolean).map(readIfThere));
@@ -99,8 +99,8 @@ async function readIfThere(path: string): Promise<KubeconfigFile | undefined> {
   }
 }
 
-/** With its port, which addresses of HTTPS may leave out. */
-function hostOf(url: string): string {
+/** Returns a URL's `host:port`. The default port is 443. */
+function hostAndPortOf(url: string): string {
   const { host, port } = new URL(url);
   return port === "" ? `${host}:443` : host;
 }

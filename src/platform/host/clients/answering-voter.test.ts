@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
-import { answeringVoter } from "./answering-voter.ts";
+import { findRespondingVoter } from "./answering-voter.ts";
 
 /** Voters that answer after so many milliseconds, refuse at once, or say nothing. */
 async function chosen(voters: Readonly<Record<string, number | "refuses" | "silent">>) {
@@ -16,7 +16,7 @@ async function chosen(voters: Readonly<Record<string, number | "refuses" | "sile
     });
   };
   const [first = "", ...others] = Object.keys(voters);
-  const answer = answeringVoter([first, ...others], ask, clock).catch((error: Error) => error.message);
+  const answer = findRespondingVoter([first, ...others], ask, clock).catch((error: Error) => error.message);
   for (let step = 0; step < 110; step += 1) {
     await new Promise(setImmediate);
     clock.advance(100);

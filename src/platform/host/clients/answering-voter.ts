@@ -1,16 +1,16 @@
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
 
-/** Voters that have not answered by then are given up. */
+/** The total time to wait for an answer from any voter. */
 const answerMsMax = 10_000;
-/** The others are asked as well when the first one says nothing for so long. */
+/** If the first voter does not answer within this time, the others are tried too. */
 const timeoutMs = 2_000;
 
 /**
  * Returns the first of `servers`, or another that answers if the first is silent. `ask` resolves with any answer.
  * Throws `FleetUnreachableError` that names all of them.
  */
-export async function answeringVoter(
+export async function findRespondingVoter(
   servers: readonly [string, ...string[]],
   ask: (server: string, signal: AbortSignal) => Promise<unknown>,
   clock: Clock,

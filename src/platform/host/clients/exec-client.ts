@@ -15,14 +15,14 @@ export interface PodCommand {
   readonly tty: boolean;
 }
 
-/** The streams of a process; those of a terminal know its size. */
+/** The standard streams of a process. On a terminal, `stdout` also has the window size. */
 export interface Terminal {
   readonly stdin: Readable & { readonly isTTY?: boolean; setRawMode?(raw: boolean): unknown };
   readonly stdout: Writable & { readonly columns?: number; readonly rows?: number };
   readonly stderr: Writable;
 }
 
-/** Channels by their first byte. */
+/** The channel numbers. The first byte of each message selects the channel. */
 const channel = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 const protocol = "v5.channel.k8s.io";
 const bufferedBytesMax = 1024 * 1024;
@@ -34,24 +34,24 @@ export async function executeInPod(user: KubeconfigUser, command: PodCommand, te
   const { stdin, stdout, stderr } = terminal;
   requireTerminal(command.tty, terminal);
   return new Promise((resolve, reject) => {
-    const socket = openVoterSocket(user, pathOf(command), [protocol], reject);
+    const socket = openVoterSocket(user, buildExecPath(command), [protocol], reject);
     let restore = () => {};
     let outcome: number | Error | undefined;
     socket.on("open", () => {
-      if (command.tty) restore = shareTerminal(socket, terminal);
+      if (command.tty) restore = attachTerminal(socket, terminal);
       if (command.stdin) sendInput(socket, stdin);
     });
     socket.on("message", (data: Buffer) => {
       const bytes = data.subarray(1);
       switch (data[0]) {
         case channel.stdout:
-          write(socket, stdout, bytes);
+          writeWithBackpressure(socket, stdout, bytes);
           break;
         case channel.stderr:
-          write(socket, stderr, bytes);
+          writeWithBackpressure(socket, stderr, bytes);
           break;
         case channel.error:
-          outcome = outcomeOf(bytes.toString());
+          outcome = parseExitStatus(bytes.toString());
           break;
         default:
           break;
@@ -75,7 +75,7 @@ export function requireTerminal(tty: boolean, { stdin }: Terminal): void {
     throw new UsageError("-t needs a terminal: omit it if the input is a file or a pipe");
 }
 
-function pathOf({ namespace, pod, container, command, stdin, tty }: PodCommand): string {
+function buildExecPath({ namespace, pod, container, command, stdin, tty }: PodCommand): string {
   const query = new URLSearchParams(command.map((word): [string, string] => ["command", word]));
   if (container !== undefined) query.set("container", container);
   query.set("stdin", String(stdin));
@@ -85,12 +85,12 @@ function pathOf({ namespace, pod, container, command, stdin, tty }: PodCommand):
   return `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/exec?${query}`;
 }
 
-/** Each key goes over as it is typed, and the size as it changes. Returns what gives the terminal back. */
-function shareTerminal(socket: WebSocket, { stdin, stdout }: Terminal): () => void {
+/** Switches the terminal to raw mode and forwards size changes. Returns a function that restores the terminal. */
+function attachTerminal(socket: WebSocket, { stdin, stdout }: Terminal): () => void {
   stdin.setRawMode?.(true);
   const tellSize = () => {
     const size = { Width: stdout.columns || 80, Height: stdout.rows || 24 };
-    socket.send(frame(channel.resize, Buffer.from(JSON.stringify(size))));
+    socket.send(encodeFrame(channel.resize, Buffer.from(JSON.stringify(size))));
   };
   stdout.on("resize", tellSize);
   tellSize();
@@ -100,8 +100,8 @@ function shareTerminal(socket: WebSocket, { stdin, stdout }: Terminal): () => vo
   };
 }
 
-/** Takes no more from the pod while what it printed waits to be read. */
-function write(socket: WebSocket, to: Writable, bytes: Buffer): void {
+/** Writes the pod's output, and pauses the socket while the output stream is full. */
+function writeWithBackpressure(socket: WebSocket, to: Writable, bytes: Buffer): void {
   if (to.write(bytes)) return;
   socket.pause();
   to.once("drain", () => socket.resume());
@@ -109,7 +109,7 @@ function write(socket: WebSocket, to: Writable, bytes: Buffer): void {
 
 function sendInput(socket: WebSocket, stdin: Readable): void {
   stdin.on("data", (chunk: Buffer) => {
-    socket.send(frame(channel.stdin, chunk), () => {
+    socket.send(encodeFrame(channel.stdin, chunk), () => {
       if (socket.bufferedAmount < bufferedBytesMax) stdin.resume();
     });
     if (socket.bufferedAmount >= bufferedBytesMax) stdin.pause();
@@ -117,11 +117,11 @@ function sendInput(socket: WebSocket, stdin: Readable): void {
   stdin.on("end", () => socket.send(Buffer.of(channel.close, channel.stdin)));
 }
 
-function frame(to: number, bytes: Buffer): Buffer {
+function encodeFrame(to: number, bytes: Buffer): Buffer {
   return Buffer.concat([Buffer.of(to), bytes]);
 }
 
-/** The last word on the error channel, which is a `Status` without its kind. */
+/** The final message on the error channel: a `Status` without its `kind`. */
 const outcomeSchema = z.object({
   status: z.string(),
   message: z.string().optional(),
@@ -130,8 +130,8 @@ const outcomeSchema = z.object({
     .optional(),
 });
 
-/** The exit code, or why there is none. */
-function outcomeOf(text: string): number | Error {
+/** Parses the final status into the exit code, or into an error if it has none. */
+function parseExitStatus(text: string): number | Error {
   const parsed = outcomeSchema.safeParse(JSON.parse(text));
   if (!parsed.success) return new UsageError(`the server ended the program with ${text}`);
   const { status, message, details } = parsed.data;

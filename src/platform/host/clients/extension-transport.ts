@@ -11,13 +11,13 @@ export interface ExtensionTransportOptions {
   readonly agent?: Agent;
   /** Finds the addresses of a name. */
   readonly lookup?: LookupFunction;
-  /** From a board without power nothing comes back, and the kernel alone would try for two minutes. */
+  /** The connect timeout. Without it, the kernel would try to reach a powered-off board for two minutes. */
   readonly connectMsMax?: number;
 }
 
-/** Go's servers keep an unused connection for longer, and Node's tell how long they do. */
+/** How long an idle connection is kept. Go servers keep theirs longer, and Node servers announce their limit. */
 const idleMsMax = 30_000;
-/** For each extension. */
+/** The maximum number of idle connections per extension. */
 const idleConnectionsMax = 4;
 /** The options of the HTTP agent. */
 export const keptConnections = { keepAlive: true, maxFreeSockets: idleConnectionsMax, timeout: idleMsMax };
@@ -36,7 +36,7 @@ export class HttpsExtensionTransport implements ExtensionTransport {
   }
 
   request({ host, port, serverName, caPem, isInsecure, isAnywhere, client, ...rest }: ExtensionRequest): ClientRequest {
-    if (isAnywhere !== true && isIP(host) !== 0 && !isProxyable(host)) throw notAllowed(host);
+    if (isAnywhere !== true && isIP(host) !== 0 && !isProxyable(host)) throw forbiddenAddressError(host);
     if (caPem !== undefined && !caPem.includes("-----BEGIN CERTIFICATE-----")) {
       throw new Error("unable to load root certificates: unable to parse bytes as PEM block");
     }
@@ -77,11 +77,11 @@ export function allowedLookup(lookup: LookupFunction): LookupFunction {
       const addresses = Array.isArray(found) ? found : [{ address: found, family: isIP(found) }];
       const allowed = addresses.filter(({ address }) => isProxyable(address));
       const [first] = allowed;
-      if (first === undefined) return callback(notAllowed(`${name} (${addresses[0]?.address})`), []);
+      if (first === undefined) return callback(forbiddenAddressError(`${name} (${addresses[0]?.address})`), []);
       return options.all === true ? callback(null, allowed) : callback(null, first.address, first.family);
     });
 }
 
-function notAllowed(host: string): Error {
+function forbiddenAddressError(host: string): Error {
   return new Error(`address not allowed: ${host} is a loopback, link-local or metadata address; use one of a server`);
 }

@@ -5,24 +5,24 @@ import { Agent, request as httpsRequest } from "node:https";
 import { ApiError } from "../../../api/api-error.ts";
 import type { ApiReply, ApiRequest, ApiTransport, ApiWatchEvent } from "../../../api/exchange.ts";
 import { FleetUnreachableError, messageOf } from "../../../lib/errors.ts";
-import { jsonLines } from "../../../protocol/json-lines.ts";
+import { readJsonLines } from "../../../protocol/json-lines.ts";
 import { identityOf } from "../../pki/peer-identity.ts";
 
 export interface HttpsTransportOptions {
-  /** `10.99.0.1:6443` */
+  /** The voter's API address, such as `10.99.0.1:6443`. */
   readonly server: string;
   readonly caPem: string;
-  /** Whom to ask as; absent for a board that has no certificate yet. */
+  /** The client certificate; absent for a board that has none yet. */
   readonly certificatePem?: string;
   readonly keyPem?: string;
-  /** Sent with each request. */
+  /** A bearer token, sent with each request. */
   readonly token?: string;
 }
 
-/** Its first word is whom a change is put down to. */
+/** The API server uses the first word of the user agent as the field manager of a change. */
 const userAgent = "bramble";
 const answerTimeoutMs = 30_000;
-/** Of a board without power nothing comes back, and the kernel alone would try for two minutes. */
+/** The connect timeout. Without it, the kernel would try to reach a powered-off board for two minutes. */
 const connectMsMax = 10_000;
 const bodyBytesMax = 64 * 1_024 * 1_024;
 
@@ -39,7 +39,7 @@ export class HttpsTransport implements ApiTransport {
       ca: caPem,
       ...(certificatePem === undefined ? {} : { cert: certificatePem }),
       ...(keyPem === undefined ? {} : { key: keyPem }),
-      // The CA is the fleet's own and signs boards too: what counts is that a voter answers, under whatever address.
+      // The fleet's CA also signs plain boards, so check that the server is a voter. Its address does not matter.
       checkServerIdentity: (_host, certificate) =>
         identityOf(certificate)?.voterId === undefined ? new Error("it is not a voter of the fleet") : undefined,
     });
@@ -47,7 +47,7 @@ export class HttpsTransport implements ApiTransport {
 
   async request(request: ApiRequest, signal?: AbortSignal): Promise<ApiReply> {
     const response = await this.#send(request, signal, answerTimeoutMs);
-    const warnings = warningsOf(response);
+    const warnings = parseWarnings(response);
     return {
       status: response.statusCode ?? 0,
       body: await this.#body(response),
@@ -63,16 +63,16 @@ export class HttpsTransport implements ApiTransport {
       return;
     }
     try {
-      for await (const event of jsonLines(response, bodyBytesMax)) yield watchEvent(event);
+      for await (const event of readJsonLines(response, bodyBytesMax)) yield parseWatchEvent(event);
     } catch (error) {
-      // A stream that breaks has ended: the watcher resumes from what it saw, as after any end.
+      // Treat a broken stream as a normal end: the watcher resumes from its last event.
       if (!isBrokenStream(error)) throw error;
     } finally {
       response.destroy();
     }
   }
 
-  /** The body of what is no JSON, as it comes. Throws `ApiError` for a refusal. */
+  /** Streams a response body that is not JSON. Throws `ApiError` for an error status. */
   async download(path: string): Promise<{ readonly byteCount: number; readonly chunks: AsyncIterable<Buffer> }> {
     const response = await this.#send({ method: "GET", path }, undefined, answerTimeoutMs);
     const status = response.statusCode ?? 0;
@@ -80,7 +80,7 @@ export class HttpsTransport implements ApiTransport {
     return { byteCount: Number(response.headers["content-length"] ?? 0), chunks: response };
   }
 
-  /** The same of what may go on for ever, until it ends or the signal aborts. */
+  /** Streams a possibly endless response body, until it ends or the signal aborts. */
   async *stream(path: string, query: Readonly<Record<string, string>>, signal: AbortSignal): AsyncGenerator<Buffer> {
     const response = await this.#send({ method: "GET", path, query, accept: "*/*" }, signal);
     const status = response.statusCode ?? 0;
@@ -149,15 +149,15 @@ export class HttpsTransport implements ApiTransport {
   }
 }
 
-/** `299 - "unknown field \"spec.foo\""`, as RFC 7234 has it. */
-function warningsOf({ headers }: IncomingMessage): string[] {
+/** Parses `Warning` headers (RFC 7234), such as `299 - "unknown field \"spec.foo\""`. */
+function parseWarnings({ headers }: IncomingMessage): string[] {
   const { warning = "" } = headers;
   return Array.from(warning.matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g), ([, text = ""]) => text.replace(/\\(.)/g, "$1"));
 }
 
 const eventTypes = ["ADDED", "MODIFIED", "DELETED", "BOOKMARK", "ERROR"] as const;
 
-function watchEvent(event: unknown): ApiWatchEvent {
+function parseWatchEvent(event: unknown): ApiWatchEvent {
   const { type, object }: { type?: unknown; object?: unknown } =
     typeof event === "object" && event !== null ? event : {};
   const known = eventTypes.find((name) => name === type);

@@ -2,7 +2,7 @@
 
 export interface Place {
   readonly fleet: string;
-  /** `https://10.99.0.1:6443` */
+  /** The API server's URL, such as `https://10.99.0.1:6443`. */
   readonly server: string;
   readonly caPem: string;
 }
@@ -10,17 +10,17 @@ export interface Place {
 export interface Administrator extends Place {
   readonly certificatePem: string;
   readonly keyPem: string;
-  /** Each gets a context of its own, `gate@home`. */
+  /** Each of these voters gets its own context, named `<node>@<fleet>`. */
   readonly voters?: readonly VoterPlace[];
 }
 
 export interface VoterPlace {
   readonly node: string;
-  /** `https://10.99.0.2:6443` */
+  /** The voter's API URL, such as `https://10.99.0.2:6443`. */
   readonly server: string;
 }
 
-/** The current context is that of `server`. */
+/** Renders the administrator's kubeconfig. Its current context points to `server`. */
 export function writeKubeconfig(administrator: Administrator): string {
   const { fleet, server, caPem, certificatePem, keyPem, voters = [] } = administrator;
   const others = voters.map((voter) => ({ ...voter, name: `${voter.node}@${fleet}` }));

@@ -13,14 +13,14 @@ export interface KubeconfigFile {
   readonly text: string;
 }
 
-/** Whom a context speaks for: by certificate, by token, or by both. */
+/** The server and credentials of a kubeconfig context: a certificate, a token, or both. */
 export interface KubeconfigUser extends Place {
   readonly certificatePem?: string;
   readonly keyPem?: string;
   readonly token?: string;
   /** The default namespace of commands. */
   readonly namespace?: string;
-  /** Where else the same fleet answers, by its CA: `https://10.99.0.2:6443`. */
+  /** The URLs of the kubeconfig's other servers with the same CA, and thus of the same fleet. */
   readonly otherServers: readonly string[];
 }
 
@@ -34,7 +34,7 @@ const listOf = <Entry extends z.ZodType>(entry: Entry) =>
     .nullish()
     .transform((entries) => entries ?? []);
 
-/** Entries of other clusters may be of any kind: what a context needs is asked for when it is used. */
+/** Lenient, because entries may belong to other clusters. Required fields are checked when a context is used. */
 const kubeconfigSchema = z.object({
   clusters: listOf(
     z.object({
@@ -91,14 +91,14 @@ export function readKubeconfigs(files: readonly KubeconfigFile[], wanted?: strin
     );
   }
   const { server } = cluster.cluster;
-  const caPem = caOf(cluster);
+  const caPem = readCaPem(cluster);
   if (server === undefined || !URL.canParse(server) || caPem === undefined) {
     throw new UsageError(
       `${cluster.path} has no server with its certificate authority for ${cluster.name}, which a fleet of bramble needs: choose another context with --context`,
     );
   }
   return {
-    fleet: fleetOf(caPem) ?? cluster.name,
+    fleet: fleetNameFromCa(caPem) ?? cluster.name,
     server,
     caPem,
     ...credentialsOf(user),
@@ -107,7 +107,7 @@ export function readKubeconfigs(files: readonly KubeconfigFile[], wanted?: strin
   };
 }
 
-/** Which voters the file has contexts for. Throws `UsageError` naming `path` where it is no kubeconfig. */
+/** Lists the voters that have entries in a kubeconfig. Throws `UsageError` if the file is invalid. */
 export function votersOfKubeconfig(source: string, path: string): VoterPlace[] {
   const { clusters } = parseConfig(source, path);
   return clusters.flatMap(({ name, cluster: { server } }) => {
@@ -121,9 +121,9 @@ type Cluster = Config["clusters"][number] & { readonly path: string };
 type User = Config["users"][number] & { readonly path: string };
 
 function credentialsOf({ name, path, user }: User) {
-  const certificatePem = inlineOrFile(path, user?.["client-certificate-data"], user?.["client-certificate"]);
-  const keyPem = inlineOrFile(path, user?.["client-key-data"], user?.["client-key"]);
-  const token = user?.token ?? (user?.tokenFile && textOf(path, user.tokenFile).trim());
+  const certificatePem = readInlineOrFile(path, user?.["client-certificate-data"], user?.["client-certificate"]);
+  const keyPem = readInlineOrFile(path, user?.["client-key-data"], user?.["client-key"]);
+  const token = user?.token ?? (user?.tokenFile && readReferencedFile(path, user.tokenFile).trim());
   if (!token && (certificatePem === undefined || keyPem === undefined)) {
     throw new UsageError(`${path} has neither a certificate with its key nor a token for ${name}: add one of them`);
   }
@@ -134,8 +134,8 @@ function credentialsOf({ name, path, user }: User) {
   };
 }
 
-function caOf({ path, cluster }: Cluster): string | undefined {
-  return inlineOrFile(path, cluster["certificate-authority-data"], cluster["certificate-authority"]);
+function readCaPem({ path, cluster }: Cluster): string | undefined {
+  return readInlineOrFile(path, cluster["certificate-authority-data"], cluster["certificate-authority"]);
 }
 
 function otherServers(clusters: readonly Cluster[], asked: string, caPem: string): string[] {
@@ -148,13 +148,13 @@ function otherServers(clusters: readonly Cluster[], asked: string, caPem: string
   return [...new Set(servers)].filter((server) => server !== asked);
 }
 
-/** Names of files are relative to the kubeconfig that has them. */
-function inlineOrFile(path: string, data: string | undefined, file: string | undefined): string | undefined {
+/** Returns the decoded inline data, or else the file's content. `file` is relative to the kubeconfig. */
+function readInlineOrFile(path: string, data: string | undefined, file: string | undefined): string | undefined {
   if (data !== undefined) return Buffer.from(data, "base64").toString();
-  return file === undefined ? undefined : textOf(path, file);
+  return file === undefined ? undefined : readReferencedFile(path, file);
 }
 
-function textOf(path: string, file: string): string {
+function readReferencedFile(path: string, file: string): string {
   const place = resolve(dirname(path), file);
   try {
     return readFileSync(place, "utf8");
@@ -163,8 +163,8 @@ function textOf(path: string, file: string): string {
   }
 }
 
-/** As the fleet's own CA has it: people rename the clusters of their files. Undefined of any other CA. */
-function fleetOf(caPem: string): string | undefined {
+/** Reads the fleet's name from its CA, since users rename kubeconfig clusters. Undefined for any other CA. */
+function fleetNameFromCa(caPem: string): string | undefined {
   try {
     return /^CN=bramble (.+)$/m.exec(new X509Certificate(caPem).subject)?.[1];
   } catch {
@@ -172,7 +172,7 @@ function fleetOf(caPem: string): string | undefined {
   }
 }
 
-/** A voter reads its own file every minute, and parsing it takes longer than all else that it does then. */
+/** Caches the last parsed file: a voter reads its kubeconfig every minute, and parsing is the slowest step. */
 let latest: { readonly source: string; readonly config: Config } | undefined;
 
 function parseConfig(source: string, path: string): Config {

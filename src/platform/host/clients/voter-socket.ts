@@ -32,7 +32,7 @@ export function openVoterSocket(
     response.setEncoding("utf8").on("data", (text: string) => {
       body += text;
     });
-    response.on("end", () => onFailure(refusalOf(response.statusCode ?? 0, body)));
+    response.on("end", () => onFailure(toApiError(response.statusCode ?? 0, body)));
   });
   socket.on("error", (cause) =>
     onFailure(new UsageError(`${server} does not answer (${messageOf(cause)})`, { cause })),
@@ -40,6 +40,6 @@ export function openVoterSocket(
   return socket;
 }
 
-function refusalOf(code: number, body: string): ApiError {
+function toApiError(code: number, body: string): ApiError {
   return ApiError.fromReply(code, jsonOf(body) ?? body);
 }

@@ -2,7 +2,7 @@ import { type AppliedFix, describeStep, type Finding } from "../../../doctor/fin
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { messageOf } from "../../../lib/errors.ts";
 
-/** Goes through the steps of a finding's fix; stops at the first that fails, and says so. */
+/** Runs the steps of a finding's fix. Stops at the first failure, and reports it in the result. */
 export async function applyFix(root: HostRoot, { check, steps = [] }: Finding): Promise<AppliedFix> {
   const done: string[] = [];
   for (const step of steps) {

@@ -6,7 +6,7 @@ import { hasBatteryClock, timesyncPath } from "./clock-keeper.ts";
 import type { Process } from "./processes.ts";
 
 const bytesPerKibibyte = 1024;
-/** The kernel's own words; its driver forgets within two seconds what the firmware remembered. */
+/** Searches the kernel log for under-voltage, because the driver clears the firmware's flag within two seconds. */
 const voltageLog = ["journalctl", "--dmesg", "--boot", "--quiet", "--lines=1", "--grep=Undervoltage detected"] as const;
 const timeDaemons: Readonly<Record<string, string>> = {
   // The kernel cuts names at 15 characters.
@@ -60,7 +60,7 @@ export async function readPowerFacts(root: HostRoot): Promise<PowerFacts> {
   };
 }
 
-/** From the firmware's own command. A kernel with a driver for the voltage logs a warning when the file is read. */
+/** Reads the throttling flags with `vcgencmd`. Falls back to sysfs only without a voltage driver, which would warn. */
 async function readThrottled(root: HostRoot, hasDriver: boolean): Promise<number | undefined> {
   const said = await root.run(["vcgencmd", "get_throttled"]).catch(() => undefined);
   const text = said ?? (hasDriver ? undefined : await root.text(throttledPath));

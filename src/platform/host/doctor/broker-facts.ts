@@ -5,7 +5,7 @@ import { parseEndpoint } from "../../../lib/endpoint.ts";
 import { askBrokerLimit } from "../../mqtt/shared/broker-limit.ts";
 import type { BoardIdentity } from "../board-identity.ts";
 
-/** Asks the broker that the fleet shares, as this board; undefined where there is none, or where it cannot be asked. */
+/** Queries the shared broker's message size limit. Undefined if there is no such broker or the query fails. */
 export async function readBrokerFacts(
   root: HostRoot,
   dataDir: string,

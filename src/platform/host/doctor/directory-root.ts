@@ -4,7 +4,7 @@ import type { HostRoot } from "../../../doctor/ports.ts";
 import { type RunCommand, runCommand } from "../run-command.ts";
 import { writeDurably } from "../write-durably.ts";
 
-/** The board whose root directory is `root`: this machine's own is `/`. Programs are run on this machine. */
+/** Creates a `HostRoot` whose files are below the directory `root`. Commands still run on this machine. */
 export function directoryRoot(root: string, run: RunCommand = runCommand): HostRoot {
   const at = (path: string) => join(root, path);
   const may = (path: string, mode: number) =>

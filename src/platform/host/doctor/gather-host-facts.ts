@@ -15,14 +15,14 @@ import { readRefusedRules } from "./rule-facts.ts";
 import { readStorageFacts, readSwaps } from "./storage-facts.ts";
 
 export interface HostQuestion {
-  /** What the board is to do, as far as no fleet has decided it. */
+  /** The board's intended settings. The identity of a board that has joined a fleet overrides them. */
   readonly wanted: Wanted;
   readonly nowMs: number;
   /** A clock that shows an earlier time is wrong. */
   readonly floorMs: number;
 }
 
-/** Reads all that the doctor asks for off a board; changes nothing. What cannot be read is absent from the facts. */
+/** Collects all facts for the doctor, without changing the board. Unreadable facts are left out. */
 export async function gatherHostFacts(
   root: HostRoot,
   { wanted, nowMs, floorMs }: HostQuestion,

@@ -19,7 +19,7 @@ export async function readKernelFacts(root: HostRoot): Promise<Omit<KernelFacts,
   };
 }
 
-/** Built in or loaded; or there to be loaded. */
+/** Returns whether a kernel module is loaded (or built in), available for loading, or absent. */
 export async function moduleState(root: HostRoot, name: string): Promise<ModuleState> {
   if (await root.exists(`/sys/module/${name}`)) return "loaded";
   const release = ((await root.text("/proc/sys/kernel/osrelease")) ?? "").trim();
@@ -27,7 +27,7 @@ export async function moduleState(root: HostRoot, name: string): Promise<ModuleS
   const [builtin = "", dependencies = ""] = await Promise.all(lists);
   const file = `/${name}.ko`;
   if (builtin.includes(file)) return "loaded";
-  // A dependency's name stands behind the colon of the modules that need it, and before its own.
+  // `modules.dep` names every installed module, in its own line and in the lines of modules that need it.
   return dependencies.includes(file) ? "available" : "absent";
 }
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import type { Listener, NetworkFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { formatAddress } from "../../../lib/ipv4.ts";
-import { knownItems } from "../network/parse-ip-listing.ts";
+import { lenientArraySchema } from "../network/parse-ip-listing.ts";
 import type { Process } from "./processes.ts";
 
 /** `/proc/net/tcp`: a socket that waits for connections. */
@@ -18,20 +18,20 @@ export async function readNetworkFacts(root: HostRoot, processes: readonly Proce
       return parseSockets((await root.text(`/proc/net/${name}`)) ?? "", protocol);
     }),
   );
-  const owners = ownersOf(processes);
+  const owners = mapSocketsToProcesses(processes);
   return {
     routes: await readRoutes(root),
     listeners: tables.flat().map(({ inode, ...socket }) => {
       const owner = owners.get(inode);
       return { ...socket, processId: owner?.id, program: owner?.program };
     }),
-    nameServers: nameServersOf((await root.text("/etc/resolv.conf")) ?? ""),
-    upstreamServers: nameServersOf((await root.text(upstreamPath)) ?? ""),
+    nameServers: parseNameServers((await root.text("/etc/resolv.conf")) ?? ""),
+    upstreamServers: parseNameServers((await root.text(upstreamPath)) ?? ""),
     waitService: await findWaitService(root),
   };
 }
 
-/** The engine starts after `network-online.target`, which waits for one of these. */
+/** Finds an enabled wait-online service without a timeout override. It delays the start of the container engine. */
 async function findWaitService(root: HostRoot): Promise<string | undefined> {
   const directory = "/etc/systemd/system";
   for (const name of ["NetworkManager-wait-online.service", "systemd-networkd-wait-online.service"]) {
@@ -43,8 +43,8 @@ async function findWaitService(root: HostRoot): Promise<string | undefined> {
   return undefined;
 }
 
-const ruleListSchema = knownItems(z.object({ table: z.string().optional() }));
-const routeListSchema = knownItems(
+const ruleListSchema = lenientArraySchema(z.object({ table: z.string().optional() }));
+const routeListSchema = lenientArraySchema(
   z.object({
     dst: z.string(),
     dev: z.string().optional(),
@@ -62,7 +62,7 @@ export async function readRoutes(root: Pick<HostRoot, "text" | "run">): Promise<
   try {
     const rules = ruleListSchema.parse(await list("rule", "show"));
     const routes = routeListSchema.parse(await list("route", "show", "table", "all"));
-    // The kernel's own table of the board's addresses, whose networks are in the main table.
+    // Skip the table `local`: it holds the board's own addresses, whose networks are in the main table.
     const tables = new Set(rules.map(({ table }) => table).filter((table) => table !== "local"));
     return routes.flatMap(({ dst, table, dev, nexthops }) => {
       const link = dev ?? nexthops[0]?.dev;
@@ -75,10 +75,10 @@ export async function readRoutes(root: Pick<HostRoot, "text" | "run">): Promise<
 }
 
 async function readMainTable(root: Pick<HostRoot, "text">): Promise<NetworkFacts["routes"]> {
-  return rowsOf((await root.text("/proc/net/route")) ?? "").flatMap(
+  return parseTableRows((await root.text("/proc/net/route")) ?? "").flatMap(
     ([link = "", destination = "", , , , , , mask = ""]) => {
-      const bits = bitsOf(addressOf(mask));
-      return bits === undefined ? [] : [{ prefix: `${formatAddress(addressOf(destination))}/${bits}`, link }];
+      const bits = prefixLengthOf(parseHexAddress(mask));
+      return bits === undefined ? [] : [{ prefix: `${formatAddress(parseHexAddress(destination))}/${bits}`, link }];
     },
   );
 }
@@ -86,15 +86,15 @@ async function readMainTable(root: Pick<HostRoot, "text">): Promise<NetworkFacts
 type Socket = Omit<Listener, "processId" | "program"> & { readonly inode: string };
 
 function parseSockets(text: string, protocol: "tcp" | "udp"): readonly Socket[] {
-  return rowsOf(text).flatMap(([, local = "", , state = "", , , , , , inode = ""]) => {
+  return parseTableRows(text).flatMap(([, local = "", , state = "", , , , , , inode = ""]) => {
     const [address = "", port = ""] = local.split(":");
     if (state !== (protocol === "tcp" ? listening : bound)) return [];
-    return [{ protocol, port: Number.parseInt(port, 16), address: addressText(address), inode }];
+    return [{ protocol, port: Number.parseInt(port, 16), address: formatHexAddress(address), inode }];
   });
 }
 
-/** The header aside. */
-function rowsOf(text: string): string[][] {
+/** Splits a `/proc/net` table into rows of fields, without the header line. */
+function parseTableRows(text: string): string[][] {
   return text
     .split("\n")
     .slice(1)
@@ -102,23 +102,23 @@ function rowsOf(text: string): string[][] {
     .map((line) => line.trim().split(/\s+/));
 }
 
-/** The kernel writes the four bytes as a number of the machine, which is little-endian on all that is supported. */
-function addressOf(hex: string): number {
+/** Parses an IPv4 address from `/proc/net`. It is in host byte order: little-endian on all supported machines. */
+function parseHexAddress(hex: string): number {
   const bytes = (hex.match(/../g) ?? []).map((pair) => Number.parseInt(pair, 16)).reverse();
   return bytes.reduce((address, byte) => address * 256 + byte, 0);
 }
 
-function addressText(hex: string): string {
-  if (hex.length === 8) return formatAddress(addressOf(hex));
+function formatHexAddress(hex: string): string {
+  if (hex.length === 8) return formatAddress(parseHexAddress(hex));
   return /^0+$/.test(hex) ? "::" : `[${hex.toLowerCase()}]`;
 }
 
-function bitsOf(mask: number): number | undefined {
+function prefixLengthOf(mask: number): number | undefined {
   for (let bits = 0; bits <= 32; bits += 1) if (2 ** 32 - 2 ** (32 - bits) === mask) return bits;
   return undefined;
 }
 
-function ownersOf(processes: readonly Process[]): ReadonlyMap<string, Process> {
+function mapSocketsToProcesses(processes: readonly Process[]): ReadonlyMap<string, Process> {
   const owners = new Map<string, Process>();
   for (const process of processes) {
     for (const path of process.open) {
@@ -129,6 +129,6 @@ function ownersOf(processes: readonly Process[]): ReadonlyMap<string, Process> {
   return owners;
 }
 
-function nameServersOf(text: string): readonly string[] {
+function parseNameServers(text: string): readonly string[] {
   return Array.from(text.matchAll(/^\s*nameserver\s+(\S+)/gm), ([, address = ""]) => address);
 }

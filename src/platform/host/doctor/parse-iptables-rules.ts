@@ -53,14 +53,14 @@ function parseRule(words: readonly string[]): FilterRule | undefined {
   const matches = words.slice(0, end).flatMap((option, at): readonly FilterMatch[] => {
     if (!option.startsWith("-") || neutralOptions.includes(option)) return [];
     const field = fields[option];
-    const values = (words[at + 1] ?? "").split(",").map((value) => normalValue(field, value));
+    const values = (words[at + 1] ?? "").split(",").map((value) => normalizeValue(field, value));
     return [{ field, values, isNegated: words[at - 1] === "!" }];
   });
   // A target such as LOG counts as a chain without rules.
   return { matches, verdict: verdicts[target] ?? { chain: target, returns: words[end] === "-j" } };
 }
 
-function normalValue(field: PacketField | undefined, value: string): string {
+function normalizeValue(field: PacketField | undefined, value: string): string {
   if (field === "state") return value.toLowerCase();
   if (field === "port") return value.replace(":", "-");
   if (field === "protocol") return protocolNames[value] ?? value;

@@ -89,12 +89,12 @@ export function parseNftRules(text: string): readonly FilterTable[] {
 function parseRule(statements: readonly Readonly<Record<string, unknown>>[]): readonly FilterRule[] {
   const matches: FilterMatch[] = [];
   for (const statement of statements) {
-    const verdict = verdictOf(statement);
+    const verdict = parseVerdict(statement);
     if (verdict !== undefined) return [{ matches, verdict }];
     if ("vmap" in statement) return parseVerdictMap(statement["vmap"], matches);
     if (neutralStatements.some((name) => name in statement)) continue;
     const match = matchSchema.safeParse(statement["match"]).data;
-    matches.push(...(match === undefined ? [unknownMatch] : matchesOf(match.left, match.right, match.op === "!=")));
+    matches.push(...(match === undefined ? [unknownMatch] : parseMatches(match.left, match.right, match.op === "!=")));
   }
   return [];
 }
@@ -103,12 +103,12 @@ function parseVerdictMap(listed: unknown, before: readonly FilterMatch[]): reado
   const map = verdictMapSchema.safeParse(listed).data;
   if (map === undefined) return [{ matches: [...before, unknownMatch], verdict: "accept" }];
   return map.data.set.map(([value, verdict]) => ({
-    matches: [...before, ...matchesOf(map.key, value, false)],
-    verdict: verdictOf(verdict) ?? "accept",
+    matches: [...before, ...parseMatches(map.key, value, false)],
+    verdict: parseVerdict(verdict) ?? "accept",
   }));
 }
 
-function matchesOf(left: unknown, right: unknown, isNegated: boolean): readonly FilterMatch[] {
+function parseMatches(left: unknown, right: unknown, isNegated: boolean): readonly FilterMatch[] {
   const selector = selectorSchema.safeParse(left).data ?? "";
   const values = valuesSchema.safeParse(right).data;
   const [header = ""] = selector.split(" ");
@@ -118,7 +118,7 @@ function matchesOf(left: unknown, right: unknown, isNegated: boolean): readonly 
     : [match];
 }
 
-function verdictOf(statement: Readonly<Record<string, unknown>>): FilterVerdict | undefined {
+function parseVerdict(statement: Readonly<Record<string, unknown>>): FilterVerdict | undefined {
   if ("accept" in statement) return "accept";
   if ("drop" in statement || "reject" in statement) return "drop";
   if ("return" in statement) return "return";

@@ -1,15 +1,15 @@
-/** Who runs on the board, and what they hold open. */
+/** Lists the board's processes and their open files. */
 import type { HostRoot } from "../../../doctor/ports.ts";
 
 export interface Process {
   readonly id: number;
-  /** As the kernel names it, at most 15 characters. */
+  /** The process name from `/proc/<pid>/comm`, at most 15 characters. */
   readonly program: string;
   /** The targets of the process's file descriptors: paths, and `socket:[4711]`. */
   readonly open: readonly string[];
 }
 
-/** Without root, what others hold open stays unknown. */
+/** Lists all processes. Only root can see the open files of other users' processes. */
 export async function readProcesses(root: HostRoot): Promise<readonly Process[]> {
   const ids = (await root.names("/proc")).filter((name) => /^\d+$/.test(name));
   const found = await Promise.all(ids.map((id) => readProcess(root, id)));
@@ -18,7 +18,7 @@ export async function readProcesses(root: HostRoot): Promise<readonly Process[]>
 
 async function readProcess(root: HostRoot, id: string): Promise<Process | undefined> {
   const program = await root.text(`/proc/${id}/comm`);
-  // It has ended meanwhile.
+  // The process has exited since it was listed.
   if (program === undefined) return undefined;
   const descriptors = await root.names(`/proc/${id}/fd`);
   const open = await Promise.all(descriptors.map((name) => root.link(`/proc/${id}/fd/${name}`)));

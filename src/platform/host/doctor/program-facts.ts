@@ -2,14 +2,14 @@
 import type { InstalledPrograms } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { type Program, programs } from "../../../doctor/programs.ts";
-import { isProgram } from "./requirement-facts.ts";
+import { isProgramInstalled } from "./requirement-facts.ts";
 
-/** `path` is the search path. */
+/** Finds the installed programs and their versions. `path` is the value of `PATH`. */
 export async function readInstalledPrograms(root: HostRoot, path: string): Promise<InstalledPrograms> {
   const installed: Record<string, { version: string | undefined }> = {};
   // One at a time: a board may be short of memory.
   for (const program of programs) {
-    if (await isProgram(root, program.name, path))
+    if (await isProgramInstalled(root, program.name, path))
       installed[program.name] = { version: await versionOf(root, program) };
   }
   return installed;

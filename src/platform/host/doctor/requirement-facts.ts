@@ -4,7 +4,7 @@ import { delimiter, join } from "node:path";
 import { type ProgramName, programNames, type RequirementFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { engines, podmanSettingsPath } from "../../../lib/engines.ts";
-import { engineAt } from "../../docker/engine-socket.ts";
+import { detectEngine } from "../../docker/engine-socket.ts";
 import { directoryRoot } from "./directory-root.ts";
 import { moduleState } from "./kernel-facts.ts";
 
@@ -29,19 +29,19 @@ export async function gatherRequirementFacts(
   const path = env["PATH"] ?? "";
   const chosen = (await root.exists(podmanSettingsPath)) ? "podman" : "docker";
   const dockerHost = env["DOCKER_HOST"] || `unix://${engines[chosen].socket}`;
-  const found = await Promise.all(programNames.map((name) => isProgram(root, name, path)));
+  const found = await Promise.all(programNames.map((name) => isProgramInstalled(root, name, path)));
   const programs = Object.fromEntries(programNames.map((name, index) => [name, found[index] ?? false]));
   return {
     platform,
     uid,
     programs: programs as Record<ProgramName, boolean>,
     kernelWireguard: (await moduleState(root, "wireguard")) !== "absent",
-    ...(await askEngine(root, dockerHost)),
+    ...(await probeEngine(root, dockerHost)),
   };
 }
 
-export async function isProgram(root: HostRoot, name: string, path: string): Promise<boolean> {
-  // As the commands themselves are looked for: a service's path may lack the sbin directories.
+export async function isProgramInstalled(root: HostRoot, name: string, path: string): Promise<boolean> {
+  // Search the same directories as `runCommand`: a service's PATH may lack the sbin directories.
   const directories = [...path.split(delimiter), "/usr/sbin", "/sbin", "/usr/bin", "/bin"].filter(
     (part) => part !== "",
   );
@@ -49,7 +49,7 @@ export async function isProgram(root: HostRoot, name: string, path: string): Pro
   return found.includes(true);
 }
 
-async function askEngine(
+async function probeEngine(
   root: HostRoot,
   dockerHost: string,
 ): Promise<Pick<RequirementFacts, "engine" | "engineName" | "engineSocket">> {
@@ -57,7 +57,7 @@ async function askEngine(
     return { engine: "unsupported", engineName: "docker", engineSocket: dockerHost };
   const engineSocket = dockerHost.slice("unix://".length);
   const socket = root.socket(engineSocket);
-  return { engine: await pingEngine(socket), engineName: engineAt(socket), engineSocket };
+  return { engine: await pingEngine(socket), engineName: detectEngine(socket), engineSocket };
 }
 
 function pingEngine(socketPath: string): Promise<RequirementFacts["engine"]> {

@@ -3,7 +3,7 @@ import type { HostRoot } from "../../../doctor/ports.ts";
 import { emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "../measurements/disk-life.ts";
 
 interface Mount {
-  /** `179:2` */
+  /** The device number as `major:minor`, such as `179:2`. */
   readonly device: string;
   readonly point: string;
   readonly isReadOnly: boolean;
@@ -16,7 +16,7 @@ export async function readStorageFacts(
   root: HostRoot,
   { path, purpose }: Pick<StorageFacts, "path" | "purpose">,
 ): Promise<StorageFacts> {
-  const mount = mountOf(await readMounts(root), path);
+  const mount = findMountOfPath(await readMounts(root), path);
   const { medium, device } = await mediumOf(root, mount);
   const space = await root.space(path);
   return {
@@ -29,7 +29,7 @@ export async function readStorageFacts(
     device,
     sizeBytes: space?.sizeBytes,
     freeBytes: space?.freeBytes,
-    lifeUsedPercent: device === undefined ? undefined : await lifeUsed(root, device, medium),
+    lifeUsedPercent: device === undefined ? undefined : await readDiskWearPercent(root, device, medium),
   };
 }
 
@@ -42,14 +42,14 @@ export async function readSwaps(root: HostRoot): Promise<readonly SwapFacts[]> {
       const [, name] = /^\/dev\/([^/]+)$/.exec(path) ?? [];
       const { medium } =
         name === undefined
-          ? await mediumOf(root, mountOf(mounts, path))
+          ? await mediumOf(root, findMountOfPath(mounts, path))
           : await mediumOfDisk(root, diskOfPartition(name), "");
       return { path, medium };
     }),
   );
 }
 
-/** `36 35 98:0 /mnt1 /mnt2 rw,noatime master:1 - ext3 /dev/root rw,errors=continue`, see proc_pid_mountinfo(5). */
+/** Parses `/proc/self/mountinfo`; see proc_pid_mountinfo(5). */
 async function readMounts(root: HostRoot): Promise<readonly Mount[]> {
   const lines = ((await root.text("/proc/self/mountinfo")) ?? "").split("\n");
   return lines.flatMap((line) => {
@@ -58,12 +58,12 @@ async function readMounts(root: HostRoot): Promise<readonly Mount[]> {
     const [fileSystem, , superOptions = ""] = after.split(" ");
     if (device === undefined || point === undefined || options === undefined || fileSystem === undefined) return [];
     const isReadOnly = [...options.split(","), ...superOptions.split(",")].includes("ro");
-    return [{ device, point: unescaped(point), isReadOnly, fileSystem }];
+    return [{ device, point: unescapeMountPoint(point), isReadOnly, fileSystem }];
   });
 }
 
-/** The deepest that holds `path`; of several at one place the last, which hides the others. */
-function mountOf(mounts: readonly Mount[], path: string): Mount | undefined {
+/** Finds the deepest mount that contains `path`. Of several at one mount point, the last hides the others. */
+function findMountOfPath(mounts: readonly Mount[], path: string): Mount | undefined {
   const holding = mounts.filter(({ point }) => path === point || path.startsWith(point === "/" ? "/" : `${point}/`));
   return holding.reduce<Mount | undefined>(
     (deepest, mount) => (mount.point.length >= (deepest?.point.length ?? 0) ? mount : deepest),
@@ -84,13 +84,13 @@ async function mediumOf(root: HostRoot, mount: Mount | undefined): Promise<Mediu
   return name === undefined ? { medium: "unknown", device: undefined } : mediumOfDisk(root, name, place);
 }
 
-/** A root that is overlaid from its boot on keeps what is written in memory; of others it is not to be seen. */
+/** An overlay root set up at boot stores its writes in memory. The medium of other overlays is unknown. */
 async function mediumOfOverlay(root: HostRoot): Promise<Medium> {
   const commandLine = (await root.text("/proc/cmdline")) ?? "";
   return /(^|\s)(boot=overlay|overlayroot=(?!disabled))/.test(commandLine) ? "memory" : "unknown";
 }
 
-/** `place` is the device's path under `/sys/devices`, where it is known. */
+/** Detects a disk's type of storage. `place` is its path under `/sys/devices`, if known. */
 async function mediumOfDisk(root: HostRoot, name: string, place: string): Promise<MediumOfDisk> {
   const known = (medium: Medium) => ({ medium, device: name });
   if (/^(zram|ram)/.test(name)) return known("memory");
@@ -114,13 +114,13 @@ function diskOfPartition(name: string): string {
   return /^(mmcblk\d+|nvme\d+n\d+)p\d+$/.exec(name)?.[1] ?? /^([shv]d[a-z]+)\d+$/.exec(name)?.[1] ?? name;
 }
 
-async function lifeUsed(root: HostRoot, device: string, medium: Medium): Promise<number | undefined> {
+async function readDiskWearPercent(root: HostRoot, device: string, medium: Medium): Promise<number | undefined> {
   if (medium === "emmc") return emmcLifeUsedPercent((await root.text(`/sys/block/${device}/device/life_time`)) ?? "");
   if (medium !== "nvme" && medium !== "ssd") return undefined;
   return smartLifeUsedPercent(await root.run(smartCommand(device)).catch(() => ""));
 }
 
-/** Blanks in mount points are written as `\040`. */
-function unescaped(point: string): string {
+/** Decodes the octal escapes in a mount point, such as `\040` for a space. */
+function unescapeMountPoint(point: string): string {
   return point.replaceAll(/\\(\d{3})/g, (_, octal: string) => String.fromCharCode(Number.parseInt(octal, 8)));
 }

@@ -11,9 +11,9 @@ type ReadText = (path: string) => Promise<string>;
 /** `dataDir` names the file system whose size counts as the board's storage. */
 export async function readBoardFacts(dataDir: string, read: ReadText = readText): Promise<BoardFacts> {
   const storage = await statfs(dataDir);
-  const machineId = (await firstOf(read, ["/var/lib/dbus/machine-id", "/etc/machine-id"])).toLowerCase();
-  const hardwareId = (await firstOf(read, ["/sys/class/dmi/id/product_uuid"])).toLowerCase();
-  const model = await modelOf(read);
+  const machineId = (await readFirstNonEmpty(read, ["/var/lib/dbus/machine-id", "/etc/machine-id"])).toLowerCase();
+  const hardwareId = (await readFirstNonEmpty(read, ["/sys/class/dmi/id/product_uuid"])).toLowerCase();
+  const model = await readModelName(read);
   return {
     hostname: hostname(),
     arch: goArchitectures[process.arch] ?? process.arch,
@@ -22,17 +22,17 @@ export async function readBoardFacts(dataDir: string, read: ReadText = readText)
     memoryBytes: totalmem(),
     storageBytes: storage.blocks * storage.bsize,
     kernelVersion: release(),
-    osImage: osImageOf(await firstOf(read, ["/etc/os-release", "/usr/lib/os-release"])),
+    osImage: parseOsName(await readFirstNonEmpty(read, ["/etc/os-release", "/usr/lib/os-release"])),
     machineId,
-    systemUuid: hardwareId || serialOf(await read("/proc/cpuinfo")) || machineId,
+    systemUuid: hardwareId || parseSerialNumber(await read("/proc/cpuinfo")) || machineId,
     bootId: (await read("/proc/sys/kernel/random/boot_id")).trim(),
     hasAppArmor: (await read("/sys/module/apparmor/parameters/enabled")).startsWith("Y"),
-    addresses: addresses(await read("/proc/net/route")),
+    addresses: listIpv4Addresses(await read("/proc/net/route")),
   };
 }
 
-/** Boards say their own name in the device tree (`Raspberry Pi 4 Model B Rev 1.4`), other machines in their firmware. */
-async function modelOf(read: ReadText): Promise<string> {
+/** Reads the model name from the device tree (`Raspberry Pi 4 Model B Rev 1.4`), or else from the firmware. */
+async function readModelName(read: ReadText): Promise<string> {
   const ownName = (await read("/proc/device-tree/model")).replaceAll("\0", "").trim();
   if (ownName !== "") return ownName;
   const names = [await read("/sys/class/dmi/id/sys_vendor"), await read("/sys/class/dmi/id/product_name")];
@@ -44,18 +44,18 @@ async function modelOf(read: ReadText): Promise<string> {
 }
 
 /** `Debian GNU/Linux 12`, without the name of the release in brackets. */
-function osImageOf(osRelease: string): string {
+function parseOsName(osRelease: string): string {
   const field = (name: string) => new RegExp(`^${name}="?([^"\n]*)`, "m").exec(osRelease)?.[1] ?? "";
   const name = field("PRETTY_NAME") || `${field("NAME")} ${field("VERSION_ID")}`;
   return name.replace(/\(.*/, "").trim() || "Linux";
 }
 
 /** A Raspberry Pi has its serial number at the end of this file. */
-function serialOf(cpuinfo: string): string {
+function parseSerialNumber(cpuinfo: string): string {
   return /^Serial\s*:\s*(\S+)/m.exec(cpuinfo)?.[1] ?? "";
 }
 
-async function firstOf(read: ReadText, paths: readonly string[]): Promise<string> {
+async function readFirstNonEmpty(read: ReadText, paths: readonly string[]): Promise<string> {
   for (const path of paths) {
     const text = (await read(path)).trim();
     if (text !== "") return text;
@@ -64,7 +64,7 @@ async function firstOf(read: ReadText, paths: readonly string[]): Promise<string
 }
 
 /** IPv4 addresses, those of the interface with the default route first. `routes` is `/proc/net/route`. */
-function addresses(routes: string): string[] {
+function listIpv4Addresses(routes: string): string[] {
   const withDefault = routes.split("\n").find((line) => line.split(/\s+/)[1] === "00000000");
   const first = withDefault?.split(/\s+/)[0];
   const found: string[] = [];

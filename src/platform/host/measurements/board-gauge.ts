@@ -6,22 +6,22 @@ import { defaultLink } from "../network/default-link.ts";
 import { runCommand } from "../run-command.ts";
 import { boardUsage } from "./board-meter.ts";
 import { diskOfLink, emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "./disk-life.ts";
-import { kernelNames, kernelText } from "./kernel-text.ts";
+import { listKernelDirectory, readKernelFile } from "./kernel-text.ts";
 import { readTemperature, readVoltageAlarm, throttledPath } from "./sensors.ts";
 
-/** `USER_HZ`, which is 100 on every Linux that programs see. */
+/** The length of a clock tick in `/proc`: `USER_HZ` is 100 on every Linux. */
 const msPerTick = 10;
 
 const dayMs = 86_400_000;
 
-/** `dataDir` names the file system that is watched. `root` is another than the board's own in tests. */
+/** Creates the gauge. Disk figures are for the file system of `dataDir`. `root` is `/` except in tests. */
 export function boardGauge(dataDir: string, root = "/"): BoardGauge {
-  const read = (path: string) => kernelText(join(root, path));
+  const read = (path: string) => readKernelFile(join(root, path));
   const files = {
     text: async (path: string) => read(path),
-    names: async (path: string) => kernelNames(join(root, path)),
+    names: async (path: string) => listKernelDirectory(join(root, path)),
   };
-  const lifeUsedPercent = lifeGauge(dataDir, root);
+  const lifeUsedPercent = createDiskWearGauge(dataDir, root);
   return {
     async read() {
       const storage = await statfs(dataDir);
@@ -52,16 +52,16 @@ export function boardGauge(dataDir: string, root = "/"): BoardGauge {
 }
 
 /**
- * The disk is asked once a day: its answer changes within months. No measurement waits for it, because some disks take
- * minutes to answer. So the first ones lack it.
+ * Returns a getter for the disk's wear, which changes slowly and is read once a day. The read runs in the background,
+ * because some disks take minutes, so the first calls return undefined.
  */
-function lifeGauge(dataDir: string, root: string): () => number | undefined {
+function createDiskWearGauge(dataDir: string, root: string): () => number | undefined {
   let percent: number | undefined;
   let isDueAtMs = 0;
   return () => {
     if (performance.now() >= isDueAtMs) {
       isDueAtMs = performance.now() + dayMs;
-      readLifeUsed(dataDir, root).then(
+      readDiskWearPercent(dataDir, root).then(
         (read) => {
           percent = read;
         },
@@ -72,15 +72,15 @@ function lifeGauge(dataDir: string, root: string): () => number | undefined {
   };
 }
 
-async function readLifeUsed(dataDir: string, root: string): Promise<number | undefined> {
+async function readDiskWearPercent(dataDir: string, root: string): Promise<number | undefined> {
   const { dev } = await stat(dataDir, { bigint: true });
-  // As the kernel packs them for programs, see makedev(3).
+  // Split the device number into major and minor; see makedev(3).
   const major = (dev >> 8n) & 0xfffn;
   const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n);
   const disk = diskOfLink(await readlink(join(root, `sys/dev/block/${major}:${minor}`)));
   if (disk === undefined) return undefined;
   if (disk.startsWith("mmcblk"))
-    return emmcLifeUsedPercent(kernelText(join(root, `sys/block/${disk}/device/life_time`)));
+    return emmcLifeUsedPercent(readKernelFile(join(root, `sys/block/${disk}/device/life_time`)));
   return /^(nvme|sd)/.test(disk) ? smartLifeUsedPercent(await runCommand(smartCommand(disk))) : undefined;
 }
 
@@ -92,7 +92,7 @@ function processorTimes(stat: string): BoardReading["cpu"] {
   return { busyMs: (total - idle - waiting) * msPerTick, totalMs: total * msPerTick };
 }
 
-/** The interface whose destination and mask are 0 in `/proc/net/route`; on a site without a way out, the first of the LAN. */
+/** Returns the interface of the default route, or the first LAN interface if there is no default route. */
 function mainLink(route: string): string | undefined {
   const names = route
     .split("\n")
@@ -104,9 +104,9 @@ function mainLink(route: string): string | undefined {
 type ReadText = (path: string) => string;
 
 /**
- * A Raspberry Pi's kernel shows the voltage as an alarm of the driver `rpi_volt`. Only where that is missing are the
- * firmware's own bits read, for other kernels print a warning with a stack trace at that: 0 under-voltage now, 1 and 3 a
- * frequency that is capped or at its soft limit for heat, 2 throttled.
+ * Reads under-voltage from the alarm of the Raspberry Pi driver `rpi_volt`. Only without that driver are the firmware's
+ * bits read, since other kernels then log a stack trace. Bit 0: under-voltage now; 1 and 3: frequency capped or at its
+ * soft temperature limit; 2: throttled.
  */
 function readPower(alarm: boolean | undefined, read: ReadText): Pick<BoardReading, "underVoltage" | "throttled"> {
   if (alarm !== undefined) return { underVoltage: alarm };

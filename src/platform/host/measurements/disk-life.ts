@@ -1,15 +1,15 @@
-/** How much of its expected life a disk has used, in percent, where it tells; worn disks may report more than 100. */
+/** Reads a disk's wear as a percentage of its expected life. Worn disks may report more than 100. */
 import { z } from "zod";
 import { jsonAs } from "../../../lib/json-of.ts";
 
-/** `0x01 0x03`: tenths that the two kinds of cells of an eMMC have used, 0x0b beyond it; JEDEC eMMC 5.0 and newer. */
+/** Parses eMMC 5.0 wear: `0x01 0x03` gives the tenths used by the two cell types; 0x0b means over 100%. */
 export function emmcLifeUsedPercent(lifeTime: string): number | undefined {
   const tenths = (lifeTime.match(/0x[0-9a-f]+/gi) ?? []).map((hex) => Number.parseInt(hex, 16));
   const most = Math.max(0, ...tenths);
   return most === 0 ? undefined : most * 10;
 }
 
-/** Prints nothing where smartctl is missing. It does not wake a disk that sleeps. */
+/** Builds a smartctl command that does not wake a sleeping disk, and prints nothing if smartctl is missing. */
 export function smartCommand(device: string): readonly [string, ...string[]] {
   const read = `smartctl --json --nocheck=standby --attributes "/dev/$1" 2>/dev/null || true`;
   return ["sh", "-c", read, "smartctl", device];
@@ -20,7 +20,7 @@ const smartSchema = z.object({
   nvme_smart_health_information_log: z.object({ percentage_used: z.number() }).optional(),
 });
 
-/** From what `smartCommand` prints, for an NVMe or SATA disk. */
+/** Parses the wear of an NVMe or SATA disk from the output of `smartCommand`. */
 export function smartLifeUsedPercent(output: string): number | undefined {
   const smart = jsonAs(smartSchema, output);
   return smart?.endurance_used?.current_percent ?? smart?.nvme_smart_health_information_log?.percentage_used;

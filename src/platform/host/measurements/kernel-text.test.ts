@@ -2,15 +2,15 @@
 import { describe, expect, it } from "vitest";
 import { parseAddress } from "../../../lib/ipv4.ts";
 import { parseDump, parseTraffic } from "../../wireguard/parse-dump.ts";
-import { sentBy } from "../network/packets-sent.ts";
-import { linksIn, localAddresses } from "../network/pod-links.ts";
-import { resentByEnds } from "../network/resent-packets.ts";
+import { parseSentPackets } from "../network/packets-sent.ts";
+import { localAddresses, parseInterfaceNames } from "../network/pod-links.ts";
+import { parseRetransmissions } from "../network/resent-packets.ts";
 import { boardUsage } from "./board-meter.ts";
-import { kernelText } from "./kernel-text.ts";
+import { readKernelFile } from "./kernel-text.ts";
 
 it("a file that this kernel does not have is empty", () => {
-  expect(kernelText("/proc/self/stat")).toContain(`${process.pid} (`);
-  expect(kernelText("/proc/self/no-such-file")).toBe("");
+  expect(readKernelFile("/proc/self/stat")).toContain(`${process.pid} (`);
+  expect(readKernelFile("/proc/self/no-such-file")).toBe("");
 });
 
 it("wg show dump", () => {
@@ -56,7 +56,7 @@ it("/proc/net/tcp", () => {
   10: 0102630A:22B3 0202630A:C48E 01 0000003E:00000000 01:00000034 00000002     0        0 1201 2 0 20 4 1 10 -1
   11: 0102630A:22B3 0302630A:9F10 01 00000000:00000000 00:00000000 00000000     0        0 1207 1 0 20 4 1 10 -1
 `;
-  expect(Array.from(resentByEnds(text))).toEqual([[`8883 ${parseAddress("10.99.2.2")} 50318`, 2]]);
+  expect(Array.from(parseRetransmissions(text))).toEqual([[`8883 ${parseAddress("10.99.2.2")} 50318`, 2]]);
 });
 
 it("/proc/net/dev", () => {
@@ -65,7 +65,7 @@ it("/proc/net/dev", () => {
     lo:       0       0    0    0    0     0          0         0        0       0    0    0    0     0       0          0
 pod4f1c2d3eaaaa: 12 1 0 0 0 0 0 0 0 0 0 0 0 0 0 0
 `;
-  expect(linksIn(text)).toEqual(["lo", "pod4f1c2d3eaaaa"]);
+  expect(parseInterfaceNames(text)).toEqual(["lo", "pod4f1c2d3eaaaa"]);
 });
 
 describe("/proc/net/fib_trie", () => {
@@ -97,6 +97,6 @@ it("/proc/net/dev, of one link", () => {
     "    lo: 3286862   15430    0    0    0     0          0         0  3286862   15430    0    0    0     0       0          0",
     "bramble-wg:  844      7    0    0    0     0          0         0     1020       9    0    0    0     0       0          0",
   ].join("\n");
-  expect(sentBy("bramble-wg", dev)).toBe(9);
-  expect(sentBy("bramble0", dev)).toBe(0);
+  expect(parseSentPackets("bramble-wg", dev)).toBe(9);
+  expect(parseSentPackets("bramble0", dev)).toBe(0);
 });

@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from "node:fs";
 
 /** Empty if the file is missing or cannot be read. */
-export function kernelText(path: string): string {
+export function readKernelFile(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch {
@@ -14,7 +14,7 @@ export function kernelText(path: string): string {
 }
 
 /** The entries of a directory; empty if it is missing or cannot be read. */
-export function kernelNames(directory: string): readonly string[] {
+export function listKernelDirectory(directory: string): readonly string[] {
   try {
     return readdirSync(directory);
   } catch {

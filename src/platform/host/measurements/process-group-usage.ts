@@ -1,6 +1,6 @@
 /**
- * What the processes of one control group have used, by the kernel's own counters. A container is such a group. Its engine
- * would count the same, but for containers without a network of the engine's it counts nothing.
+ * Reads a container's resource usage from the kernel's cgroup counters. The engine reports no usage for containers that
+ * are not on one of its networks.
  */
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -29,15 +29,16 @@ interface Counters {
  * systemd does, `containerId` selects the container's cgroup.
  */
 export async function groupUsage(pid: number, places = board, containerId = ""): Promise<UsageReading | undefined> {
-  const membership = await text(join(places.processes, String(pid), "cgroup"));
+  const membership = await readTextOrEmpty(join(places.processes, String(pid), "cgroup"));
   const counters = await readCounters(places.groups, (controller) => {
-    const path = pathOf(membership, controller);
+    const path = findGroupPath(membership, controller);
     return path === undefined ? undefined : containerGroupPath(path, containerId);
   });
   if (counters?.cpuNs === undefined) return undefined;
   const { cpuNs, directory, threadsFile } = counters;
-  const memoryBytes = counters.memoryBytes ?? (await memoryOf(await members(directory, "cgroup.procs"), places));
-  const processes = counters.processes ?? (await members(directory, threadsFile)).length;
+  const memoryBytes =
+    counters.memoryBytes ?? (await sumProcessMemory(await listGroupMembers(directory, "cgroup.procs"), places));
+  const processes = counters.processes ?? (await listGroupMembers(directory, threadsFile)).length;
   return { cpuNs, memoryBytes, ...(processes > 0 && { processes }) };
 }
 
@@ -47,42 +48,45 @@ type GroupOf = (controller: string) => string | undefined;
 async function readCounters(groups: string, groupOf: GroupOf): Promise<Counters | undefined> {
   const read = async (controller: string, file: string) => {
     const group = groupOf(controller);
-    return group === undefined ? "" : text(join(groups, controller, group, file));
+    return group === undefined ? "" : readTextOrEmpty(join(groups, controller, group, file));
   };
   const accounted = groupOf("cpuacct");
   const unified = groupOf("");
   if (accounted !== undefined)
     return {
-      cpuNs: numberOf(await read("cpuacct", "cpuacct.usage")),
+      cpuNs: parseOptionalNumber(await read("cpuacct", "cpuacct.usage")),
       memoryBytes: workingSet(
         await read("memory", "memory.usage_in_bytes"),
-        field(await read("memory", "memory.stat"), "total_inactive_file"),
+        readNumericField(await read("memory", "memory.stat"), "total_inactive_file"),
       ),
-      processes: numberOf(await read("pids", "pids.current")),
+      processes: parseOptionalNumber(await read("pids", "pids.current")),
       directory: join(groups, "cpuacct", accounted),
       threadsFile: "tasks",
     };
   if (unified === undefined) return undefined;
-  const cpuUs = field(await read("", "cpu.stat"), "usage_usec");
+  const cpuUs = readNumericField(await read("", "cpu.stat"), "usage_usec");
   return {
     cpuNs: cpuUs === undefined ? undefined : cpuUs * 1_000,
-    memoryBytes: workingSet(await read("", "memory.current"), field(await read("", "memory.stat"), "inactive_file")),
-    processes: numberOf(await read("", "pids.current")),
+    memoryBytes: workingSet(
+      await read("", "memory.current"),
+      readNumericField(await read("", "memory.stat"), "inactive_file"),
+    ),
+    processes: parseOptionalNumber(await read("", "pids.current")),
     directory: join(groups, unified),
     threadsFile: "cgroup.threads",
   };
 }
 
-/** Files that the kernel may drop at any time count as free. */
+/** Returns the used memory minus the file cache that the kernel can drop at any time. */
 function workingSet(used: string, droppableBytes = 0): number | undefined {
   return used === "" ? undefined : Math.max(0, Number(used) - droppableBytes);
 }
 
 /** The ids in `file` of a group and of all groups below it. */
-async function members(directory: string, file: string): Promise<string[]> {
-  let ids = (await text(join(directory, file))).split("\n").filter((id) => id !== "");
+async function listGroupMembers(directory: string, file: string): Promise<string[]> {
+  let ids = (await readTextOrEmpty(join(directory, file))).split("\n").filter((id) => id !== "");
   for (const entry of await readdir(directory, { withFileTypes: true }).catch(() => []))
-    if (entry.isDirectory()) ids = ids.concat(await members(join(directory, entry.name), file));
+    if (entry.isDirectory()) ids = ids.concat(await listGroupMembers(join(directory, entry.name), file));
   return ids;
 }
 
@@ -90,17 +94,18 @@ async function members(directory: string, file: string): Promise<string[]> {
  * For kernels without the memory controller, such as that of Raspberry Pi OS. The proportional set size divides shared pages
  * among their users, so a server that forks is counted once. Kernels that do not report it report the resident size.
  */
-async function memoryOf(pids: readonly string[], { processes }: Places): Promise<number> {
+async function sumProcessMemory(pids: readonly string[], { processes }: Places): Promise<number> {
   let kibibytes = 0;
   for (const pid of pids) {
-    const sizeIn = async (file: string, name: string) => field(await text(join(processes, pid, file)), name);
+    const sizeIn = async (file: string, name: string) =>
+      readNumericField(await readTextOrEmpty(join(processes, pid, file)), name);
     kibibytes += (await sizeIn("smaps_rollup", "Pss:")) ?? (await sizeIn("status", "VmRSS:")) ?? 0;
   }
   return kibibytes * bytesPerKibibyte;
 }
 
 /** Parses lines such as `4:cpu,cpuacct:/docker/3f…` and `0::/system.slice/docker-3f….scope`. */
-function pathOf(membership: string, controller: string): string | undefined {
+function findGroupPath(membership: string, controller: string): string | undefined {
   const lines = membership.split("\n").map((line) => line.split(":"));
   return lines
     .find(([, controllers]) => controllers?.split(",").includes(controller))
@@ -114,15 +119,15 @@ function containerGroupPath(path: string, containerId: string): string {
   return end < 0 ? path : path.slice(0, end);
 }
 
-function field(lines: string, name: string): number | undefined {
-  return numberOf(new RegExp(`^${name}\\s+(\\d+)`, "m").exec(lines)?.[1] ?? "");
+function readNumericField(lines: string, name: string): number | undefined {
+  return parseOptionalNumber(new RegExp(`^${name}\\s+(\\d+)`, "m").exec(lines)?.[1] ?? "");
 }
 
-function numberOf(digits: string): number | undefined {
+function parseOptionalNumber(digits: string): number | undefined {
   return digits === "" ? undefined : Number(digits);
 }
 
-/** Empty where there is no such file. */
-async function text(path: string): Promise<string> {
+/** Reads a file, or returns an empty string if that fails. */
+async function readTextOrEmpty(path: string): Promise<string> {
   return readFile(path, "utf8").catch(() => "");
 }

@@ -15,26 +15,26 @@ export async function readHardware(): Promise<BoardHardware> {
   // Boards other than a Raspberry Pi have their model name only in the device tree.
   const ownName = (await readFile("/proc/device-tree/model", "utf8").catch(() => "")).replaceAll("\0", "");
   return {
-    model: ownName || words(machine?.manufacturer, machine?.model),
-    revision: machine?.raspberry ? `${machine.raspberry.revision} (${machine.version})` : words(machine?.version),
-    processor: `${processor?.cores ?? "?"} × ${words(processor?.manufacturer, processor?.brand)}`,
+    model: ownName || joinWords(machine?.manufacturer, machine?.model),
+    revision: machine?.raspberry ? `${machine.raspberry.revision} (${machine.version})` : joinWords(machine?.version),
+    processor: `${processor?.cores ?? "?"} × ${joinWords(processor?.manufacturer, processor?.brand)}`,
     memoryBytes: totalmem(),
-    system: words(os?.distro, os?.release, os?.codename && `(${os.codename})`),
-    kernel: words(os?.kernel, os?.arch),
+    system: joinWords(os?.distro, os?.release, os?.codename && `(${os.codename})`),
+    kernel: joinWords(os?.kernel, os?.arch),
     disks: (blocks ?? [])
       .filter(({ type, size, name }) => type === "disk" && size > 0 && !/^(z?ram|mmcblk\d+boot)/.test(name))
       .map(({ name, model, physical, protocol, size }) => ({
         name,
-        model: words(model, protocol || physical),
+        model: joinWords(model, protocol || physical),
         sizeBytes: Number(size),
-        mounts: (blocks ?? []).filter((part) => part.mount && isPartOf(part.name, name)).map(({ mount }) => mount),
+        mounts: (blocks ?? []).filter((part) => part.mount && isPartitionOf(part.name, name)).map(({ mount }) => mount),
       })),
     usb: (devices ?? [])
       .filter(({ id }) => !String(id).startsWith(rootHubVendor))
-      .map(({ id, vendor, manufacturer, name }) => ({ id: String(id), name: words(vendor || manufacturer, name) })),
+      .map(({ id, vendor, manufacturer, name }) => ({ id: String(id), name: joinWords(vendor || manufacturer, name) })),
     wifi: (connections ?? []).map(({ networkInterface, ssid, signalLevel, frequency }) => ({
       interface: networkInterface,
-      network: words(ssid),
+      network: joinWords(ssid),
       signalDbm: signalLevel ?? undefined,
       megahertz: frequency || undefined,
     })),
@@ -45,16 +45,16 @@ export async function readHardware(): Promise<BoardHardware> {
 /** The Linux Foundation's vendor id: each USB controller appears as a root hub with it. */
 const rootHubVendor = "1d6b:";
 
-function isPartOf(part: string, disk: string): boolean {
+function isPartitionOf(part: string, disk: string): boolean {
   return part.startsWith(disk) && /^(p?\d+)?$/.test(part.slice(disk.length));
 }
 
-/** Devices choose their own names, which may have control characters. */
-function words(...parts: readonly (string | null | undefined)[]): string {
+/** Joins the parts into one line. Device names may contain control characters. */
+function joinWords(...parts: readonly (string | null | undefined)[]): string {
   return oneLine(parts.filter(Boolean).join(" ")).trim();
 }
 
-/** The library answers with an empty list if its program is missing. */
+/** Lists notes about missing programs, without which the library silently returns empty lists. */
 async function missingPrograms(): Promise<string[]> {
   const needs = [
     { folder: "/sys/bus/usb/devices", program: "lsusb", note: "USB devices are not listed: apt-get install usbutils" },

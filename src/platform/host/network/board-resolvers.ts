@@ -1,12 +1,12 @@
 /** The board's name servers, for its own programs and for pods. */
 import { networkInterfaces } from "node:os";
 import { parseResolvConf } from "../../../lib/resolv-conf.ts";
-import { kernelText } from "../measurements/kernel-text.ts";
+import { readKernelFile } from "../measurements/kernel-text.ts";
 
 export interface BoardResolvers {
-  /** `/etc/resolv.conf` */
+  /** The content of `/etc/resolv.conf`. */
   readonly own: string;
-  /** The same for pods: a stub on loopback is out of their reach, and systemd keeps the servers behind its own elsewhere. */
+  /** The resolv.conf for pods. Pods cannot reach a loopback stub, so systemd-resolved's upstream servers replace it. */
   readonly forPods: string;
   /** Names and indexes of the interfaces that link-local servers in `own` are on. */
   readonly interfaces: readonly (readonly [string, number])[];
@@ -14,14 +14,14 @@ export interface BoardResolvers {
 
 export function readBoardResolvers(root = "/"): BoardResolvers {
   // Synchronous: a file that is read every few seconds stays in memory, and a promise would wake other threads.
-  const own = kernelText(`${root}etc/resolv.conf`);
+  const own = readKernelFile(`${root}etc/resolv.conf`);
   const { nameservers } = parseResolvConf(own);
   const isStub = nameservers.length > 0 && nameservers.every((server) => /^(127\.|::1$)/.test(server));
-  const forPods = (isStub && kernelText(`${root}run/systemd/resolve/resolv.conf`)) || own;
+  const forPods = (isStub && readKernelFile(`${root}run/systemd/resolve/resolv.conf`)) || own;
   return { own, forPods, interfaces: interfacesOf(nameservers) };
 }
 
-/** Asks the kernel only if a server's address names an interface. */
+/** Looks up the index of each interface that a name server's address names after `%`. */
 function interfacesOf(nameservers: readonly string[]): BoardResolvers["interfaces"] {
   const names = nameservers.flatMap((server) => server.split("%").slice(1));
   if (names.length === 0) return [];

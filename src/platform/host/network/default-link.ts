@@ -1,4 +1,4 @@
-/** The interface that the kernel prefers for whatever is not on the board's own networks; `routes` is `/proc/net/route`. */
+/** Returns the interface of the default route with the lowest metric. `routes` is the text of `/proc/net/route`. */
 export function defaultLink(routes: string): string | undefined {
   const [best] = routes
     .split("\n")

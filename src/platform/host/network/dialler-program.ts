@@ -1,10 +1,10 @@
 /**
- * A program of its own, for Node: connects where it is told and sends the socket to its parent, unread, for a server may
- * speak first. Text, because it runs in another process than its module; its test runs it.
+ * A small Node program that opens connections on request, and passes each socket to its parent unread, because a server
+ * may send first. It is a string because it runs in another process. Its test runs it.
  */
 import { isSingleExecutable } from "../embedded-files.ts";
 
-/** The word by which the single executable, which has no `-e`, is told to run the program below and nothing else. */
+/** The argument that makes the single executable, which has no `-e` option, run the program below. */
 export const diallerWord = "dial-in-pod";
 
 export const diallerProgram = `
@@ -30,7 +30,7 @@ process.on("message", ({ id, hosts, port, timeoutMs }) => {
 process.on("disconnect", () => process.exit());
 `;
 
-/** How to start it. */
+/** The command line that starts the dialler program. */
 export const diallerCommand: readonly string[] = isSingleExecutable
   ? [process.execPath, diallerWord]
   : [process.execPath, "-e", diallerProgram];

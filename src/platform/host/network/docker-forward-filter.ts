@@ -1,6 +1,6 @@
 /**
- * Lets the mesh through Docker's filter: an engine that found `ip_forward` off sets the policy of FORWARD to DROP. What
- * passes DOCKER-USER is left alone by Docker, and that chain survives its restarts.
+ * Lets mesh traffic through Docker's firewall. Docker sets the FORWARD policy to DROP if it finds `ip_forward` off. It
+ * does not filter packets that the chain DOCKER-USER accepts, and keeps that chain across restarts.
  */
 import { UsageError } from "../../../lib/errors.ts";
 import { bridgeName, type ForwardFilter, tunnelName } from "../../../network/ports.ts";
@@ -46,7 +46,7 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
       if (isListed(rule) || (await ask("-C", chain, ...rule)) !== undefined) continue;
       await run(["iptables", "-w", "-I", chain, ...rule]).catch(async (error: unknown) => {
         if (!(error instanceof CommandError)) throw error;
-        refused ??= refusalOf(rule, error, await ask("--version"));
+        refused ??= ruleRejectedError(rule, error, await ask("--version"));
       });
     }
     for (const rule of unwanted.filter(isListed)) await run(["iptables", "-w", "-D", chain, ...rule]);
@@ -64,7 +64,7 @@ export function createDockerForwardFilter(run: RunCommand): ForwardFilter {
   };
 }
 
-function refusalOf(rule: Rule, cause: CommandError, version = "iptables"): Error {
+function ruleRejectedError(rule: Rule, cause: CommandError, version = "iptables"): Error {
   const match = rule.includes("-m") ? rule[rule.indexOf("-m") + 1] : undefined;
   const need =
     match === undefined

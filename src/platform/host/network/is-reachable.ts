@@ -8,15 +8,15 @@ const discardPort = 9;
 
 /** Whether a board's kernel answers; a refused connection counts as an answer. */
 export function isReachable(address: string): Promise<boolean> {
-  return connects(address, discardPort, 1_000).catch((thrown: unknown) => hasErrorCode(thrown, "ECONNREFUSED"));
+  return tryConnect(address, discardPort, 1_000).catch((thrown: unknown) => hasErrorCode(thrown, "ECONNREFUSED"));
 }
 
 /** Whether a server accepts connections there. */
 export function answersTcp({ address, port }: { readonly address: string; readonly port: number }): Promise<boolean> {
-  return connects(address, port, 2_000).catch(() => false);
+  return tryConnect(address, port, 2_000).catch(() => false);
 }
 
-async function connects(host: string, port: number, timeoutMs: number): Promise<true> {
+async function tryConnect(host: string, port: number, timeoutMs: number): Promise<true> {
   const socket = connect({ host, port });
   try {
     await once(socket, "connect", { signal: AbortSignal.timeout(timeoutMs) });

@@ -1,4 +1,4 @@
-/** Answers for addresses on the LAN with the kernel's own ARP, and asks and tells the LAN with iputils' arping. */
+/** Holds addresses on the LAN: the kernel answers ARP requests, and iputils' arping probes and announces. */
 
 import { z } from "zod";
 import { UsageError } from "../../../lib/errors.ts";
@@ -7,7 +7,7 @@ import { CommandError, type RunCommand, runCommand } from "../run-command.ts";
 import { createLinkCommands } from "./link-commands.ts";
 import { parseIpListing } from "./parse-ip-listing.ts";
 
-/** The kernel removes an address after this time if bramble does not renew it, because it has ended for good. */
+/** The kernel removes an address after this time unless bramble renews it, so a dead process holds none. */
 const lifetimeSeconds = 120;
 const announcements = 3;
 /**
@@ -24,9 +24,9 @@ case $code in 0 | 1 | 124) ;; *) exit $code ;; esac`;
 const linkSchema = z.object({ address: z.string() });
 const neighbourSchema = z.object({ dst: z.string(), lladdr: z.string() });
 
-/** Throws `UsageError` if the board has no `arping`, or the one of another maker, which takes other options. */
+/** Throws `UsageError` if `arping` is missing or is not the one from iputils, since the options differ. */
 export async function createLanAnswers(run: RunCommand = runCommand): Promise<LanAnswers> {
-  if (!(await run(["arping", "-V"]).catch(versionOfOther)).includes("iputils")) {
+  if (!(await run(["arping", "-V"]).catch(ignoreCommandError)).includes("iputils")) {
     throw new UsageError("The program arping is not that of iputils; install it with: apt-get install iputils-arping");
   }
   const links = createLinkCommands(run);
@@ -64,7 +64,7 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
       const heard = await run(["sh", "-c", askScript, "arping", link, address]);
       const answers = Array.from(heard.matchAll(/\[([0-9A-F:]{17})\]/gi), ([, text = ""]) => text.toLowerCase());
       if (answers.length === 0) return undefined;
-      // A board with two interfaces on the same LAN hears itself.
+      // A board with two interfaces on the same LAN receives its own replies.
       const own = parseIpListing(await run(["ip", "-json", "link", "show"]), linkSchema);
       const hardwareAddress = answers.find((answer) => own.every(({ address: mine }) => mine !== answer));
       if (hardwareAddress === undefined) return undefined;
@@ -77,8 +77,8 @@ export async function createLanAnswers(run: RunCommand = runCommand): Promise<La
   };
 }
 
-/** The other `arping` has no such option, and prints how it is used. */
-function versionOfOther(error: unknown): string {
+/** Returns an empty version if `arping -V` fails, as it does for an `arping` that is not from iputils. */
+function ignoreCommandError(error: unknown): string {
   if (error instanceof CommandError) return "";
   throw error;
 }

@@ -1,24 +1,24 @@
 import { z } from "zod";
 import { bridgeName, type Links, tunnelName } from "../../../network/ports.ts";
 import { CommandError, type RunCommand } from "../run-command.ts";
-import { knownItems, parseIpListing } from "./parse-ip-listing.ts";
+import { lenientArraySchema, parseIpListing } from "./parse-ip-listing.ts";
 
 const linkSchema = z.object({
   ifname: z.string().default(""),
   mtu: z.number().catch(0),
-  addr_info: knownItems(z.object({ local: z.string(), prefixlen: z.number() })).catch([]),
+  addr_info: lenientArraySchema(z.object({ local: z.string(), prefixlen: z.number() })).catch([]),
 });
 const routeSchema = z.object({
   dst: z.string(),
   prefsrc: z.string().optional().catch(undefined),
-  metrics: knownItems(z.object({ mtu: z.number() })).catch([]),
+  metrics: lenientArraySchema(z.object({ mtu: z.number() })).catch([]),
 });
 
 export async function hasLink(run: RunCommand, link: string): Promise<boolean> {
   return parseIpListing(await run(["ip", "-json", "link", "show"]), linkSchema).some(({ ifname }) => ifname === link);
 }
 
-/** `Links` by iproute2, with its JSON output. */
+/** Implements `Links` with iproute2 and its JSON output. */
 export function createLinkCommands(run: RunCommand): Links {
   return {
     async addresses() {

@@ -3,9 +3,9 @@ import { createSocket, type Socket } from "node:dgram";
 import type { NetworkProbes } from "../../../network/ports.ts";
 import { canaries } from "../../../network/render/canary.ts";
 import { isUserspaceTunnelFrozen } from "../../wireguard/userspace-tunnel.ts";
-import { kernelText } from "../measurements/kernel-text.ts";
+import { readKernelFile } from "../measurements/kernel-text.ts";
 
-/** Where nothing listens: RFC 863's port for what is thrown away. */
+/** The discard port (RFC 863), on which nothing listens. */
 const discardPort = 9;
 const answerMsMax = 1_000;
 const headerBytes = 28;
@@ -26,13 +26,13 @@ export const networkProbes: NetworkProbes = {
 
   isTunnelFrozen: isUserspaceTunnelFrozen,
 
-  forwardsPackets: () => !kernelText("/proc/sys/net/ipv4/ip_forward").startsWith("0"),
+  forwardsPackets: () => !readKernelFile("/proc/sys/net/ipv4/ip_forward").startsWith("0"),
 };
 
 /** Counts the routes by link. `ownNet` is the `/proc/<pid>/net` of the network namespace. */
 export function routeCounts(ownNet: string): ReadonlyMap<string, number> {
   const counts = new Map<string, number>();
-  for (const line of kernelText(`${ownNet}/route`).split("\n")) {
+  for (const line of readKernelFile(`${ownNet}/route`).split("\n")) {
     const link = line.slice(0, line.indexOf("\t"));
     counts.set(link, (counts.get(link) ?? 0) + 1);
   }

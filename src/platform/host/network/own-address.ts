@@ -30,8 +30,8 @@ export function lanLinks(interfaces: ReturnType<typeof networkInterfaces>): { na
 }
 
 /**
- * The address by which other boards reach this one, where only one comes into question.
- * Throws `UsageError` that asks for `--address` where none does, or several.
+ * Returns the only address at which other boards can reach this one. If there is none or more than one, throws a
+ * `UsageError` that asks for `--address`.
  */
 export function ownAddress(interfaces: Interfaces): string {
   const [address, ...others] = new Set(outwardAddresses(interfaces).map((each) => each.address));

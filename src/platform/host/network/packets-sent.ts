@@ -1,12 +1,12 @@
-import { kernelText } from "../measurements/kernel-text.ts";
+import { readKernelFile } from "../measurements/kernel-text.ts";
 
-/** Packets that have left by a link, out of `/proc/net/dev`; 0 where there is no such link. */
+/** Returns the number of packets sent on an interface, or 0 if it does not exist. */
 export function packetsSent(link: string): number {
-  return sentBy(link, kernelText("/proc/self/net/dev"));
+  return parseSentPackets(link, readKernelFile("/proc/self/net/dev"));
 }
 
-/** `  eth0: <8 counters of what came> <bytes> <packets> …` */
-export function sentBy(link: string, devText: string): number {
+/** Parses `/proc/net/dev`, whose lines are `eth0: <8 receive counters> <bytes> <packets> …`. */
+export function parseSentPackets(link: string, devText: string): number {
   const line = devText.split("\n").find((each) => each.trim().startsWith(`${link}:`));
   const counters =
     line

@@ -1,7 +1,7 @@
 /**
- * Connects to what listens in a pod. A socket belongs to the network namespace that it was made in, and a process
- * cannot change its own; so a small process within the pod's namespace makes it and hands it over. It stays for a few
- * seconds, since more connections often follow the first.
+ * Connects to a port in a pod. A socket belongs to the network namespace in which it was created, so a helper process
+ * in the pod's namespace opens it and passes it back. The helper stays for a few seconds, since more connections often
+ * follow.
  */
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
@@ -92,14 +92,14 @@ export function podDialler(clock: Clock): PodDialler {
       const hosts = ["127.0.0.1", "::1", ...(address === undefined ? [] : [address])];
       const socket =
         sandbox === undefined
-          ? await dialHere(hosts, port, signal)
+          ? await connectOnHost(hosts, port, signal)
           : await dialInside(helperIn(sandbox), hosts, port, signal);
-      return connectionOf(socket);
+      return toPodConnection(socket);
     },
   };
 }
 
-async function dialHere(hosts: readonly string[], port: number, signal: AbortSignal): Promise<Socket> {
+async function connectOnHost(hosts: readonly string[], port: number, signal: AbortSignal): Promise<Socket> {
   let first: unknown;
   for (const host of hosts) {
     const socket = connect({ host, port, allowHalfOpen: true });
@@ -116,8 +116,8 @@ async function dialHere(hosts: readonly string[], port: number, signal: AbortSig
   throw first;
 }
 
-function connectionOf(socket: Socket): PodConnection {
-  // A socket that was handed over has forgotten it.
+function toPodConnection(socket: Socket): PodConnection {
+  // A socket loses this setting when it is passed between processes.
   socket.allowHalfOpen = true;
   socket.setNoDelay(true);
   socket.on("error", () => {});

@@ -1,7 +1,7 @@
-/** `PodLinks` by iproute2 and nsenter; what is there already is read from /proc, without a process. */
+/** Implements `PodLinks` with iproute2 and nsenter. Reads the current state from /proc, without starting a process. */
 import { readFile } from "node:fs/promises";
 import { bridgeName, type PodLinks } from "../../../network/ports.ts";
-import { kernelText } from "../measurements/kernel-text.ts";
+import { readKernelFile } from "../measurements/kernel-text.ts";
 import type { RunCommand } from "../run-command.ts";
 
 export interface PodLinksOptions {
@@ -11,7 +11,7 @@ export interface PodLinksOptions {
 }
 
 export function createPodLinks({ run, ownNet = "/proc/self/net" }: PodLinksOptions): PodLinks {
-  const boardLinks = async () => linksIn(await readFile(`${ownNet}/dev`, "utf8"));
+  const boardLinks = async () => parseInterfaceNames(await readFile(`${ownNet}/dev`, "utf8"));
   return {
     async state(hostLink, sandboxPid) {
       const sandboxNet = `/proc/${sandboxPid}/net`;
@@ -28,7 +28,7 @@ export function createPodLinks({ run, ownNet = "/proc/self/net" }: PodLinksOptio
     },
 
     // 3 is the state "forwarding".
-    isOnBridge: (hostLink) => kernelText(`/sys/class/net/${bridgeName}/brif/${hostLink}/state`).trim() === "3",
+    isOnBridge: (hostLink) => readKernelFile(`/sys/class/net/${bridgeName}/brif/${hostLink}/state`).trim() === "3",
 
     async batch(lines) {
       await run(["ip", "-batch", "-"], `${lines.join("\n")}\n`);
@@ -45,7 +45,7 @@ export function createPodLinks({ run, ownNet = "/proc/self/net" }: PodLinksOptio
 }
 
 /** Interface names of `/proc/net/dev`: two lines of heading, then `  name: counters`. */
-export function linksIn(devText: string): string[] {
+export function parseInterfaceNames(devText: string): string[] {
   return devText
     .split("\n")
     .slice(2)
@@ -53,7 +53,7 @@ export function linksIn(devText: string): string[] {
     .filter((name) => name !== "");
 }
 
-/** Addresses that `/proc/net/fib_trie` calls local to a host: `|-- 10.42.1.7` above `/32 host LOCAL`. */
+/** Parses the local addresses in `/proc/net/fib_trie`: lines like `|-- 10.42.1.7` above `/32 host LOCAL`. */
 export function localAddresses(fibTrieText: string): string[] {
   const found = fibTrieText.matchAll(/\|-- ([\d.]+)\n\s+\/32 host LOCAL/g);
   return [...new Set(Array.from(found, (match) => match[1] ?? ""))];

@@ -29,21 +29,21 @@ import { createPodLinks } from "./pod-links.ts";
 export interface NetworkOptions extends PartContext {
   /** The board's own Node name. */
   readonly node: string;
-  /** `10.42.0.0/16` */
+  /** The fleet's address range for pods, such as `10.42.0.0/16`. */
   readonly podCidrFleet: string;
-  /** `10.43.0.0/16` */
+  /** The address range for Services, such as `10.43.0.0/16`. */
   readonly serviceCidr: string;
-  /** Holds `wireguard.key`. */
+  /** The directory that holds `wireguard.key`. */
   readonly dataDir: string;
-  /** UDP; 51820 by custom. */
+  /** WireGuard's UDP port, usually 51820. */
   readonly listenPort: number;
-  /** See `BoardNetworkOptions`, as for the next. */
+  /** This option and the following ones are described in `BoardNetworkOptions`. */
   readonly keptPorts: readonly number[];
   readonly keepaliveSeconds?: number;
   readonly onAnnotations?: NonNullable<BoardNetworkOptions["onAnnotations"]>;
   readonly onRefusal?: NonNullable<BoardNetworkOptions["onRefusal"]>;
   readonly probes: NetworkProbes;
-  /** As another board, in tests: commands behind a prefix, and that board's `/proc/<pid>/net`. */
+  /** With `ownNet`, lets tests run the commands in another board's network namespace. */
   readonly run?: RunCommand;
   readonly ownNet?: string;
 }
@@ -80,7 +80,7 @@ function boardTools(options: ToolOptions): BoardTools {
   };
 }
 
-/** Before anything is changed; wireguard-go is asked for only where the kernel has no WireGuard. */
+/** Checks that ip, wg and nft are installed. wireguard-go is required later, only if the kernel lacks WireGuard. */
 async function requireTools(run: RunCommand): Promise<void> {
   await run(["ip", "-Version"]);
   await run(["wg", "--version"]);

@@ -8,15 +8,15 @@ import { ignoreCodes, ignoreMissing, OperationalError } from "../../../lib/error
 import { runInShell } from "../command-shell.ts";
 import { CommandError, runCommand } from "../run-command.ts";
 import { ensureFileSystem } from "./ensure-file-system.ts";
-import { isBelow, isServed, mountsBelow, parseMountTable } from "./mount-table.ts";
+import { isBelow, isRemoteOrFuse, mountsBelow, parseMountTable } from "./mount-table.ts";
 import { hasNfsClient, nfsFailure, nfsSource } from "./nfs-share.ts";
 
 const fstat = promisify(fstatCallback);
 
 export const boardMounts: Mounts = {
   async mountMemory(directory, { sizeBytes, mode }) {
-    // Both directories are the agent's own, so no file system can be silent. The kernel's table of mounts grows with
-    // each container, and takes longer.
+    // Compare device numbers: both directories are the agent's, so `stat` cannot hang. Reading the mount table is
+    // slower, since it grows with each container.
     const [around, own] = await Promise.all([stat(dirname(directory)), stat(directory)]);
     if (own.dev !== around.dev) return;
     const size = sizeBytes === undefined ? "" : `,size=${sizeBytes}`;
@@ -24,11 +24,11 @@ export const boardMounts: Mounts = {
   },
 
   async requireAnswer(path) {
-    if (!(await mountTable()).some(isServed)) return;
+    if (!(await mountTable()).some(isRemoteOrFuse)) return;
     try {
       await runCommand(["stat", "--file-system", path]);
     } catch (cause) {
-      // Whatever else is wrong with the path, the caller can find out by itself.
+      // Only a timeout matters here. The caller detects other problems with the path.
       if (!(cause instanceof CommandError)) throw cause;
       if (!cause.isKilled) return;
       throw new OperationalError(
@@ -39,15 +39,15 @@ export const boardMounts: Mounts = {
   },
 
   async mountNfs(path, share) {
-    const place = await placeToMount(path);
+    const place = await resolveMountPoint(path);
     const source = nfsSource(share);
     try {
-      // A file system whose server is silent holds every call on it for ever, and with it a thread of this process. So
-      // only programs that can be ended touch it.
+      // If the NFS server does not answer, every call on the mount blocks a thread of this process forever. So only
+      // child processes, which can be killed, access it.
       if (await isMounted(place)) await runCommand(["stat", "--file-system", place]);
       else {
         await makeDirectory(place);
-        await runCommand(["mount.nfs", source, place, ...optionsOf(["retry=0", ...share.options])]);
+        await runCommand(["mount.nfs", source, place, ...toOptionArguments(["retry=0", ...share.options])]);
       }
     } catch (cause) {
       if (!(cause instanceof CommandError)) throw cause;
@@ -56,22 +56,22 @@ export const boardMounts: Mounts = {
   },
 
   async mountDevice(device, path, { type, options }) {
-    const place = await placeToMount(path);
+    const place = await resolveMountPoint(path);
     if (await isMounted(place)) return;
     await ensureFileSystem(device, type ?? "ext4");
     await makeDirectory(place);
     const ofType = type === undefined ? [] : ["-t", type];
-    await runMount([...ofType, ...(options.length > 0 ? optionsOf(options) : []), device, place]);
+    await runMount([...ofType, ...(options.length > 0 ? toOptionArguments(options) : []), device, place]);
   },
 
   async mountWithOptions(directory, path, options) {
-    const place = await placeToMount(path);
+    const place = await resolveMountPoint(path);
     if (await isMounted(place)) return;
     await makeDirectory(place);
     await runMount(["--bind", "--make-private", directory, place]);
     try {
       // The kernel ignores the options of a first bind mount.
-      await runMount(optionsOf(["remount", "bind", ...options]).concat(place));
+      await runMount(toOptionArguments(["remount", "bind", ...options]).concat(place));
     } catch (thrown) {
       await runCommand(["umount", "--lazy", place]);
       throw thrown;
@@ -79,9 +79,9 @@ export const boardMounts: Mounts = {
   },
 
   async mountOpened(descriptor, place) {
-    // The kernel goes by the open file behind this link. mount(8) by itself would write out the path that the link
-    // shows, and look that up anew. Private: what is mounted in the volume from now on is not mounted here as well, so
-    // that unmounting here unmounts nothing there.
+    // Mount the open file behind this link. Without `--no-canonicalize`, mount(8) would resolve the link to a path and
+    // look that up again. The mount is private, so that later mounts in the volume do not appear here, and unmounting
+    // here does not affect the volume.
     const source = `/proc/${process.pid}/fd/${descriptor}`;
     await runMount(["--no-canonicalize", "--bind", "--make-private", source, place]);
     const [opened, shown] = await Promise.all([fstat(descriptor, { bigint: true }), lstat(place, { bigint: true })]);
@@ -100,7 +100,7 @@ export const boardMounts: Mounts = {
     if (root === undefined) return;
     const below = mountsBelow(root, await mountTable());
     for (const { path, isShared } of below) {
-      // What is mounted within a shared mount would be unmounted at its origin, too.
+      // Make a shared mount private first, or unmounting inside it would also unmount at its origin.
       const isHolder = isShared && below.some((other) => isBelow(other.path, path));
       if (isHolder) await runCommand(["mount", "--make-private", path]);
     }
@@ -120,7 +120,7 @@ export const boardMounts: Mounts = {
   },
 };
 
-/** A mount that fails early, as for an unknown server, has not loaded the module. */
+/** Checks for NFS support. Loads the module if needed, because a mount that fails early has not loaded it. */
 async function kernelHasNfs(): Promise<boolean> {
   const isLoaded = async () => hasNfsClient(await readFile("/proc/filesystems", "utf8"));
   if (await isLoaded()) return true;
@@ -128,7 +128,7 @@ async function kernelHasNfs(): Promise<boolean> {
   return isLoaded();
 }
 
-/** Rejects with the reason of mount(8). */
+/** Runs mount(8). On failure, throws with the first line of its error message. */
 async function runMount(args: readonly string[]): Promise<void> {
   try {
     await runCommand(["mount", ...args]);
@@ -145,7 +145,7 @@ async function runMount(args: readonly string[]): Promise<void> {
 }
 
 /** The real path of a mount point whose directory exists. Does not touch the mount point itself. */
-async function placeToMount(path: string): Promise<string> {
+async function resolveMountPoint(path: string): Promise<string> {
   return join(await realpath(dirname(path)), basename(path));
 }
 
@@ -157,7 +157,7 @@ async function isMounted(place: string): Promise<boolean> {
   return (await mountTable()).some(({ path }) => path === place);
 }
 
-function optionsOf(options: readonly string[]): string[] {
+function toOptionArguments(options: readonly string[]): string[] {
   return ["-o", options.join(",")];
 }
 

@@ -4,14 +4,14 @@ import { chown, lstat, mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { CloneRepository } from "../../../agent/ports/files.ts";
 import { OperationalError, UsageError } from "../../../lib/errors.ts";
-import { type Command, endGroup, type ProcessOptions, startProcess } from "../child-process.ts";
-import { underUsualUmask } from "./usual-umask.ts";
+import { type Command, killProcessGroup, type ProcessOptions, startProcess } from "../child-process.ts";
+import { withStandardUmask } from "./usual-umask.ts";
 
 const timeoutMs = 300_000;
 /** User ids that belong to nobody: systemd's range for dynamic users. */
 const userIds = { min: 61_184, max: 65_519 };
 const limits = ["--fsize=2147483648", "--cpu=300", "--core=0"];
-/** No programs of the repository or the board, and no repositories of the board itself. */
+/** Git's environment: ignores the board's git configuration, never prompts, and forbids local repositories. */
 const settings = {
   GIT_CONFIG_NOSYSTEM: "1",
   GIT_CONFIG_GLOBAL: "/dev/null",
@@ -26,19 +26,19 @@ const settings = {
 const homes = "/var/tmp";
 const prefix = "bramble-git-";
 
-/** Has the boot, so that what a power cut has left can be told from clones in progress, also without a clock. */
+/** The directory prefix includes the boot id, to tell leftovers of a power cut from running clones without a clock. */
 async function currentPrefix(): Promise<string> {
   const boot = await readFile("/proc/sys/kernel/random/boot_id", "utf8");
   return `${prefix}${boot.slice(0, 8)}-`;
 }
 
-/** Removes what clones have left that the end of an earlier boot interrupted. */
+/** Removes the directories of clones that a reboot or power cut interrupted. */
 export async function removeInterruptedClones(): Promise<void> {
   const current = await currentPrefix();
   for (const name of await readdir(homes)) {
     if (!name.startsWith(prefix) || name.startsWith(current)) continue;
     const path = join(homes, name);
-    // Anybody may write to this directory, under any name.
+    // Check the owner, because any user can create files with any name in this directory.
     const { uid } = await lstat(path);
     if (uid === 0 || (uid >= userIds.min && uid < userIds.max)) await rm(path, { recursive: true, force: true });
   }
@@ -56,19 +56,22 @@ export const cloneRepository: CloneRepository = async ({ repository, revision },
     const place = join(home, "clone");
     const asUser = { uid: user, gid: user, cwd: home, signal };
     const git = (...args: readonly string[]) =>
-      run(["prlimit", ...limits, ...underUsualUmask(["git", "-c", "core.hooksPath=/dev/null", ...args])], asUser);
+      runCloneStep(
+        ["prlimit", ...limits, ...withStandardUmask(["git", "-c", "core.hooksPath=/dev/null", ...args])],
+        asUser,
+      );
     await git("clone", "--quiet", "--template=", "--no-recurse-submodules", "--", repository, place);
     if (revision !== undefined) await git("-C", place, "checkout", "--quiet", revision, "--");
     const copy = ["cp", "--recursive", "--no-dereference", "--preserve=mode,timestamps,links"] as const;
-    await run([...copy, `${place}/.`, directory], { cwd: home, signal });
-    // It is cloned once in the life of the pod, so a power cut must not leave empty files.
-    await run(["sync", "--file-system", directory], { cwd: home, signal });
+    await runCloneStep([...copy, `${place}/.`, directory], { cwd: home, signal });
+    // The repository is cloned only once per pod, so a power cut must not leave empty files.
+    await runCloneStep(["sync", "--file-system", directory], { cwd: home, signal });
   } finally {
     await rm(home, { recursive: true, force: true });
   }
 };
 
-async function run(command: Command, options: ProcessOptions & { readonly cwd: string }): Promise<void> {
+async function runCloneStep(command: Command, options: ProcessOptions & { readonly cwd: string }): Promise<void> {
   const env = { ...settings, HOME: options.cwd, PATH: "/usr/local/bin:/usr/bin:/bin" };
   const { child, ended } = startProcess(command, {
     ...options,
@@ -78,15 +81,17 @@ async function run(command: Command, options: ProcessOptions & { readonly cwd: s
     stdio: ["ignore", "ignore", "pipe"],
   });
   const { status, killedBy, error: cause, stderr } = await ended;
-  endGroup(child);
+  killProcessGroup(child);
   if (cause !== undefined)
     throw new UsageError("The program prlimit is missing; install it with: apt-get install util-linux", { cause });
   if (status === 0) return;
   if (options.signal?.aborted) throw new OperationalError("it was interrupted");
-  throw new OperationalError(killedBy === undefined ? reasonOf(status, stderr) : "it took too long, or is too large");
+  throw new OperationalError(
+    killedBy === undefined ? describeGitFailure(status, stderr) : "it took too long, or is too large",
+  );
 }
 
-function reasonOf(status: number | undefined, stderr: string): string {
+function describeGitFailure(status: number | undefined, stderr: string): string {
   if (status === 127) return "git is missing on this board; install it with: apt-get install git";
   // git exits with 128 for every failure, so the text decides.
   if (/could not read (Username|Password)|Authentication failed/i.test(stderr)) {

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest";
-import { directoryBytes, directoryUse, placesBeside } from "./directory-use.ts";
+import { directoryBytes, directoryUse, pathsExcludingMounts } from "./directory-use.ts";
 
 let pod = "";
 beforeEach(() => {
@@ -29,7 +29,7 @@ it("gives no size for the trash if du is killed, as at its time limit", async ()
 });
 
 it("never looks at what is mounted below, such as a share of an NFS server that is gone", async () => {
-  const places = await placesBeside(pod, [join(pod, "volumes/films")]);
+  const places = await pathsExcludingMounts(pod, [join(pod, "volumes/films")]);
   expect(places.toSorted()).toEqual([join(pod, "hosts"), join(pod, "volumes/cache")]);
-  expect(await placesBeside(pod, ["/elsewhere"])).toEqual([pod]);
+  expect(await pathsExcludingMounts(pod, ["/elsewhere"])).toEqual([pod]);
 });

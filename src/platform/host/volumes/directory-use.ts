@@ -1,4 +1,4 @@
-/** What the files below a directory take of its disk, by du(1). */
+/** Measures the disk use of a directory with du(1). */
 import { readdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import type { DiskUse } from "../../../agent/ports/machine.ts";
@@ -9,16 +9,16 @@ import { isBelow, mountsBelow, parseMountTable } from "./mount-table.ts";
 /** A board that measures all its pods must not start a hundred programs at once. */
 const counts = new Semaphore(2);
 
-/** What is mounted below it does not count. A directory that is missing takes nothing. */
+/** Measures a directory's bytes and inodes, excluding mounts below it. A missing directory counts as 0. */
 export async function directoryUse(directory: string): Promise<DiskUse> {
   const root = await realpath(directory).catch(() => undefined);
   if (root === undefined) return { bytes: 0, inodes: 0 };
   const mounts = mountsBelow(root, parseMountTable(await readFile("/proc/self/mountinfo", "utf8")));
-  const places = await placesBeside(
+  const places = await pathsExcludingMounts(
     root,
     mounts.map(({ path }) => path),
   );
-  const [bytes, inodes] = await Promise.all([sum(places, "--block-size=1"), sum(places, "--inodes")]);
+  const [bytes, inodes] = await Promise.all([sumDiskUse(places, "--block-size=1"), sumDiskUse(places, "--inodes")]);
   return { bytes, inodes };
 }
 
@@ -34,17 +34,17 @@ export async function directoryBytes(directory: string): Promise<number> {
 }
 
 /**
- * What to count of `directory`, so that du never looks at one of the `mounts` below it. Even `--one-file-system` and
- * `--exclude` look: at an NFS server that is gone, for ever. And a claim that is mounted for a pod is not the pod's own.
+ * Lists the paths that cover `directory` without the `mounts` below it. Even with `--one-file-system` or `--exclude`,
+ * du accesses mount points, and hangs on a dead NFS server. Also, a mounted claim is not the pod's own use.
  */
-export async function placesBeside(directory: string, mounts: readonly string[]): Promise<readonly string[]> {
+export async function pathsExcludingMounts(directory: string, mounts: readonly string[]): Promise<readonly string[]> {
   if (!mounts.some((path) => isBelow(path, directory))) return [directory];
   const entries = (await readdir(directory).catch(() => [])).map((name) => join(directory, name));
-  const places = entries.filter((path) => !mounts.includes(path)).map((path) => placesBeside(path, mounts));
+  const places = entries.filter((path) => !mounts.includes(path)).map((path) => pathsExcludingMounts(path, mounts));
   return (await Promise.all(places)).flat();
 }
 
-async function sum(places: readonly string[], unit: string): Promise<number> {
+async function sumDiskUse(places: readonly string[], unit: string): Promise<number> {
   if (places.length === 0) return 0;
   const options = ["--summarize", "--one-file-system", unit] as const;
   // Without a shell, which would end at the time limit and leave du behind.

@@ -10,7 +10,7 @@ export async function ensureFileSystem(device: string, type: string): Promise<vo
     throw new OperationalError(`${JSON.stringify(type)} is not a valid file system type: use ext4`);
   // Without `-F`, mke2fs asks whether it may use a whole disk.
   const options = /^ext[234]$/.test(type) ? ["-F", "-m0"] : [];
-  // On a large disk it writes a gigabyte.
+  // mkfs may take long: on a large disk it writes a gigabyte.
   await runLongCommand([`mkfs.${type}`, ...options, device]);
 }
 
@@ -20,14 +20,14 @@ export async function ensureFileSystem(device: string, type: string): Promise<vo
  */
 async function isEmptyDevice(device: string): Promise<boolean> {
   if (!(await hasNoKnownData(device))) return false;
-  // blkid says the same about a disk that it cannot read. As long as the device is open, what was read once stays in memory.
+  // blkid also finds nothing on an unreadable disk, so read both ends first. They stay cached while the device is open.
   const opened = await open(device);
   try {
     const size = Number(await runCommand(["blockdev", "--getsize64", device]));
     const begin = await readDevice(opened, 0, Math.min(edgeBytes, size));
     await readDevice(opened, Math.max(0, size - edgeBytes), Math.min(edgeBytes, size));
     if (!(await hasNoKnownData(device))) return false;
-    // Erased flash memory can have ones.
+    // Erased flash memory may read as 0xff.
     if (begin.every((byte) => byte === 0) || begin.every((byte) => byte === 0xff)) return true;
   } finally {
     await opened.close();
@@ -35,7 +35,7 @@ async function isEmptyDevice(device: string): Promise<boolean> {
   throw new OperationalError(`${device} has data, but no file system: to use it anyway, run mkfs.ext4 ${device}`);
 }
 
-/** File systems, partition tables and RAIDs are known by what they have at the beginning or the end of a device. */
+/** The size of the areas at both ends of a device that hold file system, partition table and RAID signatures. */
 const edgeBytes = 1 << 20;
 
 async function readDevice(device: FileHandle, at: number, length: number): Promise<Buffer> {
@@ -49,7 +49,7 @@ async function readDevice(device: FileHandle, at: number, length: number): Promi
   return bytes;
 }
 
-/** Whether blkid(8) finds neither a file system nor partitions nor anything else that it has a name for. */
+/** Whether blkid(8) finds no file system, partition table or other known signature. */
 async function hasNoKnownData(device: string): Promise<boolean> {
   try {
     await runCommand(["blkid", "--probe", device]);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { isServed, mountsBelow, parseMountTable } from "./mount-table.ts";
+import { isRemoteOrFuse, mountsBelow, parseMountTable } from "./mount-table.ts";
 
 const mountinfo = `22 27 0:21 / /proc rw,relatime - proc proc rw
 27 1 254:0 / / rw,relatime shared:1 - ext4 /dev/vda rw
@@ -34,6 +34,6 @@ describe("the table of mounts", () => {
     ["/mnt/photos", "ext4", false],
     ["/proc/sys/fs/binfmt_misc", "autofs", false],
   ])("says whether %s of the type %s may never answer", (path, type, expected) => {
-    expect(isServed({ path, type, isShared: false })).toBe(expected);
+    expect(isRemoteOrFuse({ path, type, isShared: false })).toBe(expected);
   });
 });

@@ -3,7 +3,7 @@ import type { NfsShare } from "../../../agent/ports/files.ts";
 import { OperationalError } from "../../../lib/errors.ts";
 import type { CommandError } from "../run-command.ts";
 
-/** `nas:/srv/films`, `[fd00::1]:/srv/films` */
+/** Formats the mount source, such as `nas:/srv/films` or `[fd00::1]:/srv/films`. */
 export function nfsSource({ server, path }: Pick<NfsShare, "server" | "path">): string {
   return `${server.includes(":") && !server.startsWith("[") ? `[${server}]` : server}:${path}`;
 }

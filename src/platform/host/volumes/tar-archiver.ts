@@ -4,11 +4,11 @@ import type { Archiver } from "../../../agent/ports/files.ts";
 import { OperationalError } from "../../../lib/errors.ts";
 import { type Command, finishProcess, type ProcessEnd, startProcess } from "../child-process.ts";
 import { searchPath } from "../run-command.ts";
-import { underUsualUmask } from "./usual-umask.ts";
+import { withStandardUmask } from "./usual-umask.ts";
 
 /** Numeric owners, because the boards' users differ. */
 const keepsAll = ["--numeric-owner", "--acls", "--xattrs", "--xattrs-include=*"];
-/** Without the times at which the source was read and changed, which no copy can have. */
+/** The archive format. Omits access and change times, which a copy cannot preserve. */
 const format = ["--format=posix", "--pax-option=delete=atime,delete=ctime", "--sparse", "--one-file-system"];
 /** tar skips sockets, which hold no data. */
 const quiet = "--warning=no-file-ignored";
@@ -16,7 +16,7 @@ const lineLengthMax = 4_096;
 
 export const tarArchiver: Archiver = {
   async sizeOf(directory) {
-    const text = await outputOf("du", ["--summarize", "--block-size=1", "--one-file-system", directory]);
+    const text = await runForOutput("du", ["--summarize", "--block-size=1", "--one-file-system", directory]);
     return Number(text.split("\t")[0]) || 0;
   },
 
@@ -43,22 +43,22 @@ export const tarArchiver: Archiver = {
     const end = await ended;
     signal.throwIfAborted();
     if (end.status !== 0 && onProblem === undefined)
-      throw new OperationalError(`cannot read the volume: ${reasonOf(end)}`);
+      throw new OperationalError(`cannot read the volume: ${firstErrorMessage(end)}`);
   },
 
   async unpack(archive, directory, signal) {
     const args = ["--extract", "--file=-", `--directory=${directory}`, "--same-owner", "--preserve-permissions"];
     // The umask applies to directories that have files in the archive, but no entry of their own.
-    const { child, ended, stop } = startProcess(underUsualUmask(["tar", ...args, ...keepsAll]), { env, signal });
+    const { child, ended, stop } = startProcess(withStandardUmask(["tar", ...args, ...keepsAll]), { env, signal });
     const requireSuccess = async () => {
       const end = await ended;
       signal.throwIfAborted();
-      if (end.status !== 0) throw new OperationalError(`cannot unpack the archive: ${reasonOf(end)}`);
+      if (end.status !== 0) throw new OperationalError(`cannot unpack the archive: ${firstErrorMessage(end)}`);
     };
     try {
       for await (const chunk of archive) {
-        // tar may end before the last zeros of an archive, which are read all the same.
-        if (child.stdin.writable) await written(child.stdin, chunk);
+        // tar may exit before the archive's trailing zeros. The rest of the input is still consumed.
+        if (child.stdin.writable) await writeToStdin(child.stdin, chunk);
         else await requireSuccess();
       }
     } catch (thrown) {
@@ -67,15 +67,15 @@ export const tarArchiver: Archiver = {
     }
     child.stdin.end();
     await requireSuccess();
-    // A copy counts only once a power cut cannot take it away.
-    await outputOf("sync", ["--file-system", directory]);
+    // Flush to disk, so that a finished copy survives a power cut.
+    await runForOutput("sync", ["--file-system", directory]);
   },
 };
 
 const env = { PATH: searchPath(), LC_ALL: "C" };
 
-/** Resolves when the program takes more, or will take no more. */
-function written(stdin: Writable, chunk: Uint8Array): Promise<void> {
+/** Writes a chunk. Resolves when it is written or the program's input is closed. */
+function writeToStdin(stdin: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve) => {
     const done = () => {
       stdin.off("close", done);
@@ -91,26 +91,27 @@ function forwardProblems(stderr: Readable, onProblem: (line: string) => void): v
   stderr.on("data", (text: string) => {
     const lines = (unfinished + text).split("\n");
     unfinished = lines.pop()?.slice(0, lineLengthMax) ?? "";
-    for (const line of lines) if (!isHarmless(line)) onProblem(line.replace(/^tar: /, ""));
+    for (const line of lines) if (!isErrorSummaryLine(line)) onProblem(line.replace(/^tar: /, ""));
   });
 }
 
-/** The last line only repeats that there were errors. */
-function isHarmless(line: string): boolean {
+/** Whether the line is tar's closing message, which only repeats that there were errors. */
+function isErrorSummaryLine(line: string): boolean {
   return /: Exiting with failure status|: Error is not recoverable/.test(line);
 }
 
 /** The program's first message about its failure. */
-function reasonOf({ error, stderr }: ProcessEnd): string {
+function firstErrorMessage({ error, stderr }: ProcessEnd): string {
   if (error !== undefined) return error.message;
-  const reasons = stderr.split("\n").filter((line) => line !== "" && !isHarmless(line));
+  const reasons = stderr.split("\n").filter((line) => line !== "" && !isErrorSummaryLine(line));
   return (reasons[0] ?? stderr).replace(/^tar: /, "");
 }
 
 /** Without a time limit: the directory may hold any number of files. */
-async function outputOf(file: string, args: readonly string[]): Promise<string> {
+async function runForOutput(file: string, args: readonly string[]): Promise<string> {
   const end = await finishProcess(startProcess([file, ...args], { env }));
   // Files that vanish or cannot be read do not matter for an estimate.
-  if (end.status !== 0 && end.output.length === 0) throw new OperationalError(`${file} failed: ${reasonOf(end)}`);
+  if (end.status !== 0 && end.output.length === 0)
+    throw new OperationalError(`${file} failed: ${firstErrorMessage(end)}`);
   return end.output.toString();
 }

@@ -12,13 +12,13 @@ const voterSchema = z.object({
   address: z.string().max(300),
   /** Random at each start, so that boards notice a restarted voter and begin a new session. */
   start: z.string().max(64),
-  /** Whether it accepts boards yet. */
+  /** Whether the voter already accepts boards. */
   servesBoards: z.boolean(),
 });
 type VoterAnnouncement = z.infer<typeof voterSchema>;
 
 const boardSchema = z.object({
-  /** The voter id of its home. */
+  /** The id of the board's home voter. */
   home: z.string().max(80),
 });
 type BoardAnnouncement = z.infer<typeof boardSchema>;
@@ -44,7 +44,7 @@ export function readVoter(
   const announced = jsonAs(voterSchema, payload);
   if (announced === undefined) return undefined;
   const { certificatePem, ...rest } = announced;
-  const certificate = certificateOf(certificatePem);
+  const certificate = parseCertificate(certificatePem);
   if (certificate?.verify(authority.publicKey) !== true) return undefined;
   if (Date.parse(certificate.validTo) < nowMs) return undefined;
   const identity = identityOf(certificate.toLegacyObject());
@@ -57,7 +57,7 @@ export function readHome(payload: Uint8Array): string | undefined {
   return jsonAs(boardSchema, payload)?.home;
 }
 
-function certificateOf(pem: string): X509Certificate | undefined {
+function parseCertificate(pem: string): X509Certificate | undefined {
   try {
     return new X509Certificate(pem);
   } catch {

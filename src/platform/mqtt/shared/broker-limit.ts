@@ -5,7 +5,7 @@ import type { Endpoint } from "../../../lib/endpoint.ts";
 import { connectAttempts, connectTimeoutMs } from "../link-limits.ts";
 import { secureContextOf, type TlsCredentials } from "../tls-credentials.ts";
 
-/** In bytes. Infinity if the broker has no limit, undefined if it refuses the connection. */
+/** Returns the limit in bytes: Infinity if the broker has none, undefined if the connection fails. */
 export function askBrokerLimit(
   { host, port }: Endpoint,
   credentials: TlsCredentials,

@@ -9,7 +9,7 @@ import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 import { encodeAnnouncement, type PresentVoter } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
-import { boardFilters, hereTopic, parseSharedTopic, sharedNodeTopic } from "./shared-topics.ts";
+import { announcementTopic, boardFilters, parseSharedTopic, sharedNodeTopic } from "./shared-topics.ts";
 
 export interface SharedAgentLinkOptions extends LinkContext {
   readonly fleet: string;
@@ -17,7 +17,7 @@ export interface SharedAgentLinkOptions extends LinkContext {
   readonly broker: Endpoint;
   /** The CA of voters' certificates; the broker's own certificate is checked against the CA in `credentials`. */
   readonly fleetCaPem: string;
-  /** Random, because a client that could guess it could take over the connection. */
+  /** A random part of the client id. A client that could guess the id could take over the connection. */
   readonly start: string;
   /** The address of this board's own broker if the board is a voter. It is preferred. */
   readonly ownVoter?: string;
@@ -46,7 +46,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   constructor(options: SharedAgentLinkOptions) {
     const { fleet, node, start, clock, random, credentials, logger } = options;
     this.#options = options;
-    this.#hereTopic = hereTopic(fleet, node, "board");
+    this.#hereTopic = announcementTopic(fleet, node, "board");
     this.#voters = new PresentVoters(options.fleetCaPem, clock);
     this.#link = new ReconnectingLink({
       clock,
@@ -58,10 +58,10 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
       filters: boardFilters(fleet, node),
       retainedWill: this.#hereTopic,
       ...(options.keepAliveSeconds !== undefined && { keepAliveSeconds: options.keepAliveSeconds }),
-      onMessage: (topic, payload, isRetained) => this.#hear(topic, payload, isRetained),
+      onMessage: (topic, payload, isRetained) => this.#handleMessage(topic, payload, isRetained),
       onConnection: (connected) => {
         if (!connected) this.#voters.clear();
-        this.#review();
+        this.#recheckHomeVoter();
       },
     });
   }
@@ -100,7 +100,7 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   setVoters(addresses: readonly string[]): void {
     this.#addresses = addresses;
     this.#link.setTargets([{ endpoint: this.#options.broker }]);
-    this.#review();
+    this.#recheckHomeVoter();
   }
 
   close(): void {
@@ -110,12 +110,12 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     this.#link.close();
   }
 
-  #hear(name: string, payload: Uint8Array, isRetained: boolean): void {
+  #handleMessage(name: string, payload: Uint8Array, isRetained: boolean): void {
     const { fleet, node } = this.#options;
     const topic = parseSharedTopic(fleet, name);
     if (topic?.plane === "here" && topic.part === "voter") {
       this.#voters.note(topic.node, payload);
-      this.#review();
+      this.#recheckHomeVoter();
     }
     if (topic?.plane !== "node" || isRetained || topic.direction !== "down") return;
     if (topic.to !== node || topic.from !== this.#home?.node) return;
@@ -128,30 +128,30 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
   }
 
   /** Leaves the home voter if it is gone or has restarted, and looks for another one if there is none. */
-  #review(): void {
+  #recheckHomeVoter(): void {
     const home = this.#home;
-    if (home !== undefined && !(this.#link.connected && this.#isThere(home))) {
+    if (home !== undefined && !(this.#link.connected && this.#isVoterAvailable(home))) {
       this.#home = undefined;
       this.#cancelWait();
-      this.#tell(false);
+      this.#notifyConnection(false);
     }
     if (this.#home !== undefined || this.#cancelChoice !== undefined || !this.#link.connected) return;
     // Announcements arrive one by one, and the first is not always the preferred voter.
     this.#cancelChoice = this.#options.clock.after(homeGatherMs, () => {
       this.#cancelChoice = undefined;
-      this.#choose();
+      this.#chooseHomeVoter();
     });
   }
 
-  #isThere({ node, start }: PresentVoter): boolean {
+  #isVoterAvailable({ node, start }: PresentVoter): boolean {
     const present = this.#voters.of(node);
     return present?.start === start && present.servesBoards && !this.#silent.has(start);
   }
 
-  #choose(): void {
+  #chooseHomeVoter(): void {
     const { node, ownVoter, clock } = this.#options;
     if (!this.#link.connected || this.#home !== undefined) return;
-    const there = this.#voters.all.filter((voter) => this.#isThere(voter));
+    const there = this.#voters.all.filter((voter) => this.#isVoterAvailable(voter));
     const listed = there.filter(({ address }) => this.#addresses.includes(address));
     // After a long absence the board's list may contain none of the present voters. Their certificates suffice.
     const candidates = listed.length > 0 ? listed : there;
@@ -161,20 +161,20 @@ export class SharedAgentLink implements AgentLink, HomeStreamCarrier, HomeTeleme
     if (home === undefined) return;
     this.#home = home;
     this.#link.publishRetained(this.#hereTopic, encodeAnnouncement({ home: home.id }));
-    this.#cancelWait = clock.after(homeAnswerMsMax, () => this.#distrust(home));
+    this.#cancelWait = clock.after(homeAnswerMsMax, () => this.#abandonSilentVoter(home));
     this.#options.logger.info("found a voter to connect to", { voter: home.id });
-    this.#tell(true);
+    this.#notifyConnection(true);
   }
 
-  #distrust(home: PresentVoter): void {
-    const others = this.#voters.all.filter((voter) => voter.start !== home.start && this.#isThere(voter));
+  #abandonSilentVoter(home: PresentVoter): void {
+    const others = this.#voters.all.filter((voter) => voter.start !== home.start && this.#isVoterAvailable(voter));
     // Without an alternative the board waits, because this voter may start to answer.
     if (others.length === 0) this.#silent.clear();
     else this.#silent.add(home.start);
-    this.#review();
+    this.#recheckHomeVoter();
   }
 
-  #tell(connected: boolean): void {
+  #notifyConnection(connected: boolean): void {
     for (const handler of this.#connectionHandlers) handler(connected);
   }
 }

@@ -5,7 +5,7 @@ import type { BoardStreamCarrier } from "../../../protocol/board-streams/stream-
 import type { BoardTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 import { streamKind, telemetryKind } from "../topics.ts";
 
-/** Sends a message to a board, at once or not at all. */
+/** Sends a message to a board, or drops it if it cannot be sent now. */
 export type SendDown = (node: string, kind: DownKind | typeof streamKind, payload: Uint8Array) => void;
 
 export class SharedBoards implements BoardLinks, BoardStreamCarrier, BoardTelemetryCarrier {

@@ -5,7 +5,7 @@ import type { RigVoter } from "../testing/links-conformance.ts";
 import { SharedRig } from "../testing/links-rigs.ts";
 import type { TlsCredentials } from "../tls-credentials.ts";
 import { askBrokerLimit } from "./broker-limit.ts";
-import { hereTopic, sharedNodeTopic, sharedVoterTopic } from "./shared-topics.ts";
+import { announcementTopic, sharedNodeTopic, sharedVoterTopic } from "./shared-topics.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (payload: Uint8Array) => new TextDecoder().decode(payload);
@@ -73,9 +73,9 @@ describe("on a shared broker", () => {
       start: "s",
       servesBoards: true,
     };
-    own.say(hereTopic("home", "b9", "voter"), JSON.stringify(borrowed), true);
+    own.say(announcementTopic("home", "b9", "voter"), JSON.stringify(borrowed), true);
     own.say(sharedVoterTopic("home", "raft", one.voter.id, asVoter), "forged");
-    own.say(hereTopic("home", "b2", "voter"), "", true);
+    own.say(announcementTopic("home", "b2", "voter"), "", true);
     // Another voter's disk under a voter's own name is not believed either.
     const voter = await openClient(open, two.voter.credentials, "other");
     voter.say(sharedVoterTopic("home", "raft", one.voter.id, "b2.ffffffff" as typeof two.voter.id), "forged");
@@ -155,9 +155,9 @@ describe("on a shared broker", () => {
     const one = await open.voter("b1");
     const two = await open.voter("b2");
     const board = await openClient(open, await open.fleet.board("b7"), "b7");
-    board.say(hereTopic("home", "b7", "board"), JSON.stringify({ home: one.voter.id }), true);
+    board.say(announcementTopic("home", "b7", "board"), JSON.stringify({ home: one.voter.id }), true);
     await eventually("it is here", () => one.boards.connected.has("b7"));
-    board.say(hereTopic("home", "b7", "board"), "", true);
+    board.say(announcementTopic("home", "b7", "board"), "", true);
     await eventually("it went", () => !one.boards.connected.has("b7"));
     await one.stop();
     const link = await open.agent("b8");

@@ -22,44 +22,44 @@ export type HerePart = "voter" | "board";
 
 const suffixPattern = /^[0-9a-f]{8}$/;
 
-/** `bramble/<fleet>/v1/<channel>/<to>/<from>/<to's suffix>/<from's suffix>`; a voter id is a node and a suffix. */
+/** Builds the topic between two voters. Each voter id is split into its node and its suffix. */
 export function sharedVoterTopic(fleet: string, channel: VoterChannel, to: VoterId, from: VoterId): string {
   const one = splitId(to);
   const other = splitId(from);
-  return `${root(fleet)}/${channel}/${nodeUser(one.node)}/${nodeUser(other.node)}/${one.disk}/${other.disk}`;
+  return `${topicPrefix(fleet)}/${channel}/${nodeUser(one.node)}/${nodeUser(other.node)}/${one.disk}/${other.disk}`;
 }
 
-/** `bramble/<fleet>/v1/node/<to>/<from>/up|down/<kind>` */
+/** Builds the topic for messages between a board and its home voter. */
 export function sharedNodeTopic(
   fleet: string,
   names: { readonly to: string; readonly from: string },
   direction: "up" | "down",
   kind: string,
 ): string {
-  return `${root(fleet)}/node/${nodeUser(names.to)}/${nodeUser(names.from)}/${direction}/${kind}`;
+  return `${topicPrefix(fleet)}/node/${nodeUser(names.to)}/${nodeUser(names.from)}/${direction}/${kind}`;
 }
 
-/** `bramble/<fleet>/v1/here/<node>/voter|board` */
-export function hereTopic(fleet: string, node: string, part: HerePart): string {
-  return `${root(fleet)}/here/${nodeUser(node)}/${part}`;
+/** Builds the topic of a node's retained announcement. */
+export function announcementTopic(fleet: string, node: string, part: HerePart): string {
+  return `${topicPrefix(fleet)}/here/${nodeUser(node)}/${part}`;
 }
 
 /** A voter's subscriptions: messages of other voters to its id, reports of its boards, and all announcements. */
 export function voterFilters(fleet: string, id: VoterId): readonly string[] {
   const { node, disk } = splitId(id);
   const me = nodeUser(node);
-  const voters = voterChannelNames.map((channel) => `${root(fleet)}/${channel}/${me}/+/${disk}/+`);
-  return [...voters, `${root(fleet)}/node/${me}/+/up/+`, `${root(fleet)}/here/+/+`];
+  const voters = voterChannelNames.map((channel) => `${topicPrefix(fleet)}/${channel}/${me}/+/${disk}/+`);
+  return [...voters, `${topicPrefix(fleet)}/node/${me}/+/up/+`, `${topicPrefix(fleet)}/here/+/+`];
 }
 
 /** A board's subscriptions: messages of its home voter, and the announcements of voters. */
 export function boardFilters(fleet: string, node: string): readonly string[] {
-  return [`${root(fleet)}/node/${nodeUser(node)}/+/down/+`, `${root(fleet)}/here/+/voter`];
+  return [`${topicPrefix(fleet)}/node/${nodeUser(node)}/+/down/+`, `${topicPrefix(fleet)}/here/+/voter`];
 }
 
 /** Undefined for another fleet's topic and for an unknown one. */
 export function parseSharedTopic(fleet: string, name: string): SharedTopic | undefined {
-  const prefix = `${root(fleet)}/`;
+  const prefix = `${topicPrefix(fleet)}/`;
   if (!name.startsWith(prefix)) return undefined;
   const [plane = "", first = "", second = "", third = "", fourth = "", ...rest] = name.slice(prefix.length).split("/");
   if (rest.length > 0) return undefined;
@@ -82,6 +82,6 @@ function splitId(id: VoterId): { readonly node: string; readonly disk: string } 
   return { node: id.slice(0, dot), disk: id.slice(dot + 1) };
 }
 
-function root(fleet: string): string {
+function topicPrefix(fleet: string): string {
   return `bramble/${fleet}/v1`;
 }

@@ -8,7 +8,13 @@ import { type LinkContext, ReconnectingLink } from "../reconnecting-link.ts";
 import { encodeAnnouncement, readHome } from "./announcement.ts";
 import { PresentVoters } from "./present-voters.ts";
 import { SharedBoards } from "./shared-boards.ts";
-import { hereTopic, parseSharedTopic, sharedNodeTopic, sharedVoterTopic, voterFilters } from "./shared-topics.ts";
+import {
+  announcementTopic,
+  parseSharedTopic,
+  sharedNodeTopic,
+  sharedVoterTopic,
+  voterFilters,
+} from "./shared-topics.ts";
 
 export interface SharedVoterLinkOptions extends LinkContext {
   readonly fleet: string;
@@ -40,7 +46,7 @@ export class SharedVoterLink implements VoterTransport {
     const { fleet, self, start, broker, clock, random, credentials, logger } = options;
     this.#options = options;
     this.#node = nodeOfVoter(self);
-    this.#hereTopic = hereTopic(fleet, this.#node, "voter");
+    this.#hereTopic = announcementTopic(fleet, this.#node, "voter");
     this.#voters = new PresentVoters(options.fleetCaPem, clock);
     this.boards = new SharedBoards((node, kind, payload) => {
       this.#link.publish(sharedNodeTopic(fleet, { to: node, from: this.#node }, "down", kind), payload);
@@ -54,7 +60,7 @@ export class SharedVoterLink implements VoterTransport {
       backoff: voterBackoff,
       filters: voterFilters(fleet, self),
       retainedWill: this.#hereTopic,
-      onMessage: (topic, payload, isRetained) => this.#hear(topic, payload, isRetained),
+      onMessage: (topic, payload, isRetained) => this.#handleMessage(topic, payload, isRetained),
       onConnection: (connected) => this.#onConnection(connected),
     });
     this.#link.setTargets([{ endpoint: broker }]);
@@ -123,17 +129,22 @@ export class SharedVoterLink implements VoterTransport {
   #announce(): void {
     const { address, start, credentials } = this.#options;
     const { certificatePem } = credentials();
-    const announcement = { certificatePem: firstOf(certificatePem), address, start, servesBoards: this.#servesBoards };
+    const announcement = {
+      certificatePem: firstCertificatePem(certificatePem),
+      address,
+      start,
+      servesBoards: this.#servesBoards,
+    };
     this.#link.publishRetained(this.#hereTopic, encodeAnnouncement(announcement));
   }
 
-  #hear(name: string, payload: Uint8Array, isRetained: boolean): void {
+  #handleMessage(name: string, payload: Uint8Array, isRetained: boolean): void {
     const topic = parseSharedTopic(this.#options.fleet, name);
     if (topic === undefined) return;
     switch (topic.plane) {
       case "here":
         if (topic.part === "board") this.boards.notePresence(topic.node, readHome(payload) === this.#options.self);
-        else this.#noteVoter(topic.node, payload);
+        else this.#handleVoterAnnouncement(topic.node, payload);
         return;
       case "node":
         if (isRetained || topic.direction !== "up" || topic.to !== this.#node) return;
@@ -151,7 +162,7 @@ export class SharedVoterLink implements VoterTransport {
     }
   }
 
-  #noteVoter(node: string, payload: Uint8Array): void {
+  #handleVoterAnnouncement(node: string, payload: Uint8Array): void {
     const before = this.#voters.of(node)?.id;
     this.#voters.note(node, payload);
     if (before !== undefined && payload.byteLength === 0) for (const handler of this.#endedHandlers) handler(before);
@@ -161,7 +172,7 @@ export class SharedVoterLink implements VoterTransport {
 }
 
 /** The board's own certificate, without the CA's that follows it. */
-function firstOf(certificatePem: string): string {
+function firstCertificatePem(certificatePem: string): string {
   const end = "-----END CERTIFICATE-----";
   return certificatePem.slice(0, certificatePem.indexOf(end) + end.length);
 }

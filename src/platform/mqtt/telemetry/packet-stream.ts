@@ -78,7 +78,7 @@ export class PacketStream {
       for (const packet of packets.splice(0)) {
         if (this.#isOver) break;
         yield packet;
-        if (this.#underWay > 0 && !this.#isOver) await this.#untilSpace();
+        if (this.#underWay > 0 && !this.#isOver) await this.#waitForDrain();
       }
       if (errors.length > 0) this.#options.onBroken({ reason: "malformedPacket", text: messageOf(errors[0]) });
     }
@@ -115,7 +115,7 @@ export class PacketStream {
     this.#stream.end();
   }
 
-  /** Also called if the packet could not be sent. */
+  /** Called after each write, also a failed one. */
   #onSent(): void {
     this.#underWay -= 1;
     if (this.#underWay > 0) return;
@@ -124,7 +124,7 @@ export class PacketStream {
     this.#options.onSpace();
   }
 
-  #untilSpace(): Promise<void> {
+  #waitForDrain(): Promise<void> {
     return new Promise((resolve) => {
       this.#onSpace = resolve;
     });

@@ -44,7 +44,7 @@ export class ReaderConnection implements ReaderLine {
     this.#line = new PacketStream({
       stream,
       clock,
-      onBroken: (why) => this.#refuse(why),
+      onBroken: (why) => this.#closeForProtocolError(why),
       onSpace: () => this.#reader?.resume(),
     });
     // An error also ends the loop that reads packets, which reports it.
@@ -85,9 +85,9 @@ export class ReaderConnection implements ReaderLine {
 
   async #serve(): Promise<void> {
     for await (const packet of this.#line.received()) {
-      if (this.#reader !== undefined) await this.#answer(this.#reader, packet);
+      if (this.#reader !== undefined) await this.#handlePacket(this.#reader, packet);
       else if (packet.cmd === "connect" && !this.#hasConnected) await this.#connect(packet);
-      else this.#refuse({ reason: "protocolError", text: `${packet.cmd} came before CONNECT` });
+      else this.#closeForProtocolError({ reason: "protocolError", text: `${packet.cmd} came before CONNECT` });
     }
   }
 
@@ -96,14 +96,14 @@ export class ReaderConnection implements ReaderLine {
     this.#line.expectWithin(0, () => {});
     this.#line.protocolVersion = packet.protocolVersion ?? 4;
     const asked = admitReader(packet);
-    if ("reason" in asked) return this.#turnAway(asked);
+    if ("reason" in asked) return this.#rejectConnect(asked);
     this.#line.packetBytesMax = asked.maximumPacketSize;
     const reader = await this.#authenticate(packet.password?.toString());
-    if ("reason" in reader) return this.#turnAway(reader);
+    if ("reason" in reader) return this.#rejectConnect(reader);
     if (this.#line.isOver) return;
     this.#line.meter.bodyBytesMax = requestBytesMax;
     this.#keepAliveMs = (packet.keepalive ?? 0) * 1_500;
-    this.#expectNext();
+    this.#resetKeepAliveTimer();
     this.#line.send({
       cmd: "connack",
       sessionPresent: false,
@@ -135,15 +135,15 @@ export class ReaderConnection implements ReaderLine {
       : { reason: "badCredentials", text: "the token is invalid or has expired" };
   }
 
-  #turnAway({ reason, text }: Explanation): void {
+  #rejectConnect({ reason, text }: Explanation): void {
     this.#options.logger.warn("refused a client of the telemetry broker", { reason: text });
     const codes = { returnCode: returnCodeOf(reason), reasonCode: reasonCodes[reason] };
     this.#line.send({ cmd: "connack", sessionPresent: false, ...codes, properties: { reasonString: text } });
     this.#line.end();
   }
 
-  async #answer(reader: TelemetryReader, packet: Packet): Promise<void> {
-    this.#expectNext();
+  async #handlePacket(reader: TelemetryReader, packet: Packet): Promise<void> {
+    this.#resetKeepAliveTimer();
     switch (packet.cmd) {
       case "subscribe":
         return this.#subscribe(reader, packet);
@@ -154,9 +154,12 @@ export class ReaderConnection implements ReaderLine {
       case "disconnect":
         return this.#line.end();
       case "publish":
-        return this.#refuse({ reason: "notAuthorized", text: `${packet.topic}: readers may not publish` });
+        return this.#closeForProtocolError({
+          reason: "notAuthorized",
+          text: `${packet.topic}: readers may not publish`,
+        });
       default:
-        return this.#refuse({ reason: "protocolError", text: `${packet.cmd} is not expected here` });
+        return this.#closeForProtocolError({ reason: "protocolError", text: `${packet.cmd} is not expected here` });
     }
   }
 
@@ -165,7 +168,7 @@ export class ReaderConnection implements ReaderLine {
     // A repeated identifier arrives as a list.
     const isIdentified = identifier === undefined || (Number.isInteger(identifier) && identifier > 0);
     if (messageId < 0 || subscriptions.length === 0 || !isIdentified) {
-      return this.#refuse({ reason: "protocolError", text: "SUBSCRIBE is not valid" });
+      return this.#closeForProtocolError({ reason: "protocolError", text: "SUBSCRIBE is not valid" });
     }
     const granted: Subscription[] = [];
     const codes: number[] = [];
@@ -184,15 +187,15 @@ export class ReaderConnection implements ReaderLine {
 
   #unsubscribe(reader: TelemetryReader, { messageId = 0, unsubscriptions }: IUnsubscribePacket): void {
     if (messageId < 0 || unsubscriptions.length === 0) {
-      this.#refuse({ reason: "protocolError", text: "UNSUBSCRIBE is not valid" });
+      this.#closeForProtocolError({ reason: "protocolError", text: "UNSUBSCRIBE is not valid" });
       return;
     }
     const granted = unsubscriptions.map((filter) => (reader.unsubscribe(filter) ? 0 : noSubscriptionExisted));
     this.#line.send({ cmd: "unsuback", messageId, granted });
   }
 
-  /** For protocol errors, which no correct client makes. */
-  #refuse(why: Explanation): void {
+  /** Closes the connection after a protocol error. */
+  #closeForProtocolError(why: Explanation): void {
     this.#options.logger.warn("refused a client of the telemetry broker", {
       user: this.#reader?.identity.user,
       reason: why.text,
@@ -202,7 +205,7 @@ export class ReaderConnection implements ReaderLine {
   }
 
   /** A reader may turn keep-alive off. Then TCP keep-alive finds out whether its machine is still there. */
-  #expectNext(): void {
+  #resetKeepAliveTimer(): void {
     this.#line.expectWithin(this.#keepAliveMs, () =>
       this.end({ reason: "keepAliveTimeout", text: "no packet arrived for one and a half keep-alive intervals" }),
     );

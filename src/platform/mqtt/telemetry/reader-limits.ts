@@ -1,6 +1,6 @@
 /** Timeouts and size limits of readers on a telemetry broker. */
 
-/** From the connection to its CONNECT. */
+/** How long a new connection may take to send its CONNECT packet. */
 export const readerHelloMs = 5_000;
 /** How long a reader may leave packets unread when its connection is full. */
 export const readerDrainMs = 5_000;
@@ -14,7 +14,7 @@ export const farewellMs = 1_000;
 export const helloBytesMax = 4 * 1_024;
 export const requestBytesMax = 16 * 1_024;
 
-/** Over TLS and WebSocket together. */
+/** The maximum number of readers, over TLS and WebSocket together. */
 export const readersMax = 256;
 export const filtersMax = 512;
 

@@ -20,7 +20,7 @@ export const reasonCodes = {
 
 export type Reason = keyof typeof reasonCodes;
 
-/** A reason for programs, and its explanation for people. */
+/** A machine-readable reason, with a human-readable text. */
 export interface Explanation {
   readonly reason: Reason;
   readonly text: string;

@@ -115,7 +115,7 @@ export class TelemetryBroker implements TelemetryOutlet {
   connect(stream: Duplex, certified: () => Identity | undefined): boolean {
     if (this.#listener.connectionCount >= readersMax) return false;
     this.#listener.track(stream);
-    this.#handle(stream, certified);
+    this.#serveReader(stream, certified);
     return true;
   }
 
@@ -145,10 +145,10 @@ export class TelemetryBroker implements TelemetryOutlet {
     }
     // Checked with the fleet's time, and again later, because a certificate may expire while its connection is open.
     const hasEnded = () => end !== undefined && Date.parse(end) < this.#options.clock.nowMs();
-    this.#handle(socket, () => (hasEnded() ? undefined : this.#options.certifiedUser(socket)));
+    this.#serveReader(socket, () => (hasEnded() ? undefined : this.#options.certifiedUser(socket)));
   }
 
-  #handle(stream: Duplex, certified: () => Identity | undefined): void {
+  #serveReader(stream: Duplex, certified: () => Identity | undefined): void {
     const { gate, clock } = this.#options;
     new ReaderConnection({
       stream,
@@ -189,7 +189,7 @@ export class TelemetryBroker implements TelemetryOutlet {
     for (const handler of this.#readersHandlers) handler(hasReaders);
   }
 
-  /** Tokens expire and roles change while connections are open. */
+  /** Schedules a check of all readers' rights, since tokens expire and roles change while connections are open. */
   #recheckLater(): void {
     this.#cancelRecheck = this.#options.clock.after(recheckMs, () => {
       this.#cancelRecheck = undefined;

@@ -5,7 +5,7 @@
  * latest state is sent when there is space. So a reader on a slow link gets fewer messages, not later ones.
  */
 import type { Identity } from "../../../api/exchange.ts";
-import { filtersMeet, parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";
+import { filtersOverlap, parseTopicFilter } from "../../../protocol/telemetry/topic-filter.ts";
 import { newsMax } from "./reader-limits.ts";
 import type { Explanation } from "./reasons.ts";
 
@@ -81,20 +81,20 @@ export class TelemetryReader {
     this.#subscriptions.set(filter, { ...subscription, levels });
     if (retainHandling === 0 || (retainHandling === 1 && isNew)) {
       for (const topic of this.#retained.keys()) {
-        if (filtersMeet(levels, topic.split("/"))) this.#due.set(topic, true);
+        if (filtersOverlap(levels, topic.split("/"))) this.#due.set(topic, true);
       }
     }
     this.resume();
   }
 
-  /** False where there was no such subscription. */
+  /** Removes a subscription. Returns false if it did not exist. */
   unsubscribe(filter: string): boolean {
     return this.#subscriptions.delete(filter);
   }
 
   hears(levels: readonly string[]): boolean {
     for (const subscription of this.#subscriptions.values()) {
-      if (filtersMeet(subscription.levels, levels)) return true;
+      if (filtersOverlap(subscription.levels, levels)) return true;
     }
     return false;
   }
@@ -114,7 +114,7 @@ export class TelemetryReader {
   /** Sends waiting messages until the connection is full. */
   resume(): void {
     while (!this.#line.isFull) {
-      const message = this.#next();
+      const message = this.#takeNextMessage();
       if (message === undefined) return;
       this.#line.publish(message);
     }
@@ -126,16 +126,22 @@ export class TelemetryReader {
     this.#line.end(why);
   }
 
-  #next(): ReaderMessage | undefined {
+  #takeNextMessage(): ReaderMessage | undefined {
     const [due] = this.#due;
     if (due === undefined) {
       const news = this.#news.shift();
-      return news && { ...news, retain: false, subscriptionIdentifiers: identifiersOf(this.#fitting(news.topic)) };
+      return (
+        news && {
+          ...news,
+          retain: false,
+          subscriptionIdentifiers: identifiersOf(this.#matchingSubscriptions(news.topic)),
+        }
+      );
     }
     const [topic, isFirst] = due;
     this.#due.delete(topic);
     const payload = this.#retained.get(topic);
-    const fitting = this.#fitting(topic);
+    const fitting = this.#matchingSubscriptions(topic);
     return {
       topic,
       // An empty message reports a topic that was removed.
@@ -145,9 +151,9 @@ export class TelemetryReader {
     };
   }
 
-  #fitting(topic: string): readonly Subscription[] {
+  #matchingSubscriptions(topic: string): readonly Subscription[] {
     const levels = topic.split("/");
-    return [...this.#subscriptions.values()].filter((subscription) => filtersMeet(subscription.levels, levels));
+    return [...this.#subscriptions.values()].filter((subscription) => filtersOverlap(subscription.levels, levels));
   }
 }
 

@@ -5,7 +5,7 @@ import { z } from "zod";
 import { ImageRefusedError } from "../../../../agent/ports/images.ts";
 import { RuntimeUnavailableError } from "../../../../agent/ports/runtime.ts";
 import { inParallel } from "../../../../lib/in-parallel.ts";
-import { asking, translateError, unlessStatus } from "../../../../platform/docker/docker-errors.ts";
+import { callEngine, callIgnoringStatuses, translateError } from "../../../../platform/docker/docker-errors.ts";
 import { finishProgress } from "../../../../platform/docker/docker-progress.ts";
 import { imageDirectory } from "../../../../platform/docker/engine-disk.ts";
 import { EngineTraits, unpacksZstd, usesContainerdStore } from "../../../../platform/docker/engine-traits.ts";
@@ -24,8 +24,8 @@ const fullBytes = 16 * 2 ** 20;
 export function dockerImageStore(socketPath: string): ImageStore {
   const docker = loadDockerode(socketPath);
   const traits = new EngineTraits(docker);
-  const listed = () => asking(async () => listedSchema.parse(await docker.listImages()));
-  const directory = () => asking(async () => imageDirectory(await traits.info()));
+  const listed = () => callEngine(async () => listedSchema.parse(await docker.listImages()));
+  const directory = () => callEngine(async () => imageDirectory(await traits.info()));
 
   /** Runs `work`, and distinguishes a refused image from an unreachable engine or a full disk. */
   async function detectRefusal(work: () => Promise<unknown>, signal?: AbortSignal): Promise<void> {
@@ -48,13 +48,13 @@ export function dockerImageStore(socketPath: string): ImageStore {
     async layerChains() {
       const chains: string[][] = [];
       await inParallel(await listed(), 4, async ({ Id }) => {
-        const found = await unlessStatus([404], () => docker.getImage(Id).inspect());
+        const found = await callIgnoringStatuses([404], () => docker.getImage(Id).inspect());
         chains.push(layersSchema.safeParse(found).data?.RootFS.Layers ?? []);
       });
       return chains;
     },
 
-    unpacksZstd: () => asking(async () => unpacksZstd(await traits.connect())),
+    unpacksZstd: () => callEngine(async () => unpacksZstd(await traits.connect())),
 
     async load(archive, signal) {
       let unread: { readonly error: unknown } | undefined;
@@ -85,14 +85,14 @@ export function dockerImageStore(socketPath: string): ImageStore {
 
     async tag(image, name) {
       const colon = name.lastIndexOf(":");
-      await asking(() => docker.getImage(image).tag({ repo: name.slice(0, colon), tag: name.slice(colon + 1) }));
+      await callEngine(() => docker.getImage(image).tag({ repo: name.slice(0, colon), tag: name.slice(colon + 1) }));
     },
 
     async untag(name) {
-      await unlessStatus([404, 409], () =>
+      await callIgnoringStatuses([404, 409], () =>
         docker.getContainer(testContainerName(name)).remove({ force: true, v: true }),
       );
-      await unlessStatus([404, 409], () => docker.getImage(name).remove());
+      await callIgnoringStatuses([404, 409], () => docker.getImage(name).remove());
     },
 
     space: async () => readDiskSpace(await directory()),

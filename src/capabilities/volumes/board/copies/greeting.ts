@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { type Clock, deadline } from "../../../../lib/clock.ts";
 import { jsonOf } from "../../../../lib/json-of.ts";
-import { jsonLine } from "../../../../protocol/json-lines.ts";
+import { encodeJsonLine } from "../../../../protocol/json-lines.ts";
 import type { CopyLink } from "../transfer/ports.ts";
 
 export const offerSchema = z.object({
@@ -25,7 +25,7 @@ const lineBytesMax = 4_096;
 const lineFeed = 10;
 
 export function writeLine(link: CopyLink, message: Offer | z.infer<typeof answerSchema>): Promise<void> {
-  return link.write(jsonLine(message));
+  return link.write(encodeJsonLine(message));
 }
 
 /** Reads one JSON line; `rest` is the link after that line. Closes the link if no line arrives in time. */

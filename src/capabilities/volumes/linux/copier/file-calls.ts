@@ -9,7 +9,7 @@ import { createInterface } from "node:readline";
 import { getSystemErrorMessage, getSystemErrorName } from "node:util";
 import { hasErrorCode, OperationalError } from "../../../../lib/errors.ts";
 import { type StartedProcess, startProcess } from "../../../../platform/host/child-process.ts";
-import { missingProgram, searchPath } from "../../../../platform/host/run-command.ts";
+import { missingProgramError, searchPath } from "../../../../platform/host/run-command.ts";
 import type { Attributes } from "../../board/transfer/messages.ts";
 
 /** A request is a line of words: the call, a descriptor, arguments. An answer is a line with errno and a result. */
@@ -155,7 +155,7 @@ export class FileCalls implements Disposable {
     const { child, ended } = startProcess(["perl", "-e", program, readlinkSync("/proc/self")], options);
     void ended.then(({ status, killedBy, error, stderr }) => {
       const failure = error ?? new OperationalError(`perl ended with ${killedBy ?? status} ${stderr}`);
-      this.#ended = hasErrorCode(failure, "ENOENT") ? missingProgram("perl") : failure;
+      this.#ended = hasErrorCode(failure, "ENOENT") ? missingProgramError("perl") : failure;
       for (const answer of this.#waiting.splice(0)) answer.reject(this.#ended);
     });
     createInterface(child.stdout).on("line", (line) => this.#waiting.shift()?.resolve(line));
