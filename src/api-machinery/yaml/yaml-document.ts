@@ -61,7 +61,7 @@ function* limitedTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
   for (const lexeme of new Lexer().lex(text)) {
     if (++count > tokensMax)
       throw new UnreadableTextError(
-        `this document has more than ${tokensMax} YAML tokens: split it, or apply it with kubectl`,
+        `this document has more than ${tokensMax} words and signs: split it, or apply it with kubectl`,
         line,
       );
     for (const token of parser.next(lexeme)) {

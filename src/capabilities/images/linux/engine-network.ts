@@ -139,5 +139,5 @@ export function chooseProxy({ proxies }: Pick<EngineNetwork, "proxies">, url: UR
   if (proxy === "" || exceptions.some(isExcepted)) return undefined;
   const whole = proxy.includes("://") ? proxy : `http://${proxy}`;
   if (/^https?:/.test(whole) && URL.canParse(whole) && !whole.includes("xxxxx:xxxxx@")) return whole;
-  throw new FetchError("unsupported", "only the container engine can use the proxy that it is configured with");
+  throw new FetchError("unsupported", "only the engine can use the proxy that it is configured with");
 }

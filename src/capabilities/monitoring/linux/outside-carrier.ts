@@ -1,6 +1,6 @@
 /** Carries alerts and topics to servers that an administrator has named, over HTTP and MQTT. */
-import { sendHttpRequest as httpRequest } from "node:http";
-import { sendHttpRequest as httpsRequest } from "node:https";
+import { request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
 import { basicAuthorization } from "../../../platform/http/http-exchange.ts";
 import type { Carrier, Destination, WebAnswer, WebRequest } from "../leader/ports.ts";
 import { connectBroker } from "./broker-session.ts";

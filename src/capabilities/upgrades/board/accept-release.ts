@@ -21,7 +21,7 @@ export function checkOrderedRelease(order: UpgradeOrder, board: Acceptor): Accep
   const verified = verifyRelease(order, board.keys.map(parsePublicKey));
   if ("refusal" in verified) return refused(verified.message);
   if (verified.list.version !== version)
-    return refused(`the signed file list is for ${verified.list.version}, not for ${version}`);
+    return refused(`the signed file list is of ${verified.list.version}, not of ${version}`);
   if (compareVersions(version, board.running) < 0)
     return refused(`it runs ${board.running}, and installs no older release: use bramble upgrade back, or a newer one`);
   const file = findReleaseFile(verified.list, target, board);

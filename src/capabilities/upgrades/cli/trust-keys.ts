@@ -83,7 +83,7 @@ async function waitForBoardsToStoreKeys({ client, io }: FleetSession, keys: read
     const lacking = items.filter((node) => !areSameKeys(upgradeReportOf(node).keys ?? [], keys));
     const awaited = lacking.filter((node) => isNodeReady(node) && whyOrdersUnsupported(node) === undefined);
     if (awaited.length > 0 && !isLate()) return false;
-    io.out(`${items.length - lacking.length} of ${items.length} boards have stored the keys.\n`);
+    io.out(`${items.length - lacking.length} of ${items.length} boards have stored that change of keys.\n`);
     for (const node of lacking.filter((each) => !awaited.includes(each)))
       io.err(`${node.metadata.name}: ${whyOrdersUnsupported(node) ?? "it follows when it is back"}\n`);
     if (awaited.length === 0) return true;

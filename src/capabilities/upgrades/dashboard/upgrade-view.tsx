@@ -88,7 +88,7 @@ function UpgradeProgress({ upgrade, onChange }: UpgradeProgressProps) {
           {toneForState(phase) === "bad" ? `${phase}: ${message}` : message}
         </p>
       )}
-      <Buttons upgrade={upgrade} onChange={onChange} />
+      <UpgradeButtons upgrade={upgrade} onChange={onChange} />
       {Array.from(
         Map.groupBy(boards, ({ stage }) => stage),
         ([stage = "", members]) => (

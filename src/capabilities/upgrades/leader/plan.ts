@@ -100,7 +100,7 @@ function findStartObstacle(boards: readonly ObservedBoard[], fleet: FleetState, 
   if (silent !== "") return refused(`no answer from ${silent}: see bramble status on each, or skip them`);
   const unwell = unhealthyVoters(fleet);
   if (unwell.length === 0) return undefined;
-  const message = `all voters must be Ready and caught up, but these are not: ${formatNames(unwell)}; see bramble voters list`;
+  const message = `all voters must be Ready and caught up, unlike ${formatNames(unwell)}: see bramble voters list`;
   const mayCatchUp = !isLate && unwell.every((voter) => nodeReadiness(fleet.nodes.get(voter)) === "ready");
   return mayCatchUp ? { phase: "Checking", message } : refused(message);
 }

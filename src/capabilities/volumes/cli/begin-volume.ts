@@ -44,7 +44,7 @@ export async function startEmpty(session: ObjectSession, name: string, flags: St
   const { volume, board } = await readVolumeAndBoard(session, claim);
   if (findCondition(claim.status.conditions, dataMissingCondition) === undefined)
     throw new UsageError(
-      `the data of ${name} is not reported as missing: to start with an empty volume, delete the claim and create it again`,
+      `the data of ${name} is not missing, as far as the fleet knows: to start with an empty volume, delete the claim and create it again`,
     );
   requireReadablePlan(volume);
   const nodes = await list(session, nodeResource);
