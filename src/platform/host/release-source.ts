@@ -1,10 +1,11 @@
 /** Reads the files of a release from a directory, or from a web server. */
-import { stat } from "node:fs/promises";
+import { createHash } from "node:crypto";
+import { stat, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { hasErrorCode, messageOf, UsageError } from "../../../lib/errors.ts";
-import { freeingBuffers, readLargeFile } from "../../../platform/host/large-files.ts";
-import { download, downloadFailure } from "../../../platform/http/download.ts";
-import { releaseListName, signatureName } from "../contract/release-list.ts";
+import { counted } from "../../lib/counted.ts";
+import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
+import { download, downloadFailure } from "../http/download.ts";
+import { freeingBuffers, readLargeFile } from "./large-files.ts";
 
 export interface ReleaseSource {
   /** The file's location for messages, without a URL's password or query. */
@@ -25,7 +26,7 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
     throw new UsageError(`${JSON.stringify(text)} ${why}: give the directory of a release`, { cause });
   });
   if (found.isFile() && /\.(tar|tgz|zip|tar\.\w+)$/i.test(text))
-    throw new UsageError(`${text} is an archive: unpack it, and give the directory with ${releaseListName}`);
+    throw new UsageError(`${text} is an archive: unpack it, and give the directory with release.json`);
   const directory = found.isDirectory() ? text : dirname(text);
   const displayLocation = (name: string) => join(directory, name);
   return {
@@ -40,11 +41,58 @@ export async function findReleaseSource(text: string): Promise<ReleaseSource> {
   };
 }
 
+/** Reads a list or a signature; undefined if it is missing. Throws `UsageError` beyond `bytesMax`. */
+export async function readSmallFile(
+  source: ReleaseSource,
+  name: string,
+  bytesMax: number,
+  signal: AbortSignal,
+): Promise<Buffer | undefined> {
+  const chunks = await source.read(name, signal);
+  const refuse = (bytes: number) => {
+    if (bytes > bytesMax)
+      throw new UsageError(
+        `${source.displayLocation(name)} has more than ${bytesMax} bytes: it is not part of a release`,
+      );
+  };
+  if (chunks === undefined) return undefined;
+  const parts: Buffer[] = [];
+  // Copy each chunk, because the source may reuse its buffers.
+  for await (const chunk of counted(chunks, refuse)) parts.push(Buffer.from(chunk));
+  return Buffer.concat(parts);
+}
+
+/** Compares a file with its entry in the list, and downloads it to `path` if it is remote. Throws `UsageError`. */
+export async function checkReleaseFile(
+  source: ReleaseSource,
+  file: { readonly name: string; readonly size: number; readonly sha256: string },
+  path: string,
+  onProgress: (what: string, bytes: number, totalBytes: number) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, size } = file;
+  const fileError = (what: string) => new UsageError(`${source.displayLocation(name)} ${what}: copy the release again`);
+  const chunks = await source.read(name, signal);
+  if (chunks === undefined) throw fileError("is missing");
+  const hash = createHash("sha256");
+  let readBytes = 0;
+  const limited = counted(chunks, (bytes, chunk) => {
+    if (bytes > size) throw fileError(`has more than the ${size} bytes that were signed`);
+    hash.update(chunk);
+    readBytes = bytes;
+    onProgress(`${name}: reading`, bytes, size);
+  });
+  if (source.directory === undefined) await writeFile(path, limited, { mode: 0o600 });
+  else for await (const _chunk of limited);
+  if (readBytes < size) throw fileError(`is cut short, with ${readBytes} of ${size} bytes`);
+  if (hash.digest("hex") !== file.sha256) throw fileError("was changed after the release was signed");
+}
+
 function webSource(text: string): ReleaseSource {
   const base = URL.parse(text);
   if (base === null || !/^https?:$/.test(base.protocol))
     throw new UsageError("the release's URL cannot be used: give one that begins with https:// or http://");
-  const namesFile = [releaseListName, signatureName].some((name) => base.pathname.endsWith(`/${name}`));
+  const namesFile = /\/release\.json(\.minisig)?$/.test(base.pathname);
   const path = namesFile ? base.pathname.replace(/[^/]*$/, "") : base.pathname.replace(/\/?$/, "/");
   const displayLocation = (name: string) => `${base.origin}${path}${name}`;
   return {
