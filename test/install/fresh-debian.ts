@@ -15,10 +15,28 @@ const environment = ["HOME=/root", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbi
 
 /** Writes the archive of a system that can install what these purposes of `scripts/setup` need. */
 export async function makeFreshArchive(path: string, suite: string, purposes: readonly string[]): Promise<void> {
+  await makeStockedArchive(path, suite, { installed: [], available: packagesFor(purposes) });
+}
+
+/** Writes the archive of a system as its maker ships it for a board: with sshd and sudo, and without an engine. */
+export async function makeBoardArchive(path: string, suite: string): Promise<void> {
+  const engines = ["docker.io", "podman", "crun", "apparmor"];
+  const network = ["iproute2", "wireguard-tools", "wireguard-go", "nftables", "conntrack", "iptables", "unbound"];
+  await makeStockedArchive(path, suite, {
+    installed: ["openssh-server", "sudo"],
+    available: [...engines, ...network, "iputils-arping", "procps", "ca-certificates"],
+  });
+}
+
+async function makeStockedArchive(
+  path: string,
+  suite: string,
+  { installed, available }: Readonly<Record<"installed" | "available", readonly string[]>>,
+): Promise<void> {
   const client = suite === "bookworm" ? [] : ["docker-cli"];
   const stock = `set -e
     APT_CONFIG=$MMDEBSTRAP_APT_CONFIG apt-get install --yes -qq --download-only --no-install-recommends \\
-      ${[...packagesFor(purposes), ...client].join(" ")}
+      ${[...available, ...client].join(" ")}
     mkdir -p "$1${shelf}"
     cd "$1${shelf}"
     for package in "$1"/var/cache/apt/archives/*.deb; do mv "$package" "$(basename "$package" | tr % _)"; done
@@ -27,7 +45,7 @@ export async function makeFreshArchive(path: string, suite: string, purposes: re
     echo "deb [trusted=yes] file:${shelf} ./" >"$1/etc/apt/sources.list"
     # Its disk need not outlive a power cut.
     echo force-unsafe-io >"$1/etc/dpkg/dpkg.cfg.d/unsafe-io"`;
-  await makeDebianArchive(path, ["systemd", "systemd-sysv", "dbus", "tzdata"], [stock], suite);
+  await makeDebianArchive(path, ["systemd", "systemd-sysv", "dbus", "tzdata", ...installed], [stock], suite);
 }
 
 /** Those that `scripts/setup` names outside of its conditions, and within those on one of `purposes`. */
