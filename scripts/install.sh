@@ -6,8 +6,10 @@
 #
 #   --join ADDRESS    BRAMBLE_JOIN      a voter of the fleet to join
 #   --token TOKEN     BRAMBLE_TOKEN     what `bramble token create` printed there
+#   --token-file FILE BRAMBLE_TOKEN_FILE  the same from a file, or - for standard input: other users can see command lines
 #   --voter           BRAMBLE_VOTER=1   vote, too; the token must be made with --voter
 #   --fleet NAME      BRAMBLE_FLEET     what a new fleet is called
+#   --no-fleet        BRAMBLE_NO_FLEET=1  only install; a later run founds or joins a fleet
 #   --name NAME       BRAMBLE_NAME      this board's name, its host name unless given
 #   --address IP      BRAMBLE_ADDRESS   where other boards reach it, found out unless given
 #   --engine NAME     BRAMBLE_ENGINE    docker, or podman, which takes less memory; a board keeps its engine unless given
@@ -24,6 +26,10 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 join=${BRAMBLE_JOIN:-}
 token=${BRAMBLE_TOKEN:-}
+token_file=${BRAMBLE_TOKEN_FILE:-}
+# Only `bramble join` gets the token, and no script of a package.
+unset BRAMBLE_TOKEN
+no_fleet=${BRAMBLE_NO_FLEET:-0}
 voter=${BRAMBLE_VOTER:-0}
 fleet=${BRAMBLE_FLEET:-}
 name=${BRAMBLE_NAME:-}
@@ -74,6 +80,7 @@ patiently() {
 while [ $# -gt 0 ]; do
   case $1 in
     --voter) voter=1 ;;
+    --no-fleet) no_fleet=1 ;;
     --no-packages) packages=0 ;;
     --fix) fix=1 ;;
     --any-kernel) any_kernel=1 ;;
@@ -81,11 +88,12 @@ while [ $# -gt 0 ]; do
       sed -n '2,/^set /{/^#/s/^# \{0,1\}//p;}' "$0"
       exit 0
       ;;
-    --join | --token | --fleet | --name | --address | --engine | --files | --url | --sums | --wait | --registry-ca)
+    --join | --token | --token-file | --fleet | --name | --address | --engine | --files | --url | --sums | --wait | --registry-ca)
       [ $# -ge 2 ] || stop "$1 needs a value: see $0 --help"
       case $1 in
         --join) join=$2 ;;
         --token) token=$2 ;;
+        --token-file) token_file=$2 ;;
         --fleet) fleet=$2 ;;
         --name) name=$2 ;;
         --address) address=$2 ;;
@@ -123,6 +131,13 @@ if [ -n "$registry_ca" ]; then
     stop "--registry-ca '$registry_ca' names no registry and file: use HOST=FILE, as in registry.home:5000=ca.crt"
   grep -q 'BEGIN CERTIFICATE' "$ca_file" 2>/dev/null || stop "$ca_file holds no certificate in PEM format: give --registry-ca the CA's"
 fi
+if [ -n "$token_file" ]; then
+  [ -z "$token" ] || stop "--token and --token-file are both given: use one of them"
+  # Without zero bytes, UTF-16 reads as ASCII. The file may hold all that `bramble token create` printed.
+  token=$(head -c 65536 -- "$token_file" | tr -d '\0' | LC_ALL=C grep -aoE 'BR1[0-9a-f]{64}::[a-z0-9.]+' | sed -n 1p) ||
+    stop "--token-file $token_file has no token: save the output of 'bramble token create' in it"
+fi
+[ "$no_fleet" != 1 ] || [ -z "$join$fleet" ] || stop "--no-fleet cannot be combined with --join or --fleet: remove one of them"
 [ -z "$join" ] || [ -n "$token" ] || [ -e "$data/identity.json" ] ||
   stop "--join needs --token: make one with 'bramble token create' on a board of the fleet"
 [ -n "$join" ] || [ -z "$token" ] || stop "--token is for joining: say where with --join ADDRESS"
@@ -217,6 +232,17 @@ END
   done
 }
 
+# After a power cut in the middle of an installation, apt installs nothing until that one is finished.
+if [ "$packages" = 1 ] && have dpkg && have apt-get &&
+  { [ -n "$(ls /var/lib/dpkg/updates)" ] || dpkg-query --show --showformat='${db:Status-Abbrev}\n' | grep '^.[HUFWt]' >/dev/null; }; then
+  step "an interrupted installation of packages"
+  export DEBIAN_FRONTEND=noninteractive
+  # It fails for a package that was only partly unpacked, which apt then installs again.
+  patiently dpkg --configure --pending --force-confold 2>/dev/null || true
+  patiently apt-get install -y -qq --fix-broken --no-install-recommends --no-remove -o Dpkg::Options::=--force-confold ||
+    note "it could not be finished: the end of what apt said is above"
+fi
+
 missing=()
 need() { have "$1" || [ -x "/usr/sbin/$1" ] || [ -x "/sbin/$1" ] || missing+=("$2"); }
 if [ "$engine" = podman ]; then
@@ -291,7 +317,7 @@ fi
 
 step "program"
 if have dpkg; then
-  if [ "$(dpkg-query --show --showformat='${Version}' bramble 2>/dev/null)" = "$(dpkg-deb --field "$scratch/$wanted" Version)" ] &&
+  if [ "$(dpkg-query --show --showformat='${db:Status-Status} ${Version}' bramble 2>/dev/null)" = "installed $(dpkg-deb --field "$scratch/$wanted" Version)" ] &&
     cmp -s /usr/lib/bramble/bramble "$scratch/bramble"; then
     note "$version is installed already"
   else
@@ -335,6 +361,7 @@ current=$("$bramble" version)
 
 # --- The fleet.
 
+[ "$no_fleet" != 1 ] || exit 0
 step "fleet"
 board=()
 [ -z "$name" ] || board+=(--name "$name")
@@ -343,7 +370,9 @@ if [ -e "$data/identity.json" ]; then
   note "this board belongs to a fleet already"
 elif [ -n "$join" ]; then
   [ "$voter" != 1 ] || board+=(--voter)
-  "$bramble" join "$join" --token "$token" "${board[@]}" | sed -n '1s/^/  /p'
+  # Older releases take the token only as an argument.
+  "$bramble" join --help | grep BRAMBLE_TOKEN >/dev/null || board+=(--token "$token")
+  BRAMBLE_TOKEN=$token "$bramble" join "$join" "${board[@]}" | sed -n '1s/^/  /p'
 else
   [ -z "$fleet" ] || board+=(--fleet "$fleet")
   "$bramble" init "${board[@]}" | sed -n '1s/^/  /p'

@@ -159,7 +159,12 @@ function sharedBrokerOf({ mqttUrl, mqttCa }: InitFlags): Pick<InitOptions, "mqtt
 function addJoinCommand(program: Command, actions: CliActions, io: CliContext): void {
   boardOptions(program.command("join").description("add this board to a fleet"))
     .argument("<server>", "address of any voter, with its API port when it is not 6443", serverValue)
-    .requiredOption("--token <token>", "a token from `bramble token create`", parseJoinToken)
+    .addOption(
+      new Option("--token <token>", "a token from `bramble token create`")
+        .env("BRAMBLE_TOKEN")
+        .argParser(parseJoinToken)
+        .makeOptionMandatory(),
+    )
     .option("--voter", "make this board a voter; a fleet has 1, 3 or 5 voters", false)
     .addOption(
       new Option("--voter-only", "only vote: without pods, an engine or root, as on a NAS")

@@ -38,6 +38,10 @@ describe("install.sh", () => {
     [["--join"], "--join needs a value"],
     [["--join", "10.0.0.1"], "--join needs --token: make one with 'bramble token create'"],
     [["--token", "BR1x"], "say where with --join ADDRESS"],
+    [["--join", "10.0.0.1", "--token-file", "/nowhere"], "--token-file /nowhere has no token"],
+    [["--join", "10.0.0.1", "--token-file", "/dev/null"], "--token-file /dev/null has no token"],
+    [["--token", "BR1x", "--token-file", "-"], "use one of them"],
+    [["--no-fleet", "--fleet", "home"], "--no-fleet cannot be combined"],
     [["--voter"], "the first board of a fleet always votes"],
     [["--wait", "soon"], "is not a number of seconds"],
     [["--url", "http://example.org/"], "is not https"],
@@ -49,6 +53,13 @@ describe("install.sh", () => {
     const { code, said } = await install(...args);
     expect(said).toContain(message);
     expect(code).toBe(1);
+  });
+
+  it.each(["utf8", "utf16le"] as const)("finds the token in a file that Notepad saved as %s", async (encoding) => {
+    const file = join(directory(), "token.txt");
+    writeFileSync(file, `\uFEFFBR1${"0f".repeat(32)}::abcdef.0123456789abcdef\r\n`, encoding);
+    const { said } = await install("--join", "10.0.0.1", "--token-file", file);
+    expect(said).toContain("there is no release beside");
   });
 
   it("says which system to install where a 64-bit kernel runs a 32-bit one", async () => {
