@@ -8,7 +8,7 @@ import { z } from "zod";
 import { messageOf } from "../src/lib/errors.ts";
 import { bundleParts } from "./bundle.ts";
 import { dashboardInputs } from "./bundle-dashboard.ts";
-import { shippedPackages } from "./releasing/notices.ts";
+import { shippedPackages } from "./releasing/components.ts";
 import { readArguments } from "./script-arguments.ts";
 
 const root = join(import.meta.dirname, "..");

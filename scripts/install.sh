@@ -182,12 +182,13 @@ if have dpkg; then wanted=$(sed -n "s/^[0-9a-f]\{64\}  \(bramble_.*_$debian\.deb
   wanted="bramble-linux-$arch bramble-starter bramble.service bramble-pods.service config.yaml"
 fi
 [ -n "$wanted" ] || stop "this release has no package for $debian: use one that has"
-for file in $wanted; do
-  fetch "$file"
-  grep "  $file\$" "$scratch/SHA256SUMS" | (cd "$scratch" && sha256sum --check --status) ||
-    stop "$file is not what SHA256SUMS says: it was cut short or changed; fetch it again"
-  note "$file is as SHA256SUMS says"
-done
+fetch_checked() {
+  fetch "$1"
+  grep "  $1\$" "$scratch/SHA256SUMS" | (cd "$scratch" && sha256sum --check --status) ||
+    stop "$1 is not what SHA256SUMS says: it was cut short or changed; fetch it again"
+  note "$1 is as SHA256SUMS says"
+}
+for file in $wanted; do fetch_checked "$file"; done
 if have dpkg; then dpkg-deb --fsys-tarfile "$scratch/$wanted" | tar -xO ./usr/lib/bramble/bramble >"$scratch/bramble"; else
   cp "$scratch/bramble-linux-$arch" "$scratch/bramble"
 fi
@@ -315,6 +316,18 @@ if [ -n "$registry_ca" ]; then
   note "the engine trusts $registry by the CA in $ca_file"
 fi
 
+# The release is also an apt repository. A source of this name that the user wrote is left as it is.
+add_apt_source() {
+  local source=/etc/apt/sources.list.d/bramble.sources keyring=/etc/apt/keyrings/bramble-keyring.asc
+  local mark="# Written by Bramble's install.sh, and removed when the package is purged."
+  if [ -e "$source" ] && ! grep -qxF "$mark" "$source"; then return; fi
+  fetch_checked bramble-keyring.asc
+  install -D -m 644 "$scratch/bramble-keyring.asc" "$keyring"
+  printf '%s\n' "$mark" "Types: deb" "URIs: ${url%/}/" "Suites: ./" "Signed-By: $keyring" |
+    install -D -m 644 /dev/stdin "$source"
+  note "apt takes newer versions from ${url%/}/"
+}
+
 step "program"
 if have dpkg; then
   if [ "$(dpkg-query --show --showformat='${db:Status-Status} ${Version}' bramble 2>/dev/null)" = "installed $(dpkg-deb --field "$scratch/$wanted" Version)" ] &&
@@ -325,6 +338,7 @@ if have dpkg; then
       stop "the package could not be installed: the end of what dpkg said is above"
     note "installed $version"
   fi
+  if [ -z "$files" ] && grep -q '  bramble-keyring[.]asc$' "$scratch/SHA256SUMS"; then add_apt_source; fi
   bramble=/usr/bin/bramble
 else
   bramble=/usr/local/bin/bramble

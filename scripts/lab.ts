@@ -1,7 +1,8 @@
 /** The command line of `scripts/lab`. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { Command, InvalidArgumentError } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
+import packageJson from "../package.json" with { type: "json" };
 import { messageOf, UsageError } from "../src/lib/errors.ts";
 import { openLab, upLab } from "../test/lab/lab.ts";
 import { enterBoard } from "../test/lab/lab-board.ts";
@@ -33,6 +34,7 @@ interface UpFlags {
   readonly system?: readonly string[];
   readonly engine?: readonly string[];
   readonly build?: Readonly<Record<string, string>>;
+  readonly packaged?: boolean;
   readonly bramble: boolean;
 }
 
@@ -55,6 +57,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
   .option("--engine <[boards=]name...>", "the engine of all boards, or of some, as in b2=podman (default: docker)")
   .option("--voter-only", "the last voter only votes, like a NAS: without an engine or root")
   .option("--build <boards=commit>", "boards that run the build of an earlier commit; may be repeated", builds)
+  .addOption(new Option("--packaged", "boards that can upgrade themselves, as installed ones do").conflicts("build"))
   .option("--no-bramble", "engines on a LAN only")
   .action(async (options: UpFlags) => {
     const voters = options.voters ?? (options.boards < 3 ? 1 : 3);
@@ -66,6 +69,7 @@ verb("up", "start a lab and wait until all its boards are Ready")
       systems,
       engines: options.engine ?? [],
       builds: options.build ?? {},
+      ...(options.packaged === true && { package: { version: packageJson.version, trialSeconds: 80 } }),
       say: (line) => console.error(line),
     });
     if (options.bramble) console.log(kubeconfig);

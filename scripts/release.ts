@@ -1,5 +1,5 @@
 /** The command line of `scripts/release`. */
-import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync } from "node:fs";
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join, resolve } from "node:path";
 import { Command, Option } from "commander";
@@ -7,7 +7,10 @@ import { readSecretKey } from "../src/capabilities/upgrades/linux/key-files.ts";
 import { writeReleaseLists } from "../src/capabilities/upgrades/linux/list-release.ts";
 import { messageOf } from "../src/lib/errors.ts";
 import { bundledVersion } from "./bundle.ts";
+import { requireAptKey, writeAptRepository } from "./releasing/apt-repository.ts";
 import { type Architecture, architectures } from "./releasing/architectures.ts";
+import { formatBillOfMaterials } from "./releasing/bill-of-materials.ts";
+import { formatNotices } from "./releasing/components.ts";
 import { type Compression, makeDebianPackage } from "./releasing/debian-package.ts";
 import { packageMin } from "./releasing/package-min.ts";
 import { runTool } from "./releasing/run-tool.ts";
@@ -20,6 +23,7 @@ interface Flags {
   readonly arch?: Architecture["name"];
   readonly out: string;
   readonly key?: string;
+  readonly aptKey?: string;
   readonly compression: Compression;
   readonly figures: boolean;
 }
@@ -29,6 +33,7 @@ await new Command("release")
   .addOption(new Option("--arch <name>", "for one architecture only").choices(architectures.map(({ name }) => name)))
   .option("--out <dir>", "where to put it", join(root, "dist/release"))
   .option("--key <file>", "the secret key to sign it with")
+  .option("--apt-key <name>", "make it an apt repository, signed with this key of your GnuPG")
   .addOption(new Option("--compression <kind>", "of the packages; gzip is quick").choices(["xz", "gzip"]).default("xz"))
   .option("--no-figures", "do not measure how long they take to start")
   .action(async (flags: Flags) => {
@@ -37,6 +42,7 @@ await new Command("release")
     const key = flags.key === undefined ? undefined : await readSecretKey(flags.key);
     if (flags.key !== undefined && resolve(flags.key).startsWith(`${resolve(out)}/`))
       throw new Error(`${flags.key} is in ${out}, which is emptied first: keep the key elsewhere`);
+    if (flags.aptKey !== undefined) await requireAptKey(flags.aptKey);
     // What an earlier release left there is not of this one.
     rmSync(out, { recursive: true, force: true });
     mkdirSync(out, { recursive: true });
@@ -51,6 +57,7 @@ await new Command("release")
       copyFileSync(join(root, "scripts/install.sh"), join(out, "install.sh"));
       for (const file of ["voter.Dockerfile", "voter.compose.yaml"])
         copyFileSync(join(root, "packaging", file), join(out, file));
+      if (flags.aptKey !== undefined) await writeAptRepository(out, flags.aptKey);
       await writeReleaseLists(out, { version: bundledVersion, packageMin, key });
       const signed =
         key === undefined
@@ -70,7 +77,11 @@ await new Command("release")
 async function release(architecture: Architecture, scratch: string, flags: Flags): Promise<void> {
   const { out, compression, figures } = flags;
   const executable = join(out, `bramble-linux-${architecture.name}`);
-  const notices = await makeSingleExecutable(architecture, scratch, executable);
+  const components = await makeSingleExecutable(architecture, scratch, executable);
+  const notices = formatNotices(components);
+  // Both architectures have the same components.
+  writeFileSync(join(out, "NOTICES"), notices);
+  writeFileSync(join(out, "bramble.cdx.json"), formatBillOfMaterials(bundledVersion, components));
   console.log(`${basename(executable).padEnd(40)} ${megabytes(executable)}`);
   const committed = () => runTool(["git", "-C", root, "log", "-1", "--format=%ct"]);
   // Unpacked sources have no git, and their files have the commit's time.

@@ -14,6 +14,7 @@ import {
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
 import type { Architecture } from "./architectures.ts";
+import { manPages } from "./man-pages.ts";
 import { runTool } from "./run-tool.ts";
 
 const root = join(import.meta.dirname, "../..");
@@ -55,6 +56,8 @@ export async function makeDebianPackage(options: PackageOptions, tree: string, o
   place("etc/apt/apt.conf.d/50bramble", read("packaging/debian/apt.conf"));
   place("usr/share/doc/bramble/copyright", read("packaging/debian/copyright"));
   place("usr/share/doc/bramble/NOTICES.gz", gzipSync(options.notices, { level: 9 }));
+  for (const [name, page] of manPages(options.version, new Date(options.sourceDateEpoch * 1_000)))
+    place(`usr/share/man/man1/${name}.gz`, gzipSync(page, { level: 9 }));
 
   const installed = filesBelow(tree);
   const kilobytes = installed.reduce((sum, path) => sum + Math.ceil(statSync(join(tree, path)).size / 1024), 0);

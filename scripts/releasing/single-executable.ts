@@ -1,22 +1,13 @@
 /** Makes the one file that is `bramble`: Node, the program, LevelDB's native part and the dashboard. */
 
-import {
-  chmodSync,
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-} from "node:fs";
+import { chmodSync, copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { bundleEntry, bundleParts } from "../bundle.ts";
 import { dashboardInputs } from "../bundle-dashboard.ts";
 import { type Architecture, runnerOf } from "./architectures.ts";
+import { type Component, listComponents } from "./components.ts";
 import { compileParts, nodeFlags } from "./node-flags.ts";
 import { nodeRuntime } from "./node-runtime.ts";
-import { noticesOf } from "./notices.ts";
 import { writeParts } from "./parts-file.ts";
 import { runTool } from "./run-tool.ts";
 
@@ -24,12 +15,12 @@ const root = join(import.meta.dirname, "../..");
 /** What Node looks for in itself; the last digit is what says that something was put in. */
 const fuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
 
-/** Writes `outfile` and returns the licences of what is in it. `scratch` is a directory for what comes in between; its files are made anew. */
+/** Writes `outfile` and returns the components in it. `scratch` is a directory for what comes in between; its files are made anew. */
 export async function makeSingleExecutable(
   architecture: Architecture,
   scratch: string,
   outfile: string,
-): Promise<string> {
+): Promise<readonly Component[]> {
   const { levelPrebuild, strip, name } = architecture;
   const runtime = await nodeRuntime(architecture);
   mkdirSync(scratch, { recursive: true });
@@ -75,9 +66,9 @@ export async function makeSingleExecutable(
   chmodSync(`${outfile}.new`, 0o755);
   // In one step: somebody may be running the old one.
   renameSync(`${outfile}.new`, outfile);
-  return noticesOf(
+  return listComponents(
     [...program.flatMap(({ inputs }) => Object.keys(inputs)), ...(await dashboardInputs())],
-    readFileSync(runtime.licence, "utf8"),
+    runtime,
   );
 }
 
