@@ -1,4 +1,5 @@
 /** Ranks pods for eviction under resource pressure, like a kubelet, and writes the eviction message. Pure. */
+import { staticPodAnnotation } from "../../api/kinds/mirror-pod.ts";
 import type { Pod } from "../../api/kinds/pod.ts";
 import { isPodFinished, isTerminating } from "../../api/kinds/pod-state.ts";
 import { quantityValue } from "../../api/meta/quantity.ts";
@@ -15,7 +16,6 @@ export interface PodUse {
 
 /** Kubernetes' `SystemCriticalPriority`: pods that the node cannot do without. */
 const criticalPriority = 2_000_000_000;
-const staticPodAnnotation = "kubernetes.io/config.source";
 
 /**
  * Pods that use less than this share of the threshold are not evicted. Evicting them would not help, and a disk filled

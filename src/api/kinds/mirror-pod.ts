@@ -6,6 +6,8 @@ import type { ApiObject } from "../meta/object-meta.ts";
 
 /** On a mirror pod: the uid of the static pod on its board. */
 export const mirrorAnnotation = "kubernetes.io/config.mirror";
+/** On a static pod and its mirror: where the board found the manifest. Other pods lack it, or have `api`. */
+export const staticPodAnnotation = "kubernetes.io/config.source";
 
 export function isMirrorPod({ metadata }: Pick<ApiObject, "metadata">): boolean {
   return metadata.annotations?.[mirrorAnnotation] !== undefined;

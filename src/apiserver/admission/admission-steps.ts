@@ -10,6 +10,7 @@ import { checkPolicyTypes } from "./check-policy-types.ts";
 import { claimExpansion } from "./claim-expansion.ts";
 import { defaultStorageClass } from "./default-storage-class.ts";
 import { defaultTolerations } from "./default-tolerations.ts";
+import { protectFleetAnnotations } from "./fleet-annotations.ts";
 import { limitBounds, limitDefaults } from "./limit-ranger.ts";
 import { contentFinalizer, protectNamespaces } from "./namespace-lifecycle.ts";
 import { checkOlderReleases } from "./older-releases.ts";
@@ -17,6 +18,7 @@ import { podSecurity } from "./pod-security.ts";
 import { oneDefaultPriority, priorityOfPod } from "./priority-class.ts";
 import { runtimeOfPod } from "./runtime-class.ts";
 import { firstServiceAccount, serviceAccountOfPod } from "./service-account.ts";
+import { protectServedPorts, requireExternalIpRight } from "./service-addresses.ts";
 import { warnOfEffects } from "./warn-of-effects.ts";
 import { warnOfMissingNames } from "./warn-of-missing-names.ts";
 
@@ -32,6 +34,7 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       setRequester,
       contentFinalizer,
       defaultStorageClass,
+      protectFleetAnnotations,
       serviceAccountOfPod,
       defaultTolerations,
       runtimeOfPod,
@@ -45,6 +48,8 @@ export function admissionSteps(plugins: readonly ApiPlugin[]): AdmissionContext[
       guardProviderSettings,
       requireSignerRight,
       restrictNode,
+      requireExternalIpRight,
+      protectServedPorts,
       ...added.flatMap(({ authorize = [] }) => authorize),
       protectNamespaces,
       firstServiceAccount,

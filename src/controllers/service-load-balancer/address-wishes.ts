@@ -1,6 +1,8 @@
 /** Reads the address that a LoadBalancer Service requests, and the Services that may share it. */
+
 import type { Service } from "../../api/kinds/service.ts";
 import { kubeVipAnnotation, requestAnnotations, sharingAnnotations } from "../../api/services/balancer-annotations.ts";
+import { servicePortKeys } from "../../api/services/service-port-keys.ts";
 import { sameJson } from "../../lib/same-json.ts";
 
 /** If the request lists IPv4 and IPv6 addresses, returns the first IPv4 address. */
@@ -35,11 +37,6 @@ export function sharingConflict(service: Service, holder: Service): string | und
 /** Only one board answers for an address. With the policy `Local`, that board must run a pod of the Service. */
 function localTrafficKey({ metadata, spec }: Service): unknown {
   return spec.externalTrafficPolicy === "Local" ? [metadata.namespace, spec.selector ?? metadata.name] : null;
-}
-
-/** Returns the Service's ports as texts such as `53/UDP`. */
-export function servicePortKeys({ spec }: Service): readonly string[] {
-  return (spec.ports ?? []).map(({ port, protocol }) => `${port}/${protocol}`);
 }
 
 export function compareAge({ metadata: one }: Service, { metadata: other }: Service): number {

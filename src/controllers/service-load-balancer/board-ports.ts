@@ -1,6 +1,8 @@
 /** Decides which LoadBalancer Services are served on the boards' own addresses: one Service for each port. Pure. */
+
 import type { Service } from "../../api/kinds/service.ts";
-import { compareAge, servicePortKeys } from "./address-wishes.ts";
+import { servicePortKeys } from "../../api/services/service-port-keys.ts";
+import { compareAge } from "./address-wishes.ts";
 
 export interface HeldPorts {
   /** The ports on which the boards' Ingress proxies listen. */

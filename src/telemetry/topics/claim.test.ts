@@ -2,6 +2,7 @@ import { expect, it } from "vitest";
 import { persistentVolumeClaimResource } from "../../api/kinds/persistent-volume-claim.ts";
 import { storageClassResource } from "../../api/kinds/storage/storage-class.ts";
 import { parseOrRefuse } from "../../api/parse-object.ts";
+import { makeVolume } from "../../client/testing/objects.ts";
 import { claimTelemetry } from "./claim.ts";
 
 const claim = (spec: object) =>
@@ -30,4 +31,15 @@ it.each([
   const said = claimTelemetry(claim(spec), undefined, ofClass);
   expect(said).toMatchObject({ phase: "Pending", requestedBytes: 2 * 1024 ** 3 });
   expect(said.reason).toContain(reason);
+});
+
+it.each([
+  ["shop", "b2"],
+  ["other", undefined],
+])("a claim shows the board of a volume only if that is its own: reserved for %s", (namespace, board) => {
+  const volume = makeVolume("disk-1", {
+    metadata: { labels: { "bramble.io/board": "b2" } },
+    spec: { claimRef: { namespace, name: "data" } },
+  });
+  expect(claimTelemetry(claim({ volumeName: "disk-1" }), volume, undefined).node).toBe(board);
 });

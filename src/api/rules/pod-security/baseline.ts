@@ -11,6 +11,9 @@ import {
   violation,
 } from "./check.ts";
 
+/** Engines switch AppArmor off for a local profile of this name. */
+const noProfile = "unconfined";
+
 const appArmor: Check = {
   id: "appArmorProfile",
   since: 0,
@@ -18,9 +21,10 @@ const appArmor: Check = {
     const annotations = Object.entries(pod.metadata?.annotations ?? {})
       .filter(([key, value]) => key.startsWith(appArmorAnnotation) && !isConfined(value))
       .map(([key, value]) => `annotation ${JSON.stringify(`${key}=${value}`)}`);
-    const isOpen = (type: string | undefined) => type === "Unconfined";
-    const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.appArmorProfile?.type));
-    const ofPod = isOpen(pod.spec.securityContext.appArmorProfile?.type);
+    const isOpen = (profile: (typeof pod.spec.securityContext)["appArmorProfile"]) =>
+      profile?.type === "Unconfined" || profile?.localhostProfile === noProfile;
+    const names = matchingContainerNames(pod, ({ securityContext }) => isOpen(securityContext?.appArmorProfile));
+    const ofPod = isOpen(pod.spec.securityContext.appArmorProfile);
     return violation("forbidden AppArmor profile", [
       ofPod ? `pod must not set AppArmor profile type to "Unconfined"` : undefined,
       names.length > 0 ? `${containersText(names)} must not set AppArmor profile type to "Unconfined"` : undefined,
@@ -30,6 +34,7 @@ const appArmor: Check = {
 };
 
 function isConfined(profile: string): boolean {
+  if (profile === `localhost/${noProfile}`) return false;
   return profile === "" || profile === "runtime/default" || profile.startsWith("localhost/");
 }
 

@@ -6,7 +6,7 @@ import type { BackendProtocol, IngressSettings } from "../contract/ingress-setti
 import { escapeAsHex } from "../contract/path-pattern.ts";
 import type { ExternalServer } from "../contract/service-port.ts";
 import { renderAddressRules, renderIdentityRules, renderVisitorRules } from "./access-config.ts";
-import { type PoolCookie, type ProxyPool, type Rewrite, signInPrefix } from "./proxy-plan.ts";
+import { type PoolCookie, type PoolExternalServer, type ProxyPool, type Rewrite, signInPrefix } from "./proxy-plan.ts";
 import { formatServerAddress, type ServerSlots, slotName } from "./server-slots.ts";
 
 export interface Listeners {
@@ -18,7 +18,12 @@ export interface Listeners {
 export const noRoute =
   'http-request return status 404 content-type text/plain string "No Ingress routes this request to a Service.\\n"';
 
-export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Listeners): string {
+export function renderPool(
+  pool: ProxyPool,
+  slots: ServerSlots,
+  listeners: Listeners,
+  fleetRanges: readonly string[],
+): string {
   const { name, settings, cookie, isByClient, external } = pool;
   const { connectSeconds, readSeconds } = settings;
   const servers = (slots.get(name) ?? []).map((server, index) => {
@@ -37,7 +42,7 @@ export function renderPool(pool: ProxyPool, slots: ServerSlots, listeners: Liste
     ...(cookie === undefined ? [] : renderCookie(cookie, settings)),
     ...(external === undefined
       ? servers
-      : [...renderExternalRouting(external), renderExternalServer(external, settings.protocol)]),
+      : [...renderExternalRouting(external, fleetRanges), renderExternalServer(external, settings.protocol)]),
   ];
   return `\n${lines.join("\n  ")}\n`;
 }
@@ -70,16 +75,23 @@ function renderRequestRules(pool: ProxyPool, { httpsPort, hasIpv6 }: Listeners):
 
 /**
  * Checks the address on every request, because the name may resolve differently at any time. Requests must never reach
- * this board's local-only services, or a metadata server.
+ * this board's local-only services, or a metadata server. Anybody can make a name resolve to another namespace's pod, so
+ * the fleet's ranges are open only to the names of Services, and to addresses, which only administrators may write.
  */
-function renderExternalRouting({ host }: ExternalServer): readonly string[] {
+function renderExternalRouting(
+  { host, isService }: PoolExternalServer,
+  fleetRanges: readonly string[],
+): readonly string[] {
   const respond503 = (reason: string) =>
     `http-request return status 503 content-type text/plain string "The name of this Service ${reason}.\\n"`;
+  const isName = parseAddress(host) === undefined;
+  const outsideOnly = `${respond503("resolves to an address inside the fleet: name the Service that has it")} if { var(txn.external) -m ip ${fleetRanges.join(" ")} }`;
   return [
-    parseAddress(host) === undefined
+    isName
       ? `http-request do-resolve(txn.external,names,ipv4) str(${host})`
       : `http-request set-var(txn.external) ipv4(${host})`,
     `${respond503("has no address")} unless { var(txn.external) -m found }`,
+    ...(isName && !isService ? [outsideOnly] : []),
     `${respond503("resolves to an address that is not allowed")} if { var(txn.external) -m ip ${forbiddenTargets.join(" ")} }`,
     "http-request set-dst var(txn.external)",
   ];

@@ -13,6 +13,7 @@ const settings = {
   directory: "/d",
   socket: "/d/proxy.sock",
   nameServer: "10.43.0.10:53",
+  fleetRanges: ["10.42.0.0/16", "10.43.0.0/16"],
   httpPort: 80,
   httpsPort: 443,
 };

@@ -23,6 +23,8 @@ export interface ProxySettings {
   readonly ipv6Address?: string | undefined;
   /** The fleet's DNS server, such as `10.43.0.10:53`. It resolves ExternalName Services. */
   readonly nameServer: string;
+  /** The fleet's ranges for pods and Services. */
+  readonly fleetRanges: readonly string[];
   /** The HTTP port, or undefined if the board does not serve HTTP. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
@@ -143,7 +145,7 @@ ${renderBinds(address, "", settings)}${hasIpv6 ? renderBinds(`[${ipv6Address}]`,
 backend none
   ${noRoute}
 ${plan.pools.some(({ signInPool }) => signInPool !== undefined) ? renderSignIn(settings) : ""}${renderUserLists(plan.passwords)}${plan.pools
-  .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }))
+  .map((pool) => renderPool(pool, slots, { httpsPort, hasIpv6 }, settings.fleetRanges))
   .sort()
   .join("")}`;
 }

@@ -8,6 +8,7 @@ import { canonicalJson } from "../../../lib/canonical-json.ts";
 import { hashName } from "../../../lib/hash-name.ts";
 import type { ClassSettings } from "../contract/class-settings.ts";
 import { classSettings } from "../contract/class-settings.ts";
+import { followExternalNames, serviceOfHost } from "../contract/external-names.ts";
 import { serviceRestrictionKeys } from "../contract/foreign-guards.ts";
 import { findIngressClass } from "../contract/ingress-class.ts";
 import { certifiedHosts, computeIngressRoutes, type IngressRoute, ingressKey } from "../contract/ingress-routes.ts";
@@ -47,7 +48,12 @@ export interface ProxyPool {
   readonly isByClient: boolean;
   readonly servers: readonly ProxyServer[];
   /** For a Service of the type ExternalName: the server that is used instead of `servers`. */
-  readonly external?: ExternalServer;
+  readonly external?: PoolExternalServer;
+}
+
+export interface PoolExternalServer extends ExternalServer {
+  /** Whether the name ends at a Service of the fleet, which the API has checked. Other names must lead out of it. */
+  readonly isService: boolean;
 }
 
 export interface PoolCookie {
@@ -174,8 +180,8 @@ function planSignInPool(asked: SignInService, services: ProxySources["services"]
     name: `${signInPrefix}${hashName(canonicalJson(asked))}`,
     settings: { ...defaultIngressSettings, protocol: asked.protocol },
     ...("external" in asked
-      ? { external: asked.external }
-      : findBackendServers(services.get(`${asked.namespace}/${asked.service.name}`), asked.service)),
+      ? { external: planExternalServer(asked.external, services) }
+      : findBackendServers(asked.namespace, asked.service, services)),
   };
 }
 
@@ -203,19 +209,29 @@ function planPool(
   return {
     name: `${namespace}.${backend.name}.${backend.port.name ?? backend.port.number}.${hashName(canonicalJson(treatment))}`,
     ...treatment,
-    ...findBackendServers(service, backend),
+    ...findBackendServers(namespace, backend, services),
   };
 }
 
 function findBackendServers(
-  service: BoardService | undefined,
+  namespace: string,
   backend: IngressRoute["service"],
+  services: ProxySources["services"],
 ): Pick<ProxyPool, "servers" | "external"> {
+  const service = services.get(`${namespace}/${backend.name}`);
   if (service === undefined) return { servers: [] };
   const port = findServicePort(service.ports, backend.port);
   const external = findExternalServer(service.externalName, service.ports, backend.port);
   const targets = port === undefined ? [] : usableTargets(service.endpoints, port);
-  return { servers: targets.map(({ address, port }) => ({ address, port })), ...(external && { external }) };
+  return {
+    servers: targets.map(({ address, port }) => ({ address, port })),
+    ...(external && { external: planExternalServer(external, services) }),
+  };
+}
+
+function planExternalServer(server: ExternalServer, services: ProxySources["services"]): PoolExternalServer {
+  const last = followExternalNames(server.host, (key) => services.get(key)?.externalName).at(-1);
+  return { ...server, isService: serviceOfHost(last ?? "") !== undefined };
 }
 
 /** Plans the sticky cookie. Each Service of an Ingress gets its own name, so the cookies do not overwrite each other. */

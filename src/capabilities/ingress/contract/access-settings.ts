@@ -114,6 +114,8 @@ const readers: Readonly<Record<string, Reader>> = {
     usualSnippet.test(value) ? {} : "of snippets, only those that set X-Forwarded headers are understood",
 };
 
+export const accessSettingNames = Object.keys(readers);
+
 /** Whether the annotation is a supported access restriction that is switched on. */
 export function isAccessSetting(name: string, value: string): boolean {
   return Object.hasOwn(readers, name) && (name.endsWith("source-range") || !/^(false|off|none|)$/i.test(value));

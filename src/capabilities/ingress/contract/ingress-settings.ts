@@ -9,6 +9,7 @@ import { ownValue } from "../../../lib/own-value.ts";
 import {
   type AccessAnnotation,
   type AccessSettings,
+  accessSettingNames,
   isAccessSetting,
   openAccess,
   readAccess,
@@ -143,6 +144,9 @@ const readers: Readonly<Record<string, Reader>> = {
       ? { certificateIssuer: value }
       : "the name of a ConfigMap in the namespace kube-system",
 };
+
+/** The names of all settings, without a prefix. */
+export const ingressSettingNames = [...Object.keys(readers), ...accessSettingNames];
 
 const protocols: readonly BackendProtocol[] = ["http", "https", "grpc", "grpcs"];
 

@@ -11,11 +11,15 @@ import {
   usualOtherClasses,
 } from "../contract/ingress-class.ts";
 import { setDefaultIngressClass } from "./class-of-ingress.ts";
+import { refuseForeignUsesOfIngress, refuseForeignUsesOfService } from "./refuse-foreign-uses.ts";
 import { warnAboutIgnoredSettings } from "./warn-of-ingresses.ts";
 
 export const ingressApiPlugin: ApiPlugin = {
   kindRules: [{ resource: ingressClassResource, validateSubmitted: validateClassSettings, causesBefore: "spec." }],
-  admission: { beforeDefaults: [setDefaultIngressClass, warnAboutIgnoredSettings] },
+  admission: {
+    beforeDefaults: [setDefaultIngressClass, warnAboutIgnoredSettings],
+    authorize: [refuseForeignUsesOfIngress, refuseForeignUsesOfService],
+  },
   firstObjects: initialIngressClass,
 };
 

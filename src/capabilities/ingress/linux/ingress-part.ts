@@ -15,14 +15,16 @@ export const ingressPart = definePart({ name: "ingress", startsBefore: [podsServ
 
 async function startIngress(context: BoardPartContext): Promise<RunningPart> {
   const { board, desired, reporter } = context;
-  const { node, address, serviceCidr } = board.identity;
+  const { node, address, podCidr, serviceCidr } = board.identity;
+  const serviceRange = serviceRangeOf(serviceCidr);
   const view = new IngressView({ node, address });
   const proxy = await IngressProxy.open({
     clock: context.clock,
     health: context.health,
     log: context.log.with({ room: "ingress" }),
     directory: ingressDirectory,
-    nameServer: `${serviceRangeOf(serviceCidr).dnsAddress}:53`,
+    nameServer: `${serviceRange.dnsAddress}:53`,
+    fleetRanges: [podCidr, serviceRange.cidr],
     httpPort: board.ingressPorts.http || undefined,
     httpsPort: board.ingressPorts.https || undefined,
     onState: createStateReporter(context, view),

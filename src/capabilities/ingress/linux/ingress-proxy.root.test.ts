@@ -76,6 +76,23 @@ it("a Service of the type ExternalName leads to no address that only this board 
   ]);
 });
 
+it("only the name of a Service may resolve to an address inside the fleet", async () => {
+  const externalNames = {
+    disguised: "inside.example.org",
+    pod: "10-42-1-7.inside.pod.cluster.local",
+    "inside-chain": "inside.example.org",
+    chained: "inside-chain.default.svc.cluster.local",
+    service: "inside.default.svc.cluster.local",
+  };
+  const hosts = ["disguised", "pod", "chained", "service"];
+  const ingress = anIngress("external", { rules: hosts.map((host) => rule(host, host)) });
+  await proxy.serve([ingress], pods, new Map(), { externalNames });
+  const answers = await Promise.all(hosts.map((host) => proxy.ask(host)));
+  const inside = expect.stringContaining("resolves to an address inside the fleet");
+  // The Service's name passes this check, and is stopped by the next one, for loopback addresses.
+  expect(answers.map(({ body }) => body)).toEqual([inside, inside, inside, expect.stringContaining("not allowed")]);
+});
+
 describe("a certificate", () => {
   const tls = [{ hosts: ["a.example.org", "*.sites.example.org"], secretName: "site" }];
   const ingress = anIngress("tls", { tls, rules: [rule("a.example.org", "web"), rule("plain.example.org", "web")] });

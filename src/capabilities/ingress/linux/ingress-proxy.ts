@@ -76,6 +76,8 @@ export interface IngressProxyOptions extends PartContext {
   readonly ipv6Address?: string;
   /** The address and port of the DNS server that resolves ExternalName Services. */
   readonly nameServer: string;
+  /** The fleet's ranges for pods and Services. */
+  readonly fleetRanges: readonly string[];
   /** The HTTP port, or undefined if the board does not serve HTTP. */
   readonly httpPort: number | undefined;
   readonly httpsPort: number | undefined;
@@ -212,7 +214,7 @@ export class IngressProxy {
   }
 
   async #serveIngresses({ ingresses, planWithout, certificates, forwarded }: WantedProxy): Promise<Fault | undefined> {
-    const { directory, address, nameServer, httpPort, httpsPort } = this.#options;
+    const { directory, address, nameServer, fleetRanges, httpPort, httpsPort } = this.#options;
     if (!isInstalled("haproxy")) await this.#installHaproxy();
     const taken = await this.#findPortsInUse(forwarded);
     const portIfFree = (port: number | undefined) => (port === undefined || taken.has(port) ? undefined : port);
@@ -223,6 +225,7 @@ export class IngressProxy {
       socket: join(directory, proxyPaths.socket),
       ...(address !== undefined && { address }),
       nameServer,
+      fleetRanges,
       httpPort: portIfFree(httpPort),
       httpsPort: portIfFree(httpsPort),
     };

@@ -3,18 +3,18 @@ import { ApiError } from "../../../api/api-error.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { isOfKind } from "../../../api/resource.ts";
 import { ofKind } from "../../../apiserver/admission/admission.ts";
-import type { ResourceAttributes } from "../../../apiserver/authorization/request-attributes.ts";
+import { authorMay, type Right } from "../../../apiserver/admission/author-may.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import { acceptAnnotation, type ManifestSource, manifestSourceResource } from "../contract/manifest-source.ts";
 
-interface RequiredRight extends Pick<ResourceAttributes, "verb" | "group" | "resource" | "namespace" | "name"> {
+interface RequiredRight extends Required<Right> {
   readonly why: string;
 }
 
 const isManifestSource = (object: ApiObject) => isOfKind(manifestSourceResource, object);
 
 /** Checks the author's rights on every spec change, because a new URL or path would use the Secret and account. */
-export const requireSourceRights = ofKind(isManifestSource, async ({ access }, request, source) => {
+export const requireSourceRights = ofKind(isManifestSource, async (context, request, source) => {
   const { identity, resource, name, namespace = "", oldObject } = request;
   if (
     oldObject !== undefined &&
@@ -23,8 +23,7 @@ export const requireSourceRights = ofKind(isManifestSource, async ({ access }, r
   )
     return undefined;
   for (const { why, ...need } of requiredRights(source, namespace)) {
-    const asked = { ...need, type: "resource", version: "v1", subresource: "", fields: new Map() } as const;
-    if ((await access.authorizer.authorize(identity, asked)).type === "allowed") continue;
+    if (await authorMay(context, request, need)) continue;
     const right = `${need.verb} ${need.resource}${need.group && `.${need.group}`} ${JSON.stringify(need.name)}`;
     const user = JSON.stringify(identity.user);
     throw ApiError.forbidden(resource, name, `${why}, so user ${user} needs the right to ${right}`);

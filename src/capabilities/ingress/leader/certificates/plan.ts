@@ -1,7 +1,9 @@
 /** Decides whether a certificate of an Ingress is to be ordered now, or why it cannot be. Pure. */
+
 import type { Ingress } from "../../../../api/kinds/networking/ingress.ts";
 import type { Secret } from "../../../../api/kinds/secret.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
+import { ingressHosts } from "../../contract/host-owners.ts";
 import { compareOldestFirst } from "../../contract/ingress-class.ts";
 import { anyHost, ingressKey } from "../../contract/ingress-routes.ts";
 import { orderedCertificates } from "../../contract/ordered-certificates.ts";
@@ -114,10 +116,6 @@ function findHostProblem(key: string, hosts: readonly string[], ingresses: reado
       return `${host} belongs to the older Ingress ${ingressKey(holder)} of another namespace: remove the host from one of the two`;
   }
   return undefined;
-}
-
-function ingressHosts({ spec: { rules = [], tls = [] } }: Ingress): readonly string[] {
-  return [...rules.flatMap(({ host }) => host ?? []), ...tls.flatMap(({ hosts }) => hosts ?? [])];
 }
 
 function isCertManagerAnnotation(annotation: string): boolean {

@@ -12,6 +12,8 @@ import { balancerAddresses } from "../../../../controllers/service-load-balancer
 import { parseAddress } from "../../../../lib/ipv4.ts";
 import { sameJson } from "../../../../lib/same-json.ts";
 import { serviceRestrictionKeys } from "../../contract/foreign-guards.ts";
+import { foreignBackends } from "../../contract/foreign-services.ts";
+import { HostOwners } from "../../contract/host-owners.ts";
 import {
   compareOldestFirst,
   explainMissingClass,
@@ -24,10 +26,12 @@ import {
   computeIngressRoutes,
   type IngressProblem,
   type IngressRoute,
+  ingressKey,
 } from "../../contract/ingress-routes.ts";
 import { orderedCertificates } from "../../contract/ordered-certificates.ts";
 import { readPasswords } from "../../contract/password-file.ts";
 import { findExternalServer, findServicePort } from "../../contract/service-port.ts";
+import { sharedWithAnnotation } from "../../contract/sharing.ts";
 import { findSignInService } from "../../contract/sign-in-service.ts";
 import { classOfService, ingressServiceKey } from "../address/plan.ts";
 
@@ -72,7 +76,11 @@ export function planIngresses(world: IngressInputs): IngressPlan {
       return sameJson(ingress.status, status) ? [] : [{ ingress, status }];
     });
   });
-  const problems = own.flatMap(({ ingresses }) => findIngressProblems(ingresses, world));
+  const served = own.flatMap(({ ingresses }) => ingresses).sort(compareOldestFirst);
+  const problems = [
+    ...own.flatMap(({ ingresses }) => findIngressProblems(ingresses, world)),
+    ...findForeignUses(served, world),
+  ];
   return {
     statuses,
     problems: [...problems, ...(byClass.get(undefined) ?? []).flatMap((each) => findClassProblem(each, world))],
@@ -115,6 +123,22 @@ function findIngressProblems(ingresses: readonly Ingress[], world: IngressInputs
       certificateSecrets(ingress).flatMap((key) => findCertificateProblem(ingress, key, world) ?? []),
     ),
   ];
+}
+
+/** The API refuses new uses. These are from an earlier release, or their consent was withdrawn. */
+function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
+  const owners = new HostOwners(ingresses);
+  return ingresses
+    .flatMap((ingress) => [...owners.foreignHosts(ingress), ...foreignBackends(ingress, (key) => world.service(key))])
+    .flatMap(({ ingress, reason, message, hostOwner }) => [
+      { ingress, reason, message: `it is still served, but ${message}` },
+      ...(hostOwner === undefined ? [] : [reportToOwner(hostOwner, ingress)]),
+    ]);
+}
+
+function reportToOwner(owner: Ingress, user: Ingress): IngressProblem {
+  const message = `the Ingress ${ingressKey(user)} of another namespace serves a host of this one: have it removed, or allow it with the annotation ${sharedWithAnnotation}=${user.metadata.namespace}`;
+  return { ingress: owner, reason: "HostUsedElsewhere", message };
 }
 
 function findAccessProblems(

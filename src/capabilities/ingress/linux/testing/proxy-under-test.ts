@@ -25,7 +25,7 @@ import type { SecretData } from "../../board/proxy-plan.ts";
 import { type ProxyPlan, planProxy } from "../../board/proxy-plan.ts";
 import { ingressKey } from "../../contract/ingress-routes.ts";
 import { IngressProxy, type ProxyState, removeIngressProxy } from "../ingress-proxy.ts";
-import { TestNames } from "./test-names.ts";
+import { fleetAddress, TestNames } from "./test-names.ts";
 
 const port = { name: "http", protocol: "TCP", port: 80 } as const;
 const maxHeaderSize = 1 << 20;
@@ -111,6 +111,7 @@ export class ProxyUnderTest implements AsyncDisposable {
       httpPort: 80,
       httpsPort: 443,
       nameServer: this.names,
+      fleetRanges: [`${fleetAddress}/32`],
       ...partContext(systemClock),
       onState: (state) => this.states.push(state),
     });

@@ -2,7 +2,10 @@ import { createSocket, type Socket } from "node:dgram";
 import { once } from "node:events";
 import { decode, encode } from "dns-packet";
 
-/** A name server that finds every host at one address, except those that end in `none`. */
+/** Stands for the fleet's ranges. It is a loopback address, to which the proxy never connects. */
+export const fleetAddress = "127.42.0.1";
+
+/** A name server that finds hosts at one address, those with `inside` at `fleetAddress`, and not those that end in `none`. */
 export class TestNames {
   readonly #socket: Socket;
 
@@ -15,7 +18,8 @@ export class TestNames {
     const socket = createSocket("udp4", (message, { port, address: asker }) => {
       const { id, questions = [] } = decode(message);
       const [{ name, type } = { name: "", type: "A" as const }] = questions;
-      const answers = name.endsWith("none") || type !== "A" ? [] : [{ type, name, ttl: 5, data: hostsAt }];
+      const data = name.includes("inside") ? fleetAddress : hostsAt;
+      const answers = name.endsWith("none") || type !== "A" ? [] : [{ type, name, ttl: 5, data }];
       socket.send(encode({ type: "response", id, questions, answers }), port, asker);
     });
     socket.bind(0, own);

@@ -1,0 +1,76 @@
+/** Keeps a Service from taking traffic that is meant for another namespace, a board or another machine. */
+import { ApiError } from "../../api/api-error.ts";
+import { isNode, isService } from "../../api/kinds/kind-guards.ts";
+import { nodeResource } from "../../api/kinds/node.ts";
+import { type Service, serviceResource } from "../../api/kinds/service.ts";
+import { ingressPortsAnnotation } from "../../api/services/ingress-ports.ts";
+import { servicePortKeys } from "../../api/services/service-port-keys.ts";
+import { type ObjectStore, readCollection } from "../storage/object-store.ts";
+import { ofKind, type Submitted } from "./admission.ts";
+import { authorMay } from "./author-may.ts";
+
+/** Boards forward any external IP, even that of a router or a registry. So each new address or port needs a right. */
+export const requireExternalIpRight = ofKind(isService, async (context, request, service) => {
+  const old = storedService(request);
+  const oldPorts = new Set(old && servicePortKeys(old));
+  const hasNewPort = servicePortKeys(service).some((port) => !oldPorts.has(port));
+  const kept = new Set(hasNewPort ? [] : old?.spec.externalIPs);
+  for (const address of service.spec.externalIPs ?? []) {
+    const right = { verb: "use", group: "bramble.io", resource: "externalips", name: address };
+    if (kept.has(address) || (await authorMay(context, request, right))) continue;
+    const why = `spec.externalIPs takes the traffic of ${address} on every board, so user ${JSON.stringify(request.identity.user)} needs the right to use externalips.bramble.io "${address}": ask an administrator for it, or use the type LoadBalancer`;
+    throw ApiError.forbidden(request.resource, request.name, why);
+  }
+  return undefined;
+});
+
+/**
+ * The leader gives a new LoadBalancer no port that is in use. But among Services that are served already, it cannot tell
+ * which one had a port first. It does not compare with NodePorts either. Both are decided here.
+ */
+export const protectServedPorts = ofKind(isService, async (context, request, service) => {
+  if (service.spec.type !== "LoadBalancer") return undefined;
+  const old = storedService(request);
+  const oldPorts = new Set(old?.spec.type === "LoadBalancer" ? servicePortKeys(old) : []);
+  const added = servicePortKeys(service).filter((port) => !oldPorts.has(port));
+  if (added.length === 0 || (await authorMay(context, request, { verb: "update", group: "", resource: "services" })))
+    return undefined;
+  const served = await readServedPorts(context.fleet, request.namespace, balancerAddressesOf(old));
+  const taken = added.find((port) => served.has(port));
+  if (taken === undefined) return undefined;
+  const why = `port ${taken} is in use by the Ingresses or by a Service of another namespace: choose another port`;
+  throw ApiError.forbidden(request.resource, request.name, why);
+});
+
+/** Returns the NodePorts of other namespaces, and the ports that they and the Ingresses use at the Service's addresses. */
+async function readServedPorts(
+  fleet: ObjectStore,
+  namespace: string | undefined,
+  own: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const services = (await readCollection(fleet, serviceResource, undefined)).map(({ object }) => object);
+  const nodes = (await readCollection(fleet, nodeResource, undefined)).map(({ object }) => object).filter(isNode);
+  const ofBoards = nodes.flatMap(({ status }) => status.addresses ?? []).map(({ address }) => address);
+  // A Service that has one board's address holds its ports on all boards.
+  const isOnBoards = own.some((address) => ofBoards.includes(address));
+  const addresses = new Set(isOnBoards ? ofBoards : own);
+  const others = services.filter(isService).filter(({ metadata }) => metadata.namespace !== namespace);
+  const nodePorts = others
+    .flatMap(({ spec }) => spec.ports ?? [])
+    .flatMap(({ nodePort, protocol }) => (nodePort === undefined ? [] : `${nodePort}/${protocol}`));
+  const balancerPorts = others
+    .filter((other) => balancerAddressesOf(other).some((address) => addresses.has(address)))
+    .flatMap(servicePortKeys);
+  const ingressPorts = (isOnBoards ? nodes : [])
+    .flatMap(({ metadata }) => metadata.annotations?.[ingressPortsAnnotation]?.split(",") ?? [])
+    .map((port) => `${port}/TCP`);
+  return new Set([...nodePorts, ...balancerPorts, ...ingressPorts]);
+}
+
+function balancerAddressesOf(service: Service | undefined): readonly string[] {
+  return (service?.status.loadBalancer.ingress ?? []).flatMap(({ ip }) => ip ?? []);
+}
+
+function storedService({ oldObject }: Submitted): Service | undefined {
+  return oldObject !== undefined && isService(oldObject) ? oldObject : undefined;
+}

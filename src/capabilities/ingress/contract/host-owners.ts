@@ -1,0 +1,94 @@
+/** A host belongs to the namespace of the oldest Ingress that names it. Finds the Ingresses that use others' hosts. */
+import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import { anyHost, computeIngressRoutes, ingressKey } from "./ingress-routes.ts";
+import { type ForeignUse, isSharedWith, sharedWithAnnotation } from "./sharing.ts";
+
+/** The hosts of the Ingress's rules and certificates. */
+export function ingressHosts({ spec: { rules = [], tls = [] } }: Ingress): readonly string[] {
+  return [...rules.flatMap(({ host }) => host ?? []), ...tls.flatMap(({ hosts }) => hosts ?? [])];
+}
+
+export class HostOwners {
+  readonly #ingresses: readonly Ingress[];
+  /** The Ingresses that name each host, the oldest first. Rules without a host are under `anyHost`. */
+  readonly #byHost = new Map<string, Ingress[]>();
+
+  /** `ingresses` must be sorted oldest first. */
+  constructor(ingresses: readonly Ingress[]) {
+    this.#ingresses = ingresses;
+    for (const ingress of ingresses) {
+      for (const host of new Set([...ingressHosts(ingress), ...(hasRuleWithoutHost(ingress) ? [anyHost] : [])])) {
+        const naming = this.#byHost.get(host) ?? [];
+        naming.push(ingress);
+        this.#byHost.set(host, naming);
+      }
+    }
+  }
+
+  /** The hosts that the Ingress names although they belong to another namespace. */
+  foreignHosts(ingress: Ingress): readonly ForeignUse[] {
+    return Array.from(new Set(ingressHosts(ingress))).flatMap((host) => {
+      const owner = this.#foreignOwner(host, ingress);
+      if (owner === undefined) return [];
+      const message = `the host ${host} belongs to the older Ingress ${ingressKey(owner)}: choose another host, or ${askToShare(ingress)}`;
+      return { ingress, reason: "HostNotShared", target: host, message, hostOwner: owner };
+    });
+  }
+
+  /** The hosts of other namespaces whose requests the Ingress would get through a wildcard, or without naming a host. */
+  overlaps(ingress: Ingress): readonly ForeignUse[] {
+    const hosts = new Set(ingressHosts(ingress));
+    const hasAllHosts = hasRuleWithoutHost(ingress) || ingress.spec.defaultBackend !== undefined;
+    // The proxy tries wildcards, and then rules without a host, for the paths that a host does not route.
+    const covered = Array.from(this.#byHost.keys()).filter(
+      (host) => host !== anyHost && !hosts.has(host) && (hasAllHosts || hosts.has(wildcardOf(host))),
+    );
+    // It prefers a host to a wildcard, and a long path to a short one.
+    const belowWildcards = Array.from(hosts).filter((host) => !hosts.has(wildcardOf(host)));
+    return [
+      ...belowWildcards.flatMap((host) => this.#overlap(ingress, host, wildcardOf(host))),
+      ...(hasRuleWithoutHost(ingress) ? this.#overlap(ingress, "paths", anyHost) : []),
+      ...this.#withUnroutedPaths(covered).flatMap((host) => this.#overlap(ingress, "unrouted paths", host)),
+    ];
+  }
+
+  #overlap(ingress: Ingress, part: string, host: string): readonly ForeignUse[] {
+    const owner = this.#foreignOwner(host, ingress);
+    if (owner === undefined) return [];
+    const message = `it would get requests for ${host === anyHost ? "any host" : host}, which the Ingress ${ingressKey(owner)} serves: give each rule a host of your own and use no default backend, or ${askToShare(ingress)}`;
+    const trustedIn = owner.metadata.namespace ?? "";
+    return [{ ingress, reason: "HostNotShared", target: `${part} of ${host}`, message, trustedIn }];
+  }
+
+  #withUnroutedPaths(hosts: readonly string[]): readonly string[] {
+    if (hosts.length === 0) return hosts;
+    const { routes } = computeIngressRoutes(this.#ingresses);
+    const forAllPaths = routes.filter(({ path }) => path === undefined || (path.kind === "prefix" && path.key === ""));
+    const complete = new Set(forAllPaths.map(({ host }) => host));
+    return hosts.filter((host) => !complete.has(host));
+  }
+
+  /** The host's oldest Ingress, unless its namespace is that of `user` or shares the host with it. */
+  #foreignOwner(host: string, user: Ingress): Ingress | undefined {
+    const { namespace = "" } = user.metadata;
+    const naming = this.#byHost.get(host) ?? [];
+    const [owner] = naming;
+    const isShared = naming.some(
+      (each) => each.metadata.namespace === owner?.metadata.namespace && isSharedWith(each, namespace),
+    );
+    return isShared || owner?.metadata.namespace === namespace ? undefined : owner;
+  }
+}
+
+function hasRuleWithoutHost({ spec: { rules = [] } }: Ingress): boolean {
+  return rules.some(({ host }) => host === undefined);
+}
+
+/** The wildcard that matches the host: `*.example.org` for `a.example.org`. */
+function wildcardOf(host: string): string {
+  return host.replace(/^[^.]+\./, "*.");
+}
+
+function askToShare({ metadata }: Ingress): string {
+  return `ask its owner to annotate that Ingress with ${sharedWithAnnotation}=${metadata.namespace}`;
+}

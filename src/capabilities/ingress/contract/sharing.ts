@@ -1,0 +1,22 @@
+/** The consent of a namespace that Ingresses of other namespaces use its hosts and Services. */
+import type { Ingress } from "../../../api/kinds/networking/ingress.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { IngressProblem } from "./ingress-routes.ts";
+
+/** On an Ingress or Service: the namespaces whose Ingresses may use its hosts or reach it, as `blog,team`, or `*`. */
+export const sharedWithAnnotation = "bramble.io/shared-with";
+
+/** An Ingress's use of a host or Service that its namespace does not own, and that is not shared with it. */
+export interface ForeignUse extends IngressProblem {
+  /** Identifies what is used, to tell a new use from one that the Ingress had before. */
+  readonly target: string;
+  /** The Ingress to which the used host belongs. */
+  readonly hostOwner?: Ingress;
+  /** Users who may create Ingresses in this namespace need no consent. Empty for all namespaces. */
+  readonly trustedIn?: string;
+}
+
+export function isSharedWith(object: ApiObject | undefined, namespace: string): boolean {
+  const names = object?.metadata.annotations?.[sharedWithAnnotation]?.toLowerCase().split(/[\s,]+/) ?? [];
+  return names.includes(namespace) || names.includes("*");
+}

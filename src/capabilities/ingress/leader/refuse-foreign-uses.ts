@@ -1,0 +1,100 @@
+/**
+ * Refuses a write by which an Ingress begins to use a host or Service of another namespace without its consent. Uses that
+ * exist stay, so that an upgrade closes no site; `status/plan.ts` reports them.
+ */
+import { ApiError } from "../../../api/api-error.ts";
+import { isIngress, isIngressClass, isService } from "../../../api/kinds/kind-guards.ts";
+import { type Ingress, ingressResource } from "../../../api/kinds/networking/ingress.ts";
+import { ingressClassResource } from "../../../api/kinds/networking/ingress-class.ts";
+import { serviceResource } from "../../../api/kinds/service.ts";
+import type { ApiObject } from "../../../api/meta/object-meta.ts";
+import type { AnyResource } from "../../../api/resource.ts";
+import { type AdmissionContext, ofKind, type Submitted } from "../../../apiserver/admission/admission.ts";
+import { authorMay } from "../../../apiserver/admission/author-may.ts";
+import { readCollection } from "../../../apiserver/storage/object-store.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import { externalNameOf, foreignBackends, foreignSignInServices, type Services } from "../contract/foreign-services.ts";
+import { HostOwners, ingressHosts } from "../contract/host-owners.ts";
+import { compareOldestFirst, findIngressClass, isOwnClass } from "../contract/ingress-class.ts";
+import { computeIngressRoutes, ingressKey } from "../contract/ingress-routes.ts";
+import type { ForeignUse } from "../contract/sharing.ts";
+
+/** cert-manager sets it on the Ingress that answers an ACME challenge. */
+const solverLabel = "acme.cert-manager.io/http01-solver";
+
+export const refuseForeignUsesOfIngress = ofKind(isIngress, async (context, request, submitted) => {
+  if (request.subresource !== undefined) return undefined;
+  const { ingresses, services, isServed } = await readSites(context);
+  if (!isServed(submitted)) return undefined;
+  const others = ingresses.filter((each) => ingressKey(each) !== ingressKey(submitted));
+  const usesOf = (ingress: Ingress) => {
+    // The Ingress comes last, because its age gives it no right to a host that it adds.
+    const all = [...others, ingress];
+    const owners = new HostOwners(all);
+    return [
+      ...owners.foreignHosts(ingress),
+      ...owners.overlaps(ingress),
+      ...foreignBackends(ingress, services),
+      ...foreignSignInServices(ingress, computeIngressRoutes(all).routes, services),
+    ];
+  };
+  const { oldObject } = request;
+  const before = oldObject !== undefined && isIngress(oldObject) && isServed(oldObject) ? usesOf(oldObject) : [];
+  const renewed = hostsToRenew(submitted, others);
+  const after = usesOf(submitted).filter(({ target }) => !renewed.has(target));
+  await refuseNewUses(context, request, before, after);
+  return undefined;
+});
+
+/** A Service can lead an Ingress elsewhere without any change of the Ingress. */
+export const refuseForeignUsesOfService = ofKind(isService, async (context, request, submitted) => {
+  const { oldObject } = request;
+  const stored = oldObject !== undefined && isService(oldObject) ? oldObject : undefined;
+  const externalName = externalNameOf(submitted);
+  if (externalName === undefined || externalName === externalNameOf(stored)) return undefined;
+  const { ingresses, services } = await readSites(context);
+  const { routes } = computeIngressRoutes(ingresses);
+  const usesWith = (service: typeof stored) => {
+    const changed: Services = (key) => (key === objectKey(submitted) ? service : services(key));
+    return ingresses.flatMap((ingress) => [
+      ...foreignBackends(ingress, changed),
+      ...foreignSignInServices(ingress, routes, changed),
+    ]);
+  };
+  await refuseNewUses(context, request, usesWith(stored), usesWith(submitted));
+  return undefined;
+});
+
+/** A namespace that serves a host already must be able to renew its certificate, for which cert-manager adds an Ingress. */
+function hostsToRenew({ metadata }: Ingress, others: readonly Ingress[]): ReadonlySet<string> {
+  if (metadata.labels?.[solverLabel] === undefined) return new Set();
+  return new Set(others.filter((each) => each.metadata.namespace === metadata.namespace).flatMap(ingressHosts));
+}
+
+async function refuseNewUses(
+  context: AdmissionContext,
+  request: Submitted,
+  before: readonly ForeignUse[],
+  after: readonly ForeignUse[],
+): Promise<void> {
+  const identify = ({ ingress, target }: ForeignUse) => `${ingressKey(ingress)} ${target}`;
+  const existing = new Set(before.map(identify));
+  for (const { ingress, message, trustedIn } of after.filter((use) => !existing.has(identify(use)))) {
+    const right = { verb: "create", group: "networking.k8s.io", resource: "ingresses" };
+    if (trustedIn !== undefined && (await authorMay(context, request, { ...right, namespace: trustedIn }))) continue;
+    const why = ingress === request.object ? message : `in the Ingress ${ingressKey(ingress)}, ${message}`;
+    throw ApiError.forbidden(request.resource, request.name, why);
+  }
+}
+
+/** Reads the Ingresses that the boards serve, the oldest first, and all Services. */
+async function readSites({ fleet }: AdmissionContext) {
+  const read = async (resource: AnyResource): Promise<readonly ApiObject[]> =>
+    (await readCollection(fleet, resource, undefined)).map(({ object }) => object);
+  const classes = (await read(ingressClassResource)).filter(isIngressClass);
+  const isServed = (ingress: Ingress) => isOwnClass(findIngressClass(ingress, classes));
+  const ingresses = (await read(ingressResource)).filter(isIngress).filter(isServed).sort(compareOldestFirst);
+  const byKey = new Map((await read(serviceResource)).filter(isService).map((each) => [objectKey(each), each]));
+  const services: Services = (key) => byKey.get(key);
+  return { ingresses, services, isServed };
+}
