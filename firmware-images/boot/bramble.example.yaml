@@ -9,6 +9,9 @@ fleet:
   # Take part in the fleet's decisions: one, three or five of its boards do.
   #voter: true
 
+# The first board founds the fleet, with `newFleet: {name: home}` in place of `fleet`.
+# `bramble card prepare --found home` writes that, and lets your laptop sign in.
+
 # Its name in the fleet. Without one it makes one up (bramble-3f21ab), so that one card's file serves many boards.
 #hostName: kitchen-1
 

@@ -61,9 +61,10 @@ export function addBoardCommands(
 
   program
     .command("first-boot")
-    .description("set up this board from bramble.yaml on its boot partition, and join its fleet")
+    .description("set up this board from bramble.yaml on its boot partition, and join or found its fleet")
     .addOption(dataDirOption())
     .option("--boot-dir <dir>", "where the boot partition is mounted", "/boot/firmware")
+    .option("--keep-system", "leave the system's host name, network and logins as they are", false)
     .action((options: FirstBootOptions) => actions.firstBoot(options, (line) => io.out(`${line}\n`)));
 
   addRunCommand(program, actions, io);

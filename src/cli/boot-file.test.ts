@@ -40,6 +40,9 @@ describe("bramble.yaml", () => {
 
   it.each([
     ["", "fleet: is missing"],
+    [`${fleet}newFleet: {name: home}`, "either joins a fleet or founds one"],
+    ["newFleet: {name: Home}", "newFleet.name: must be up to 63"],
+    ["labls: {}", "fleet: is missing"],
     ["fleet: [", "Flow sequence"],
     [`${fleet}labls: {}`, "labls is not known: did you mean labels?"],
     [`${fleet}hostname: kitchen-1`, "did you mean hostName?"],

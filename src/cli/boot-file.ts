@@ -4,6 +4,7 @@ import { z } from "zod";
 import { findBoardLabelProblem } from "../api/board-labels.ts";
 import { parseJoinToken } from "../lib/join-token.ts";
 import { textOfBytes } from "../lib/text-of-bytes.ts";
+import { laptopRequestSchema } from "../protocol/first-sign-in.ts";
 import { nodeNamePattern } from "../protocol/join-exchange.ts";
 import { serverValue } from "./option-values.ts";
 import { type ReadSettings, readSettings, schemaFromParser } from "./settings-file.ts";
@@ -35,41 +36,82 @@ const sshKey = z
   .string()
   .regex(/^(ssh-(ed25519|rsa)|ecdsa-sha2-nistp\d+|sk-\S+) [A-Za-z0-9+/=]+( [^\n]*)?$/, "must be a line of a .pub file");
 
-export const bootFileSchema = z.strictObject({
-  fleet: z.strictObject({
-    /** The address of any voter. */
-    address: schemaFromParser(serverValue),
-    token: schemaFromParser(parseJoinToken),
-    voter: z.boolean().default(false),
-  }),
-  hostName: z.string().regex(nodeNamePattern, "must be up to 63 lower-case letters, digits and hyphens").optional(),
+const name = z.string().regex(nodeNamePattern, "must be up to 63 lower-case letters, digits and hyphens");
+
+const fleetSchema = z.strictObject({
+  /** The address of any voter. */
+  address: schemaFromParser(serverValue),
+  token: schemaFromParser(parseJoinToken),
+  voter: z.boolean().default(false),
+});
+
+const settingsSchema = z.strictObject({
+  /** The fleet to join. A file has either this or `newFleet`. */
+  fleet: fleetSchema.optional(),
+  /** The fleet to found, with this board as its first voter. */
+  newFleet: z.strictObject({ name, laptop: laptopRequestSchema.optional() }).optional(),
+  hostName: name.optional(),
   labels: labelsSchema.default({}),
   wifi: wifiSchema.optional(),
   /** Static settings for a wired network without DHCP. */
   network: networkSchema.optional(),
   sshKeys: z.array(sshKey).default([]),
 });
+
+/** Runs a rule over several keys even if single keys have mistakes, so that all are reported together. */
+const always = ({ value }: { readonly value: unknown }) => typeof value === "object" && value !== null;
+
+export const bootFileSchema = settingsSchema
+  .refine((file) => file.fleet !== undefined || file.newFleet !== undefined, {
+    path: ["fleet"],
+    message: "is missing: name the fleet to join, or found one with newFleet",
+    when: always,
+  })
+  .refine((file) => file.fleet === undefined || file.newFleet === undefined, {
+    path: ["newFleet"],
+    message: "a board either joins a fleet or founds one: remove fleet or newFleet",
+    when: always,
+  });
+
 export type BootFile = z.infer<typeof bootFileSchema>;
 export type WifiNetwork = z.infer<typeof wifiSchema>;
 export type WiredNetwork = z.infer<typeof networkSchema>;
 
-/** Reports all mistakes at once, because each new try means moving the SD card to a computer and back. */
-export function readBootFile(file: Uint8Array): ReadSettings<BootFile> {
-  return readSettings(file, bootFileSchema);
+export const bootFileName = "bramble.yaml";
+/** Where a board explains why it has not joined. */
+export const errorFileName = "bramble-error.txt";
+
+/**
+ * Reports all mistakes at once, because each new try means moving the SD card to a computer and back. With `keepSystem`,
+ * settings of the system are mistakes, because they would have no effect.
+ */
+export function readBootFile(file: Uint8Array, { keepSystem = false } = {}): ReadSettings<BootFile> {
+  const read = readSettings(file, bootFileSchema);
+  if (read.kind === "mistaken" || !keepSystem) return read;
+  const { wifi, network, sshKeys } = read.value;
+  const mistakes = Object.entries({ wifi, network, sshKeys: sshKeys[0] })
+    .filter(([, value]) => value !== undefined)
+    .map(([key]) => ({
+      line: read.lines.get(key) ?? 1,
+      message: `${key} is only for Bramble's own images: remove it, and use the settings of Raspberry Pi Imager`,
+    }));
+  return mistakes.length === 0 ? read : { kind: "mistaken", mistakes };
 }
 
-/** Removes the token and the Wi-Fi password, since any computer can read this partition. Keeps comments and order. */
+const removalNote = " The board has joined; its token and passwords were removed.";
+
+/** Removes tokens and passwords, since any computer can read this partition. Keeps comments and order. */
 export function withoutSecrets(file: Uint8Array): string {
   const document = parseDocument(textOfBytes(file).replaceAll(/\r\n?/g, "\n"));
   for (const path of [
     ["fleet", "token"],
+    ["newFleet", "laptop"],
     ["wifi", "password"],
   ]) {
     if (document.hasIn(path)) document.deleteIn(path);
   }
-  document.commentBefore = [document.commentBefore, " The board has joined; its token and passwords were removed."]
-    .filter((comment) => comment !== undefined && comment !== null)
-    .join("\n");
+  if (!document.commentBefore?.includes(removalNote))
+    document.commentBefore = [document.commentBefore ?? [], removalNote].flat().join("\n");
   return document.toString();
 }
 

@@ -9,6 +9,7 @@ import type { EngineName } from "../lib/engines.ts";
 import type { JoinToken } from "../lib/join-token.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
 import type { Random } from "../lib/random.ts";
+import type { LaptopRequest } from "../protocol/first-sign-in.ts";
 import type { Overview } from "../protocol/telemetry/overview.ts";
 import type { BoardOfFleet, LocalPods } from "./local/local-pods.ts";
 
@@ -39,6 +40,10 @@ export interface InitOptions extends NewBoardOptions {
   readonly serviceCidr?: string;
   /** An external MQTT broker for the whole fleet, and its CA file if that differs from the fleet's CA. */
   readonly mqtt?: { readonly url: string; readonly caFile?: string };
+  /** Labels that the board's Node gets when it is created. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** The laptop that becomes an administrator. */
+  readonly laptop?: LaptopRequest | undefined;
 }
 
 export interface JoinOptions extends NewBoardOptions {
@@ -106,6 +111,8 @@ export interface FirstBootOptions {
   readonly dataDir: string;
   /** Where the boot partition is mounted, writable. */
   readonly bootDir: string;
+  /** The system is its maker's: its host name, network and logins stay as they are. */
+  readonly keepSystem: boolean;
 }
 
 export interface ResetOptions {
@@ -250,7 +257,7 @@ export interface RestoredFleet extends NewBoard {
 export interface BoardActions {
   init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
-  /** Sets up a board that was started from a flashed card, and joins its fleet, retrying without limit. */
+  /** Sets up a board that was started from a flashed card, and joins or founds its fleet, retrying without limit. */
   firstBoot(options: FirstBootOptions, progress: (line: string) => void): Promise<void>;
   /** Reads the facts that settings are checked against. Changes nothing, and never rejects. */
   settingsFacts(paths: { readonly dataDir: string; readonly auditLog?: string }): Promise<SettingsFacts>;

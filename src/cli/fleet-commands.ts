@@ -31,7 +31,7 @@ interface CreateTokenFlags extends AdministratorFiles {
 }
 
 const ttlValue = durationValue("--ttl");
-const ttlOption = (usual: string) =>
+export const ttlOption = (usual: string) =>
   new Option("--ttl <duration>", "how long the token is valid").argParser(ttlValue).default(ttlValue(usual), usual);
 
 export function addTokenCommands(program: Command, actions: CliActions, io: CliContext): void {

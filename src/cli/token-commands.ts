@@ -18,17 +18,24 @@ export interface CreateTokenOptions {
 
 const secrets = { group: "", version: "v1", plural: "secrets" };
 
-/** Prints the token on the first line, for scripts, followed by instructions. */
-export async function createToken(
-  { api, caSha256, server }: FleetConnection,
+/** Stores a new token in the fleet, and returns its text. */
+export async function issueToken(
+  { api, caSha256 }: FleetConnection,
   { ttlMs, voter, description }: CreateTokenOptions,
   io: CliContext,
-): Promise<void> {
+): Promise<{ readonly token: string; readonly expiresMs: number }> {
   const credential = newTokenCredential(io.random);
   const expiresMs = io.nowMs() + ttlMs;
   const body = tokenSecret(credential, { expiresMs, voter, description });
   successBody(await api.request({ method: "POST", path: collectionPath(secrets, tokenNamespace), body }));
-  const token = formatJoinToken({ caSha256, ...credential });
+  return { token: formatJoinToken({ caSha256, ...credential }), expiresMs };
+}
+
+/** Prints the token on the first line, for scripts, followed by instructions. */
+export async function createToken(fleet: FleetConnection, options: CreateTokenOptions, io: CliContext): Promise<void> {
+  const { token, expiresMs } = await issueToken(fleet, options, io);
+  const { server } = fleet;
+  const { voter } = options;
   io.out(`${token}
 
 On the board that is to join, as root:
@@ -81,7 +88,7 @@ function formatExpiry(expiration: string | undefined, nowMs: number): string {
   return expiresMs <= nowMs ? "expired" : formatUtcTime(expiresMs);
 }
 
-function formatUtcTime(timeMs: number): string {
+export function formatUtcTime(timeMs: number): string {
   return `${new Date(timeMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }
 

@@ -72,8 +72,13 @@ export async function removeLan(): Promise<void> {
   await runTool(["ip", "netns", "delete", lan]).catch(() => {});
 }
 
-/** Unpacks and boots one, number `index` on the network, and waits until its services are up. */
-export async function bootDebian(archive: string, scratch: string, index: number): Promise<DebianRoot> {
+/** Unpacks and boots one, number `index` on the network, and waits until its services are up. `equip` may add files first. */
+export async function bootDebian(
+  archive: string,
+  scratch: string,
+  index: number,
+  equip?: (root: string) => void,
+): Promise<DebianRoot> {
   const name = `b${index}`;
   const namespace = `${lan}-${name}`;
   const address = `10.98.77.${index}`;
@@ -83,6 +88,7 @@ export async function bootDebian(archive: string, scratch: string, index: number
   writeFileSync(join(directory, "etc/hostname"), `${name}\n`);
   rmSync(join(directory, "etc/localtime"), { force: true });
   symlinkSync(`/usr/share/zoneinfo/${testTimeZone}`, join(directory, "etc/localtime"));
+  equip?.(directory);
   const boot = () => startSystem({ name, namespace, address, directory, logPath: join(scratch, `${name}.log`) });
   let system = await boot();
 

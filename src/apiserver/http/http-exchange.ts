@@ -34,6 +34,8 @@ export interface HttpServices {
   readonly version: unknown;
   /** Answers the body of a join request; throws `ApiError`. */
   readonly join: (body: unknown) => Promise<unknown>;
+  /** Reads the answer for the laptop that prepared this voter's card, if there is one. */
+  readonly firstSignIn?: () => Promise<unknown>;
   /** Answers `/bramble/v1/…`: voters, snapshots, encryption keys and certificates. */
   readonly operations: Operations;
   /** Logs, commands, forwarded ports and proxies. */

@@ -6,6 +6,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import { metricsContentType, renderMetrics } from "../../lib/render-metrics.ts";
 import { redeemPath } from "../../protocol/dashboard-sign-in.ts";
+import { firstSignInPath } from "../../protocol/first-sign-in.ts";
 import { joinPath } from "../../protocol/join-exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { renewPath } from "../../protocol/operations-exchange.ts";
@@ -54,6 +55,16 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       async serve({ request, method }) {
         if (method !== "POST") throw ApiError.noSuchPath();
         return apiReply(200, await join(await readBody(request, joinBytesMax)));
+      },
+    },
+    {
+      match: ({ method, target }) => method === "GET" && target.path === firstSignInPath,
+      access: "anybody",
+      limit: "joins",
+      async serve() {
+        const answer = await services.firstSignIn?.();
+        if (answer === undefined) throw ApiError.noSuchPath();
+        return apiReply(200, answer);
       },
     },
     {

@@ -12,7 +12,10 @@ import type { HttpListener } from "./http-listener.ts";
 import { createRequestHandler } from "./request-handler.ts";
 
 export interface ApiServices
-  extends Pick<HttpServices, "apiServer" | "join" | "operations" | "metrics" | "dashboard" | "clock" | "log"> {
+  extends Pick<
+    HttpServices,
+    "apiServer" | "join" | "firstSignIn" | "operations" | "metrics" | "dashboard" | "clock" | "log"
+  > {
   /** Opens streams to the boards. */
   readonly boardStreams: BoardStreams;
   /** The public topics, at `/mqtt`. */

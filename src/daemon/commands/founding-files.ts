@@ -9,7 +9,10 @@ import type { VoterId } from "../../replication/ports.ts";
 type Identity = FleetFiles["identity"];
 
 export interface Founder
-  extends Pick<Identity, "fleet" | "node" | "address" | "ports" | "podCidr" | "serviceCidr" | "sharedBroker"> {
+  extends Pick<
+    Identity,
+    "fleet" | "node" | "address" | "ports" | "podCidr" | "serviceCidr" | "sharedBroker" | "labels"
+  > {
   readonly voterId: VoterId;
   /** Whether the Raft log starts empty; in a restored fleet it starts from the snapshot. */
   readonly bootstrap: boolean;

@@ -2,7 +2,9 @@ import { defaultServiceCidr } from "../../api/services/service-range.ts";
 import { keyringText, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
 import type { InitOptions, NewBoard } from "../../cli/cli-actions.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
-import { createFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import { authorityProof } from "../../platform/pki/authority-proof.ts";
+import { type AuthorityPems, createFleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import type { FirstSignIn, LaptopRequest } from "../../protocol/first-sign-in.ts";
 import { readSharedBroker } from "../board/shared-broker.ts";
 import { overlappingNetworks } from "../preflight.ts";
 import { foundingFiles } from "./founding-files.ts";
@@ -13,7 +15,7 @@ import { describeBoard, type Machine, newVoterId, thisMachine } from "./new-boar
  * the directory as it was, where there is a fleet already or the directory cannot be written.
  */
 export async function initFleet(options: InitOptions, machine: Machine = thisMachine): Promise<NewBoard> {
-  const { fleet, dataDir, ports, podCidr, serviceCidr } = options;
+  const { fleet, dataDir, ports, podCidr, serviceCidr, labels, laptop } = options;
   const directory = new FleetDirectory(dataDir);
   await directory.requireEmpty();
   const { node, address } = describeBoard(options, machine);
@@ -29,9 +31,22 @@ export async function initFleet(options: InitOptions, machine: Machine = thisMac
     // Older releases know only the default, and read this file after a downgrade.
     ...(serviceCidr !== undefined && serviceCidr !== defaultServiceCidr && { serviceCidr }),
     ...(sharedBroker !== undefined && { sharedBroker }),
+    ...(labels !== undefined && { labels }),
     bootstrap: true,
   };
   const encryptionKeys = keyringText([newEncryptionKey()]);
-  await directory.write({ ...(await foundingFiles(founder, pems)), caKeyPem: pems.caKeyPem, encryptionKeys });
+  const firstSignIn = laptop && (await admitLaptop(laptop, fleet, pems));
+  const files = await foundingFiles(founder, pems);
+  await directory.write({ ...files, caKeyPem: pems.caKeyPem, encryptionKeys, firstSignIn });
   return { fleet, node, address, voter: true, overlaps: await overlappingNetworks(founder) };
+}
+
+/** Throws `TerminalError` if the request is damaged. */
+async function admitLaptop(
+  { request, secret }: LaptopRequest,
+  fleet: string,
+  pems: AuthorityPems,
+): Promise<FirstSignIn> {
+  const certificatePem = await openFleetAuthority(pems).signAdminRequest(request);
+  return { fleet, certificatePem, proof: authorityProof(secret, pems.caPem) };
 }

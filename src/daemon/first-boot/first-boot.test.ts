@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, open, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
@@ -38,6 +38,7 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
       commands.push(command.join(" "));
       return "";
     },
+    init: () => Promise.reject(new Error("nobody expected a new fleet")),
     async join(options) {
       const outcome = outcomes[tries.push(options) - 1];
       if (outcome !== "joined") throw outcome ?? new Error("nobody expected this try");
@@ -52,7 +53,7 @@ async function boot(text: string | undefined, ...outcomes: readonly ("joined" | 
     },
     ports: { api: 6443, mqtt: 8883, wireguard: 51820, telemetry: 8884 },
   };
-  const start = () => firstBoot({ bootDir, dataDir }, board, (line) => said.push(line));
+  const start = (keepSystem = false) => firstBoot({ bootDir, dataDir, keepSystem }, board, (line) => said.push(line));
   const onCard = (name: string) => readFile(join(bootDir, name), "utf8");
   return { start, onCard, bootDir, dataDir, systemRoot, commands, said, tries, pauses, imageProblems };
 }
@@ -73,6 +74,26 @@ describe("the first boot", () => {
     expect((await stat(join(card.systemRoot, "root/.ssh/authorized_keys"))).mode & 0o777).toBe(0o600);
     expect(card.commands).toEqual(["hostname kitchen"]);
     expect(card.said.at(-1)).toBe("kitchen at 10.0.0.7 has joined the fleet home");
+  });
+
+  it("leaves a maker's system as it is, and refuses settings that would have no effect there", async () => {
+    const card = await boot(fleet, "joined");
+    await card.start(true);
+    expect(card.tries[0]).not.toHaveProperty("name");
+    expect(card.commands).toEqual([]);
+    expect(existsSync(join(card.systemRoot, "etc/hostname"))).toBe(false);
+    const withWifi = await boot(`${fleet}wifi: {country: DE, network: Home}\n`);
+    await expect(withWifi.start(true)).rejects.toThrow(UsageError);
+    expect(await withWifi.onCard("bramble-error.txt")).toContain("line 4: wifi is only for Bramble's own images");
+  });
+
+  it("overwrites the blocks that held the token, and notes the removal once", async () => {
+    const card = await boot(fleet, "joined");
+    await using former = await open(join(card.bootDir, "bramble.yaml"));
+    await card.start();
+    expect(await former.readFile("utf8")).toBe("\0".repeat(fleet.length));
+    await card.start();
+    expect((await card.onCard("bramble.yaml")).match(/were removed/g)).toHaveLength(1);
   });
 
   it("says on the card which of its images the board lacks", async () => {

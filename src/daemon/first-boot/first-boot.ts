@@ -1,19 +1,24 @@
-/** The first start of a board from a flashed card: reads `bramble.yaml`, sets the system up, joins the fleet, and loads images. */
-import { access, chmod, mkdir, readdir, readFile, rm } from "node:fs/promises";
+/** The first start of a board from a card: reads `bramble.yaml`, sets the system up, joins or founds a fleet, and loads images. */
+import { access, chmod, mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { ApiError } from "../../api/api-error.ts";
-import { type BootFile, readBootFile, withoutSecrets } from "../../cli/boot-file.ts";
-import type { FirstBootOptions, JoinOptions, NewBoard } from "../../cli/cli-actions.ts";
+import { type BootFile, bootFileName, errorFileName, readBootFile, withoutSecrets } from "../../cli/boot-file.ts";
+import {
+  defaultPodCidr,
+  type FirstBootOptions,
+  type InitOptions,
+  type JoinOptions,
+  type NewBoard,
+} from "../../cli/cli-actions.ts";
 import type { SettingsMistake } from "../../cli/settings-file.ts";
+import { assert } from "../../lib/assert.ts";
 import { backoffMs } from "../../lib/backoff.ts";
-import { messageOf, UsageError } from "../../lib/errors.ts";
+import { messageOf, TerminalError, UsageError } from "../../lib/errors.ts";
 import type { Random } from "../../lib/random.ts";
 import type { RunCommand } from "../../platform/host/run-command.ts";
 import { writeDurably } from "../../platform/host/write-durably.ts";
 import { hostNameOf, type SystemFile, systemFiles } from "./system-files.ts";
 
-const bootFileName = "bramble.yaml";
-const errorFileName = "bramble-error.txt";
 const retries = { delayMsMin: 2_000, delayMsMax: 60_000 };
 /** Retrying does not help: the token is unknown or for another role, or the name is taken. */
 const finalCodes = new Set([401, 403, 409]);
@@ -22,6 +27,7 @@ export interface FirstBootBoard {
   /** The root of the file system: `/`, except in tests. */
   readonly systemRoot: string;
   readonly run: RunCommand;
+  init(options: InitOptions): Promise<NewBoard>;
   join(options: JoinOptions): Promise<NewBoard>;
   readonly random: Random;
   pause(delayMs: number): Promise<void>;
@@ -35,10 +41,11 @@ export interface FirstBootBoard {
  * does not answer. If the user must fix something, writes it to `bramble-error.txt` and throws `UsageError`.
  */
 export async function firstBoot(
-  { bootDir, dataDir }: FirstBootOptions,
+  options: FirstBootOptions,
   board: FirstBootBoard,
   progress: (line: string) => void,
 ): Promise<void> {
+  const { bootDir, dataDir } = options;
   const path = join(bootDir, bootFileName);
   const errorFile = new ErrorFile(join(bootDir, errorFileName), progress);
   const file = await readFile(path).catch((cause: NodeJS.ErrnoException) => {
@@ -56,9 +63,9 @@ export async function firstBoot(
     if (file === undefined) {
       throw await errorFile.final(`there is no ${bootFileName} on the boot partition: ${await missingHint(bootDir)}`);
     }
-    await setUpAndJoin(file, dataDir, board, errorFile, progress);
+    await setUpAndEnter(file, options, board, errorFile, progress);
   }
-  if (file !== undefined) await writeDurably(path, withoutSecrets(file));
+  if (file !== undefined) await removeSecrets(path, file);
   const problems = await board.loadImages(bootDir, progress);
   if (problems.length === 0) await errorFile.remove();
   else
@@ -72,17 +79,19 @@ export async function firstBoot(
 async function missingHint(bootDir: string): Promise<string> {
   const names = await readdir(bootDir).catch(() => []);
   const meant = names.find((name) => /^bramble\.ya?ml/i.test(name));
-  return meant === undefined ? "copy bramble.example.yaml and fill it in" : `rename ${meant} to ${bootFileName}`;
+  return meant === undefined
+    ? "run `bramble card prepare`, or copy bramble.example.yaml and fill it in"
+    : `rename ${meant} to ${bootFileName}`;
 }
 
-async function setUpAndJoin(
+async function setUpAndEnter(
   bytes: Uint8Array,
-  dataDir: string,
+  { dataDir, keepSystem }: FirstBootOptions,
   board: FirstBootBoard,
   errorFile: ErrorFile,
   progress: (line: string) => void,
 ): Promise<void> {
-  const read = readBootFile(bytes);
+  const read = readBootFile(bytes, { keepSystem });
   if (read.kind === "mistaken") {
     throw await errorFile.final(
       `${bootFileName} has mistakes; correct them and start the board again:`,
@@ -90,14 +99,30 @@ async function setUpAndJoin(
     );
   }
   const { value: file } = read;
-  const machineId = await readFile(join(board.systemRoot, "etc/machine-id"), "utf8");
-  const hostName = hostNameOf(file, machineId);
-  await setUp(file, hostName, board);
-  progress(`this board is ${hostName}; joining the fleet at ${file.fleet.address}`);
-  const { address: server, token, voter } = file.fleet;
-  const options = { server, token, voter, dataDir, name: hostName, labels: file.labels, ports: board.ports };
-  const joined = await joinWhenPossible(options, board, errorFile, networkHints(file));
+  const { fleet, newFleet, labels } = file;
+  const name = keepSystem ? file.hostName : await setUp(file, board);
+  const common = { dataDir, labels, ports: board.ports, ...(name !== undefined && { name }) };
+  const keepTrying = (enter: () => Promise<NewBoard>) => retry(enter, board, errorFile, networkHints(file));
+  if (newFleet !== undefined) {
+    const options = { ...common, fleet: newFleet.name, podCidr: defaultPodCidr, laptop: newFleet.laptop };
+    const founded = await keepTrying(() => board.init(options));
+    for (const reason of founded.overlaps ?? []) progress(`warning: ${reason}, before other boards join`);
+    progress(`${founded.node} at ${founded.address} has founded the fleet ${founded.fleet}`);
+    return;
+  }
+  assert(fleet !== undefined, "the schema requires fleet or newFleet");
+  progress(`joining the fleet at ${fleet.address}`);
+  const options = { ...common, server: fleet.address, token: fleet.token, voter: fleet.voter };
+  const joined = await keepTrying(() => board.join(options));
   progress(`${joined.node} at ${joined.address} has joined the fleet ${joined.fleet}`);
+}
+
+/** Replaces the file, and then overwrites its former blocks, from which a deleted file can be recovered. */
+async function removeSecrets(path: string, bytes: Uint8Array): Promise<void> {
+  await using former = await open(path, "r+");
+  await writeDurably(path, withoutSecrets(bytes));
+  await former.writeFile(new Uint8Array(bytes.length));
+  await former.sync();
 }
 
 /** Returns a hint if the Wi-Fi password is missing. That is no error, because the network may be open. */
@@ -110,7 +135,9 @@ function mistakeText({ line, message }: SettingsMistake): string {
   return `line ${line}: ${message}`;
 }
 
-async function setUp(file: BootFile, hostName: string, { systemRoot, run }: FirstBootBoard): Promise<void> {
+/** Returns the host name that it has set. */
+async function setUp(file: BootFile, { systemRoot, run }: FirstBootBoard): Promise<string> {
+  const hostName = hostNameOf(file, await readFile(join(systemRoot, "etc/machine-id"), "utf8"));
   for (const each of systemFiles(file, hostName)) await writeSystemFile(systemRoot, each);
   await run(["hostname", hostName]);
   if (file.network !== undefined) {
@@ -122,19 +149,21 @@ async function setUp(file: BootFile, hostName: string, { systemRoot, run }: Firs
   if (file.wifi !== undefined) {
     await run(["systemctl", "enable", "--now", "--no-block", "wpa_supplicant@wlan0.service"]);
   }
+  return hostName;
 }
 
-/** `hints` name possible reasons why the fleet does not answer. */
-async function joinWhenPossible(
-  options: JoinOptions,
+/** Repeats `enter` while the network or the fleet is missing. `hints` name possible reasons for that. */
+async function retry(
+  enter: () => Promise<NewBoard>,
   board: FirstBootBoard,
   errorFile: ErrorFile,
   hints: readonly string[],
 ): Promise<NewBoard> {
   for (let attempt = 0; ; attempt += 1) {
     try {
-      return await board.join(options);
+      return await enter();
     } catch (error) {
+      if (error instanceof TerminalError) throw await errorFile.final(`${error.message}: prepare the card again`);
       if (!(error instanceof UsageError)) throw error;
       if (error.cause instanceof ApiError && finalCodes.has(error.cause.code))
         throw await errorFile.final(error.message);

@@ -1,9 +1,13 @@
 /** The real system, as `firstBoot` uses it. */
 
+import { readFile } from "node:fs/promises";
+import { networkInterfaces } from "node:os";
 import { setTimeout as pause } from "node:timers/promises";
 import { defaultPorts } from "../../cli/shared-options.ts";
+import { presentAddress } from "../../platform/host/network/present-address.ts";
 import { runCommand } from "../../platform/host/run-command.ts";
 import { systemRandom } from "../../platform/host/system-clock.ts";
+import { initFleet } from "../commands/init.ts";
 import { joinFleet } from "../commands/join.ts";
 import { bootImageLoaders } from "../lists/first-boot.ts";
 import type { FirstBootBoard } from "./first-boot.ts";
@@ -11,7 +15,8 @@ import type { FirstBootBoard } from "./first-boot.ts";
 export const thisBoard: FirstBootBoard = {
   systemRoot: "/",
   run: runCommand,
-  join: (options) => joinFleet(options),
+  init: async (options) => initFleet({ ...options, ...(await chooseAddress()) }),
+  join: async (options) => joinFleet({ ...options, ...(await chooseAddress()) }),
   random: systemRandom,
   pause: (delayMs) => pause(delayMs),
   ports: defaultPorts,
@@ -21,3 +26,9 @@ export const thisBoard: FirstBootBoard = {
     return problems;
   },
 };
+
+/** A board with a cable and Wi-Fi has two addresses, and nobody is there to choose: the default route decides. */
+async function chooseAddress(): Promise<{ readonly address?: string }> {
+  const address = presentAddress("0.0.0.0", networkInterfaces(), await readFile("/proc/net/route", "utf8"));
+  return address === undefined ? {} : { address };
+}

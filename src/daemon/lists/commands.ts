@@ -3,12 +3,14 @@ import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
 import { deviceCommands } from "../../capabilities/devices/cli/device-commands.ts";
 import { imageCommands, loadBuiltImage, uploadFile } from "../../capabilities/images/linux/commands.ts";
+import { cardCommands } from "../../capabilities/install/linux/card-commands.ts";
 import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
 import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
 import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
 import { claimOperations, volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
 
 export const commandSets = [
+  cardCommands,
   imageCommands,
   deviceCommands,
   monitoringCommands,

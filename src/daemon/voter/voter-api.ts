@@ -145,6 +145,7 @@ export async function serveVoterApi(
     boardStreams,
     build: { version: bramble.version, gitCommit: bramble.commit },
     join: (body) => joining.join(body),
+    firstSignIn: () => board.directory.readFirstSignIn(),
     operations: createOperations({
       ...joiningOptions,
       store: replicated,

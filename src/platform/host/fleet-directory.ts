@@ -7,6 +7,7 @@ import { makeDirectories } from "../../agent/volumes/make-path.ts";
 import { diskRemedy, withDiskRemedy } from "../../lib/disk-faults.ts";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 import { jsonAs } from "../../lib/json-of.ts";
+import { type FirstSignIn, firstSignInSchema } from "../../protocol/first-sign-in.ts";
 import { type BoardIdentity, parseIdentity, serializeIdentity } from "./board-identity.ts";
 import { requireNewFile } from "./new-file.ts";
 import { syncDirectory, writeDurably } from "./write-durably.ts";
@@ -14,6 +15,7 @@ import { syncDirectory, writeDurably } from "./write-durably.ts";
 /** The name of the file in the data directory that stores the last trusted time. */
 export const clockFloorFile = "clock.json";
 export const keptKeysFile = "release-keys.json";
+const firstSignInFile = "first-sign-in.json";
 
 export interface BoardPki {
   readonly caPem: string;
@@ -31,6 +33,8 @@ export interface FleetFiles {
   readonly adminKubeconfig?: string;
   /** The keys of the fleet's Secrets; only on voters. */
   readonly encryptionKeys?: string | undefined;
+  /** Only on a founding voter whose card a laptop has prepared. */
+  readonly firstSignIn?: FirstSignIn | undefined;
 }
 
 export class FleetDirectory {
@@ -71,12 +75,13 @@ export class FleetDirectory {
   }
 
   /** Writes all files. The identity comes last, so an interrupted attempt has no effect. Call `requireEmpty` first. */
-  async write({ identity, pki, caKeyPem, adminKubeconfig, encryptionKeys }: FleetFiles): Promise<void> {
+  async write({ identity, pki, caKeyPem, adminKubeconfig, encryptionKeys, firstSignIn }: FleetFiles): Promise<void> {
     const files: [string, string | undefined][] = [
       [this.#pkiPath("ca.crt"), pki.caPem],
       [this.#pkiPath("ca.key"), caKeyPem],
       [this.#pkiPath("board.key"), pki.keyPem],
       [this.#pkiPath("board.crt"), pki.certificatePem],
+      [this.#pkiPath(firstSignInFile), firstSignIn && JSON.stringify(firstSignIn)],
       [this.adminKubeconfigPath, adminKubeconfig],
       [this.#encryptionKeysPath, encryptionKeys],
       [this.#identityPath, serializeIdentity(identity)],
@@ -159,6 +164,11 @@ export class FleetDirectory {
       ["ca.crt", "board.crt", "board.key"].map((name) => readFile(this.#pkiPath(name), "utf8")),
     );
     return { caPem: caPem ?? "", certificatePem: certificatePem ?? "", keyPem: keyPem ?? "" };
+  }
+
+  async readFirstSignIn(): Promise<FirstSignIn | undefined> {
+    const text = await readIfThere(this.#pkiPath(firstSignInFile));
+    return text === undefined ? undefined : jsonAs(firstSignInSchema, text);
   }
 
   /** The keys of the fleet's Secrets; undefined on boards that never were voters. */

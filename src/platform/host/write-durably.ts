@@ -2,7 +2,7 @@ import { open, rename } from "node:fs/promises";
 import { dirname } from "node:path";
 
 /** Replaces a file so that after a power cut it has either its old text or the new one, never a part. */
-export async function writeDurably(path: string, text: string, mode = 0o600): Promise<void> {
+export async function writeDurably(path: string, text: string | Uint8Array, mode = 0o600): Promise<void> {
   const aside = `${path}.new`;
   const file = await open(aside, "w", mode);
   try {

@@ -11,13 +11,17 @@ const handshakeTimeoutMs = 10_000;
  * must still verify its own connection against this CA.
  */
 export async function fetchServerCa(server: string, caSha256: string): Promise<string> {
-  for (const certificate of await fetchCertificateChain(server)) {
-    if (derSha256(certificate.raw) !== caSha256) continue;
-    if (certificate.ca && certificate.verify(certificate.publicKey)) return certificate.toString();
-  }
+  const authority = (await fetchUnverifiedCas(server)).find(({ raw }) => derSha256(raw) === caSha256);
+  if (authority !== undefined) return authority.toString();
   throw new UsageError(
     `${server} does not belong to the fleet of the token (its CA differs): check the address, or create a token in that fleet`,
   );
+}
+
+/** The self-signed CAs that a server presents, which anybody can make. Throws `UsageError` if it is unreachable. */
+export async function fetchUnverifiedCas(server: string): Promise<readonly X509Certificate[]> {
+  const chain = await fetchCertificateChain(server);
+  return chain.filter((certificate) => certificate.ca && certificate.verify(certificate.publicKey));
 }
 
 /** The server's certificate and its chain, still unverified. */

@@ -53,6 +53,8 @@ export interface FleetAuthority {
   signClient(request: SignClientRequest): Promise<string>;
   /** A key and certificate that may do everything (`system:masters`). */
   signAdmin(): Promise<KeyPair>;
+  /** The same certificate for the key of a request, whatever names that asks for. Throws as `signBoard` does. */
+  signAdminRequest(csrPem: string): Promise<string>;
   /** A key and certificate by which extensions recognize the API server. */
   signFrontProxy(): Promise<KeyPair>;
 }
@@ -134,6 +136,10 @@ export function openFleetAuthority(
       return sign(x509, publicKey, subject, [], { usages: [x509.ExtendedKeyUsage.clientAuth], days });
     },
     signAdmin: () => createSignedKeyPair((x509, publicKey) => sign(x509, publicKey, administratorSubject, [])),
+    async signAdminRequest(csrPem) {
+      const x509 = await loadX509();
+      return sign(x509, await verifiedPublicKey(x509, csrPem), administratorSubject, []);
+    },
     signFrontProxy: () =>
       createSignedKeyPair((x509, publicKey) =>
         sign(x509, publicKey, frontProxySubject, [], { usages: [x509.ExtendedKeyUsage.clientAuth], days: boardDays }),

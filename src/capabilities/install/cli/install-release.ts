@@ -34,12 +34,12 @@ export interface InstallRelease extends AsyncDisposable {
 }
 
 /** Adds the options of `ReleaseFlags`. */
-export function releaseOptions(command: Command): Command {
+export function releaseOptions(command: Command, { isRequired = true } = {}): Command {
   return command
     .addOption(
       new Option("--release <dir|url>", "the release to install: its directory, or its URL")
         .env("BRAMBLE_RELEASE")
-        .makeOptionMandatory(),
+        .makeOptionMandatory(isRequired),
     )
     .option("--sums <sha256>", "the hash that the release's SHA256SUMS must have; needed with http://", sha256Value);
 }

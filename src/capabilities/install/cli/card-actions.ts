@@ -1,0 +1,30 @@
+/** The actions behind `bramble card`, which work on every laptop and without root. */
+import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
+import type { CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
+import type { Card, CardFile } from "./plan-card.ts";
+
+/** The content of the card's install folder. */
+export interface Installer {
+  readonly release: readonly CheckedFile[];
+  readonly firstBootScript: string;
+}
+
+export interface SignedIn {
+  readonly fleet: string;
+  /** The path of the new kubeconfig. */
+  readonly kubeconfig: string;
+}
+
+/** Each action throws `UsageError` for a problem that the user can solve. */
+export interface CardActions {
+  readCard(path: string): Promise<Card>;
+  openCardRelease(flags: ReleaseFlags, signal: AbortSignal): Promise<InstallRelease>;
+  /** Throws if the partition is too small for these files. */
+  requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void>;
+  /** Resolves when everything is on the card. */
+  writeCard(path: string, files: readonly CardFile[], installer?: Installer): Promise<void>;
+  /** Makes this laptop's key for a fleet that is yet to be founded, or finds the one made before. */
+  requestSignIn(fleet: string): Promise<LaptopRequest>;
+  /** Fetches the certificate for that key, and saves a kubeconfig. Throws `FleetUnreachableError` while nobody answers. */
+  completeSignIn(server: string): Promise<SignedIn>;
+}

@@ -1,0 +1,102 @@
+/** The shell scripts with which a maker's system installs Bramble from its boot partition. */
+import { errorFileName } from "../../../cli/boot-file.ts";
+import type { EngineName } from "../../../lib/engines.ts";
+
+/** The folder of the boot partition with the release and these scripts. The board deletes it when it is Ready. */
+export const installFolder = "bramble-install";
+export const hookName = "hook.sh";
+/** The service runs only while this file exists. */
+export const firstBootName = "first-boot.sh";
+/** Marks the files and lines that `bramble card prepare` may replace. */
+export const ownMark = "# Written by `bramble card prepare`.";
+
+/** Where Raspberry Pi OS, from Bookworm on, and Ubuntu mount the partition. */
+const bootDir = "/boot/firmware";
+const folder = `${bootDir}/${installFolder}`;
+const service = "bramble-card.service";
+
+/**
+ * Installs the service. The work is left to a service, because that starts again after a power cut, while cloud-init and
+ * `firstrun.sh` run commands only once. This runs early, when the partition may not be mounted yet.
+ */
+export const hookScript = `#!/bin/sh
+${ownMark}
+unit=/etc/systemd/system/${service}
+if [ ! -s $unit ]; then
+  cat >$unit.new <<'END'
+[Unit]
+Description=Install Bramble from the boot partition
+RequiresMountsFor=${bootDir}
+ConditionPathExists=${folder}/${firstBootName}
+
+[Service]
+Type=exec
+ExecStart=/bin/bash ${folder}/${firstBootName}
+StandardOutput=journal+console
+
+[Install]
+WantedBy=multi-user.target
+END
+  sync $unit.new
+  mv $unit.new $unit
+fi
+systemctl enable --quiet --no-reload ${service}
+`;
+
+/** cloud-init runs a boot hook at every start, and reads `vendor-data` in addition to the user's `user-data`. */
+export const vendorData = `#cloud-boothook\n${hookScript}systemctl start --no-block ${service}\n`;
+
+/** The line for Imager's `firstrun.sh`. The board restarts after that script, and the service starts then. */
+export const firstRunLine = `sh ${folder}/${hookName} ${ownMark}`;
+
+const podmanBelowBytes = 1e9;
+
+/** Every step can be repeated. Without `engine`, boards under 1 GB get Podman. */
+export function firstBootScript(engine: EngineName | undefined): string {
+  return `#!/bin/bash
+${ownMark}
+set -uo pipefail
+error_file=${bootDir}/${errorFileName}
+output=/run/bramble-card.log
+# /tmp may be in memory, of which a small board has too little for the package.
+export TMPDIR=/var/tmp
+
+# Writes the end of the last command's output to the card. Unchanged text is not written again, to limit wear.
+report() {
+  local text
+  text=$(echo "$1" && tail -n 12 $output)
+  [ "$text" != "$(cat $error_file 2>/dev/null)" ] || return 0
+  echo "$text" >$error_file
+  sync $error_file
+}
+logged() { "$@" 2>&1 | tee $output; }
+
+# The user's own settings come first: the host name, the network and packages.
+if command -v cloud-init >/dev/null; then timeout 30m cloud-init status --wait >/dev/null; fi
+
+engine=${engine ?? ""}
+kibibytes=$(awk '/^MemTotal:/ {print $2}' /proc/meminfo)
+if [ -z "$engine" ] && [ $((kibibytes * 1024)) -lt ${podmanBelowBytes} ]; then engine=podman; fi
+
+pause=15
+until logged env BRAMBLE_ENGINE="$engine" bash ${folder}/install.sh --no-fleet; do
+  report "Bramble is not installed yet, and the board keeps trying. The last attempt ended with:"
+  sleep $pause
+  [ $pause -ge 480 ] || pause=$((pause * 2))
+done
+rm -f $error_file
+
+if ! logged bramble first-boot --keep-system --boot-dir ${bootDir}; then
+  [ -e $error_file ] || report "The board has not joined its fleet, and tries again at its next start:"
+  exit 1
+fi
+if ! logged systemctl start bramble || ! logged bramble status --wait 15m; then
+  report "The board has joined its fleet, but is not Ready. Log in and run 'sudo bramble doctor'."
+  exit 1
+fi
+
+rm ${folder}/${firstBootName}
+rm -r ${folder}
+sync
+`;
+}

@@ -1,0 +1,42 @@
+/** Writes the fleet into a card's `bramble.yaml`, and keeps the user's other settings and comments. */
+import { isMap, isScalar, parseDocument } from "yaml";
+import { bootFileName, readBootFile } from "../../../cli/boot-file.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
+import { type Card, hasOwnImage, textOnCard } from "./plan-card.ts";
+
+export type Membership =
+  | { readonly fleet: { readonly address: string; readonly token: string; readonly voter: boolean } }
+  | { readonly newFleet: { readonly name: string; readonly laptop?: LaptopRequest } };
+
+export interface BoardSettings {
+  readonly name?: string;
+  readonly label?: Readonly<Record<string, string>>;
+}
+
+/** Returns the file's new text. Throws `UsageError` if the board would refuse it. */
+export function editBootFile(card: Card, membership: Membership, { name, label = {} }: BoardSettings): string {
+  const refuse = (mistakes: string) =>
+    new UsageError(`${bootFileName} in ${card.path} has mistakes (${mistakes}): correct the file, or delete it`);
+  // Without types, values such as 007 are written again as they were typed.
+  const document = parseDocument(textOnCard(card, bootFileName), { schema: "failsafe" });
+  const line = document.errors[0]?.linePos?.[0].line;
+  if (line !== undefined) throw refuse(`line ${line} is not valid YAML`);
+  if (isScalar(document.contents) && document.contents.value === "") document.contents = null;
+  if (document.contents !== null && !isMap(document.contents)) throw refuse("it must hold one `key: value` a line");
+  const set = (path: readonly string[], value: unknown) => document.setIn(path, document.createNode(value));
+
+  if ("fleet" in membership) set(["fleet"], { ...membership.fleet, voter: `${membership.fleet.voter}` });
+  else set(["newFleet"], membership.newFleet);
+  document.delete("fleet" in membership ? "newFleet" : "fleet");
+  if (name !== undefined) set(["hostName"], name);
+  for (const [key, value] of Object.entries(label)) {
+    if (!isMap(document.get("labels"))) set(["labels"], {});
+    set(["labels", key], value);
+  }
+
+  const text = document.toString({ lineWidth: 0 });
+  const read = readBootFile(Buffer.from(text), { keepSystem: !hasOwnImage(card) });
+  if (read.kind === "mistaken") throw refuse(read.mistakes.map(({ message }) => message).join("; "));
+  return text;
+}

@@ -1,0 +1,114 @@
+/** `bramble card prepare`: checks the card and the release, gets the board's admission to a fleet, and writes the card. */
+import { bootFileName, errorFileName } from "../../../cli/boot-file.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { ProgressBar } from "../../../cli/progress-bar.ts";
+import { formatUtcTime, issueToken } from "../../../cli/token-commands.ts";
+import type { EngineName } from "../../../lib/engines.ts";
+import { FleetUnreachableError, UsageError } from "../../../lib/errors.ts";
+import { formatJoinToken, type JoinToken } from "../../../lib/join-token.ts";
+import type { CardActions } from "./card-actions.ts";
+import { firstBootScript } from "./card-scripts.ts";
+import { type BoardSettings, editBootFile, type Membership } from "./edit-boot-file.ts";
+import type { BoardArchitecture, CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
+import { type Card, hasOwnImage, planCard } from "./plan-card.ts";
+
+export interface PrepareFlags extends AdministratorFiles, BoardSettings, Partial<ReleaseFlags> {
+  readonly found?: string;
+  readonly join?: string;
+  readonly token?: JoinToken;
+  readonly voter: boolean;
+  /** In milliseconds. */
+  readonly ttl: number;
+  readonly engine?: EngineName;
+  readonly arch: BoardArchitecture;
+}
+
+type Actions = CardActions & Pick<CliActions, "connect">;
+
+interface Admission {
+  readonly membership: Membership;
+  /** What the user does next. */
+  readonly advice: string;
+}
+
+/** Changes neither the card nor the fleet until all checks have passed. Throws `UsageError`. */
+export async function prepareCard(path: string, flags: PrepareFlags, actions: Actions, io: CliContext): Promise<void> {
+  const card = await actions.readCard(path);
+  const plan = hasOwnImage(card) ? { files: [], notes: [] } : planCard(card);
+  // Finds the mistakes in the user's part of the file.
+  editBootFile(card, { newFleet: { name: "bramble" } }, flags);
+  await using release = await openRelease(card, flags, actions, io);
+  const files = release && (await checkRelease(release, flags.arch, io));
+  await actions.requireCardSpace(path, files ?? []);
+
+  const { membership, advice } = await admit(flags, actions, io);
+  const bootFile = { name: bootFileName, content: editBootFile(card, membership, flags) };
+  const installer = files && { release: files, firstBootScript: firstBootScript(flags.engine) };
+  await actions.writeCard(path, [bootFile, ...plan.files], installer);
+  for (const note of plan.notes) io.err(`${note}\n`);
+  io.out(`${path} is prepared${release === undefined ? "" : ` with Bramble ${release.version}`}. ${advice}
+If the board does not appear, read ${errorFileName} on its card.
+`);
+}
+
+/** Undefined for Bramble's own images. */
+async function openRelease(
+  card: Card,
+  { release, sums, engine }: PrepareFlags,
+  actions: Actions,
+  io: CliContext,
+): Promise<InstallRelease | undefined> {
+  if (hasOwnImage(card)) {
+    if (engine !== undefined)
+      throw new UsageError(`${card.path} has one of Bramble's own images, which brings its engine: remove --engine`);
+    return undefined;
+  }
+  if (release === undefined)
+    throw new UsageError("this card needs a release to install: give its directory or URL with --release");
+  return actions.openCardRelease({ release, ...(sums !== undefined && { sums }) }, io.signal);
+}
+
+async function checkRelease(
+  release: InstallRelease,
+  architecture: BoardArchitecture,
+  io: CliContext,
+): Promise<readonly CheckedFile[]> {
+  const bar = new ProgressBar(io);
+  try {
+    return await release.filesFor({ architecture, hasDpkg: true }, (...progress) => bar.show(...progress));
+  } finally {
+    bar.clear();
+  }
+}
+
+async function admit(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
+  const { found, join, token, voter } = flags;
+  if (found !== undefined)
+    return {
+      membership: { newFleet: { name: found, laptop: await actions.requestSignIn(found) } },
+      advice: `Eject the card and start the board: it founds the fleet ${found}. Then, on this laptop:\n\n    bramble card sign-in BOARD-NAME-OR-ADDRESS\n`,
+    };
+  if (token === undefined) return admitWithNewToken(flags, actions, io);
+  if (join === undefined) throw new UsageError("a token needs the address of a voter: give it with --join");
+  return {
+    membership: { fleet: { address: join, token: formatJoinToken(token), voter } },
+    advice: `Eject the card and start the board: it joins the fleet at ${join}.`,
+  };
+}
+
+async function admitWithNewToken(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
+  const { join, voter, name, ttl: ttlMs } = flags;
+  const fleet = await actions.connect(flags).catch((cause: unknown) => {
+    if (!(cause instanceof FleetUnreachableError)) throw cause;
+    throw new UsageError(`${cause.message}. For the first board of a new fleet, give --found NAME`, { cause });
+  });
+  const address = join ?? fleet.server;
+  if (join === undefined && /^(localhost|127\.[\d.]+|\[::1\]):/.test(address))
+    throw new UsageError(`the board cannot reach the fleet at ${address}: give a voter's address with --join`);
+  const description = name === undefined ? "a card" : `the card of ${name}`;
+  const { token, expiresMs } = await issueToken(fleet, { ttlMs, voter, description }, io);
+  return {
+    membership: { fleet: { address, token, voter } },
+    advice: `Eject the card and start the board before ${formatUtcTime(expiresMs)}: it joins the fleet ${fleet.fleet}.`,
+  };
+}

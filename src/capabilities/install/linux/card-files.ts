@@ -1,0 +1,75 @@
+/** Reads and writes a card's boot partition, as any laptop mounts it. */
+import { createReadStream, createWriteStream } from "node:fs";
+import { mkdir, readdir, readFile, rm, stat, statfs } from "node:fs/promises";
+import { dirname, join, resolve } from "node:path";
+import { pipeline } from "node:stream/promises";
+import { bootFileName, errorFileName } from "../../../cli/boot-file.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import { ignoreMissingPath, messageOf, UsageError } from "../../../lib/errors.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import type { Installer } from "../cli/card-actions.ts";
+import { firstBootName, hookName, hookScript, installFolder } from "../cli/card-scripts.ts";
+import type { CheckedFile } from "../cli/install-release.ts";
+import { type Card, type CardFile, settingsNames } from "../cli/plan-card.ts";
+
+/** Room for the scripts and settings, and for the board's error file. */
+const spareBytes = 1_000_000;
+
+export async function readCard(path: string): Promise<Card> {
+  try {
+    const names = await readdir(path);
+    const files = new Map<string, Uint8Array>();
+    for (const name of [...settingsNames, bootFileName]) {
+      const bytes = await readFile(join(path, name)).catch(ignoreMissingPath);
+      if (bytes !== undefined) files.set(name, bytes);
+    }
+    return { path, names, files };
+  } catch (cause) {
+    throw new UsageError(
+      `${path} cannot be read (${messageOf(cause)}): insert the card again, and give the folder at which its boot partition is mounted`,
+      { cause },
+    );
+  }
+}
+
+/** The install folder of an earlier run counts as free, because it is replaced. */
+export async function requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void> {
+  const folder = resolve(path, installFolder);
+  if (release.some((file) => resolve(dirname(file.path)) === folder))
+    throw new UsageError(`the release is in ${folder}, which is emptied first: keep it elsewhere`);
+  const { bavail, bsize } = await statfs(path);
+  let freeBytes = bavail * bsize;
+  for (const name of (await readdir(folder).catch(ignoreMissingPath)) ?? [])
+    freeBytes += (await stat(join(folder, name))).size;
+  const neededBytes = release.reduce((sum, { size }) => sum + size, spareBytes);
+  if (freeBytes >= neededBytes) return;
+  throw new UsageError(
+    `${path} is too small: it has ${byteText(freeBytes)} free, and Bramble needs ${byteText(neededBytes)}; delete files of your own there, or start the board and use \`bramble boards add\``,
+  );
+}
+
+/** The first-boot script is written last, so a card that was pulled out too early boots as its maker intended. */
+export async function writeCard(path: string, files: readonly CardFile[], installer?: Installer): Promise<void> {
+  const folder = join(path, installFolder);
+  try {
+    if (installer !== undefined) await copyRelease(installer.release, folder);
+    for (const { name, content } of files) await writeDurably(join(path, name), content, 0o700);
+    await rm(join(path, errorFileName), { force: true });
+    if (installer !== undefined) await writeDurably(join(folder, firstBootName), installer.firstBootScript);
+  } catch (cause) {
+    throw new UsageError(
+      `${path} cannot be written (${messageOf(cause)}): check that the card is not locked and that you may write there, and run this again`,
+      { cause },
+    );
+  }
+}
+
+async function copyRelease(release: readonly CheckedFile[], folder: string): Promise<void> {
+  await rm(join(folder, firstBootName), { force: true });
+  await rm(folder, { recursive: true, force: true });
+  await mkdir(folder);
+  // `copyFile` would also copy the mode, which FAT refuses.
+  for (const { name, path } of release)
+    await pipeline(createReadStream(path), createWriteStream(join(folder, name), { flush: true }));
+  await writeDurably(join(folder, hookName), hookScript);
+}

@@ -1,0 +1,123 @@
+/** The laptop's side of the first sign-in: it keeps a key until the fleet exists, and then makes a kubeconfig with it. */
+import { lookup } from "node:dns/promises";
+import { existsSync } from "node:fs";
+import { mkdir, readFile, rm } from "node:fs/promises";
+import { homedir } from "node:os";
+import { dirname, join } from "node:path";
+import { z } from "zod";
+import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../../../lib/errors.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
+import { HttpsTransport } from "../../../platform/host/clients/https-transport.ts";
+import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
+import { randomHex } from "../../../platform/host/secure-random.ts";
+import { writeDurably } from "../../../platform/host/write-durably.ts";
+import { fetchUnverifiedCas } from "../../../platform/pki/authority-of-server.ts";
+import { authorityProof } from "../../../platform/pki/authority-proof.ts";
+import { createKeyAndCsr, isCertificateOf } from "../../../platform/pki/board-key.ts";
+import {
+  type FirstSignIn,
+  firstSignInPath,
+  firstSignInSchema,
+  type LaptopRequest,
+  laptopRequestSchema,
+} from "../../../protocol/first-sign-in.ts";
+import type { SignedIn } from "../cli/card-actions.ts";
+
+const pendingSchema = z.object({ keyPem: z.string(), laptop: laptopRequestSchema });
+const otherWay = "run `sudo bramble kubeconfig` on the board instead";
+
+/** Preparing a card again keeps the key, so that the earlier card stays usable. */
+export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
+  requireNoKubeconfig(fleet);
+  const pending = await readPending(fleet);
+  if (pending !== undefined) return pending.laptop;
+  const { keyPem, csrPem } = await createKeyAndCsr("laptop");
+  const laptop = { request: csrPem, secret: randomHex(32) };
+  const path = pendingPath(fleet);
+  try {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeDurably(path, JSON.stringify({ keyPem, laptop }));
+  } catch (cause) {
+    throw new UsageError(`${path} cannot be written (${messageOf(cause)}): make its folder writable`, { cause });
+  }
+  return laptop;
+}
+
+/** Sends no secret. The server is trusted only after it has proved that it was founded from this laptop's card. */
+export async function completeSignIn(named: string): Promise<SignedIn> {
+  const { server, caPem } = await reach(named);
+  const { fleet, certificatePem, proof } = await fetchAnswer(server, caPem, named);
+  const kubeconfig = kubeconfigPath(fleet);
+  const pending = await readPending(fleet);
+  if (pending === undefined) {
+    const remedy = existsSync(kubeconfig) ? `use ${kubeconfig}, which it has saved before` : otherWay;
+    throw new UsageError(`this laptop has no key that waits for the fleet ${fleet} at ${named}: ${remedy}`);
+  }
+  const { keyPem, laptop } = pending;
+  if (proof !== authorityProof(laptop.secret, caPem) || !isCertificateOf(certificatePem, { caPem, keyPem }))
+    throw new UsageError(
+      `${named} has not founded its fleet from this laptop's card: check the address, or ${otherWay}`,
+    );
+  requireNoKubeconfig(fleet);
+  await writeDurably(
+    kubeconfig,
+    writeKubeconfig({ fleet, server: `https://${server}`, caPem, certificatePem, keyPem }),
+  );
+  await rm(pendingPath(fleet));
+  return { fleet, kubeconfig };
+}
+
+/** Resolves the name, because kubectl compares the server with its certificate, which has the board's address. */
+async function reach(named: string): Promise<{ readonly server: string; readonly caPem: string }> {
+  const [host = "", port] = named.split(":");
+  try {
+    const server = `${(await lookup(host, { family: 4 })).address}:${port}`;
+    const [authority] = await fetchUnverifiedCas(server);
+    if (authority === undefined) throw new Error("the server there is not a voter");
+    return { server, caPem: authority.toString() };
+  } catch (cause) {
+    const reason = messageOf(cause instanceof UsageError ? (cause.cause ?? "no answer in time") : cause);
+    throw new FleetUnreachableError(
+      `${named} does not answer (${reason}): check the board's name or address, and read bramble-error.txt on its card`,
+      { cause },
+    );
+  }
+}
+
+async function fetchAnswer(server: string, caPem: string, named: string): Promise<FirstSignIn> {
+  const transport = new HttpsTransport({ server, caPem });
+  try {
+    const reply = await transport.request({ method: "GET", path: firstSignInPath });
+    // A voter opens its port a moment before it serves the API.
+    if (reply.status >= 500 || reply.status === 429)
+      throw new FleetUnreachableError(`${named} is still starting: try again in a minute`);
+    const answer = firstSignInSchema.safeParse(reply.body);
+    if (answer.success) return answer.data;
+    throw new UsageError(
+      `${named} has not founded a fleet from a prepared card: name the board whose card got --found, or ${otherWay}`,
+    );
+  } finally {
+    transport.close();
+  }
+}
+
+function requireNoKubeconfig(fleet: string): void {
+  const path = kubeconfigPath(fleet);
+  if (!existsSync(path)) return;
+  throw new UsageError(
+    `this laptop has a fleet ${fleet} already, in ${path}: join it with --kubeconfig instead of --found, choose another name, or move that file away`,
+  );
+}
+
+async function readPending(fleet: string): Promise<z.infer<typeof pendingSchema> | undefined> {
+  const text = await readFile(pendingPath(fleet), "utf8").catch(ignoreMissing);
+  return text === undefined ? undefined : jsonAs(pendingSchema, text);
+}
+
+function kubeconfigPath(fleet: string): string {
+  return join(homedir(), ".kube", `bramble-${fleet}.yaml`);
+}
+
+function pendingPath(fleet: string): string {
+  return join(homedir(), ".kube", `bramble-${fleet}.pending.json`);
+}

@@ -1,0 +1,188 @@
+/** Cards from `bramble card prepare`, read by the first boot of boards, with a real API server on loopback. */
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { createHttpListener } from "../../src/apiserver/http/http-listener.ts";
+import { serveHttp } from "../../src/apiserver/http/serve-http.ts";
+import { createJoinService } from "../../src/apiserver/joining/join-service.ts";
+import { TestApi } from "../../src/apiserver/testing/test-api.ts";
+import { unusedServices } from "../../src/apiserver/testing/unused-services.ts";
+import { cardCommands } from "../../src/capabilities/install/linux/card-commands.ts";
+import { writeReleaseLists } from "../../src/capabilities/upgrades/linux/list-release.ts";
+import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
+import { initFleet } from "../../src/daemon/commands/init.ts";
+import { joinFleet } from "../../src/daemon/commands/join.ts";
+import { type FirstBootBoard, firstBoot } from "../../src/daemon/first-boot/first-boot.ts";
+import { thisBoard } from "../../src/daemon/first-boot/this-board.ts";
+import { silentLogger as log } from "../../src/lib/logger.ts";
+import { MetricRegistry } from "../../src/lib/metrics.ts";
+import { connectAsAdministrator } from "../../src/platform/host/clients/administrator.ts";
+import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
+import { openFleetAuthority } from "../../src/platform/pki/fleet-authority.ts";
+import { freePort } from "../support/free-ports.ts";
+
+const ownImage = { "bramble.example.yaml": "" };
+const makersSystem = { "config.txt": "", "meta-data": "", "user-data": "#cloud-config\nruncmd: [date]\n" };
+const token = `BR1${"0f".repeat(32)}::abcdef.0123456789abcdef`;
+let scratch = "";
+let opened = new AsyncDisposableStack();
+
+beforeEach(() => {
+  scratch = mkdtempSync(join(tmpdir(), "bramble-card-"));
+  opened = new AsyncDisposableStack();
+  vi.stubEnv("HOME", scratch);
+});
+
+afterEach(async () => {
+  await opened.disposeAsync();
+  vi.unstubAllEnvs();
+  rmSync(scratch, { recursive: true });
+});
+
+function folderWith(files: Readonly<Record<string, string>>): string {
+  const folder = mkdtempSync(join(scratch, "folder-"));
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+  return folder;
+}
+
+async function releaseOf(version: string): Promise<string> {
+  const folder = folderWith({ "install.sh": "", "bramble-linux-arm64": "", [`bramble_${version}_arm64.deb`]: "deb" });
+  await writeReleaseLists(folder, { version });
+  return folder;
+}
+
+function bramble(line: string) {
+  const actions = { ...cardCommands.actions, connect: connectAsAdministrator };
+  return brambleCommand(line, { actions, nowMs: Date.now() });
+}
+
+/** Returns the data directory of a board that has started from this card. */
+async function start(bootDir: string): Promise<FleetDirectory> {
+  const dataDir = folderWith({});
+  const board: FirstBootBoard = {
+    ...thisBoard,
+    init: (options) => initFleet({ ...options, address: "127.0.0.1" }),
+    join: (options) => joinFleet({ ...options, address: "127.0.0.2" }),
+    pause: () => Promise.reject(new Error(readFileSync(join(bootDir, "bramble-error.txt"), "utf8"))),
+    loadImages: async () => [],
+  };
+  await firstBoot({ bootDir, dataDir, keepSystem: true }, board, () => {});
+  return new FleetDirectory(dataDir);
+}
+
+/** Serves the API with a founder's files, and returns its address. */
+async function serve(directory: FleetDirectory): Promise<string> {
+  const { caPem, certificatePem: certPem, keyPem } = await directory.readPki();
+  const authority = openFleetAuthority({ caPem, caKeyPem: (await directory.readCaKey()) ?? "" });
+  const { api, store, clock } = await TestApi.open(1);
+  const port = await freePort();
+  const fleet = { fleet: "home", podCidr: "10.42.0.0/16", apiPort: port, brokerPort: 8883 };
+  const joining = createJoinService({ ...fleet, store, openAuthority: async () => authority, clock, log });
+  const listener = createHttpListener({ tls: { certPem, keyPem, caPem }, address: "127.0.0.1", port, log });
+  serveHttp(listener, {
+    ...unusedServices(),
+    apiServer: api,
+    join: (body) => joining.join(body),
+    firstSignIn: () => directory.readFirstSignIn(),
+    metrics: new MetricRegistry(),
+    build: { version: "0.0.0" },
+    clock,
+    log,
+  });
+  await listener.listen();
+  opened.defer(() => listener.close());
+  return `127.0.0.1:${port}`;
+}
+
+async function foundingCard(): Promise<string> {
+  const card = folderWith(ownImage);
+  expect(await bramble(`card prepare ${card} --found home --name gate --label zone=yard`)).toMatchObject({ code: 0 });
+  return card;
+}
+
+describe("a card that founds a fleet", () => {
+  it("lets its laptop sign in, and prepare a card that joins", async () => {
+    const card = await foundingCard();
+    expect(readFileSync(join(card, "bramble.yaml"), "utf8")).not.toContain("PRIVATE KEY");
+    const founder = await start(card);
+    expect(await founder.readIdentity()).toMatchObject({ fleet: "home", node: "gate", labels: { zone: "yard" } });
+    expect(readFileSync(join(card, "bramble.yaml"), "utf8")).not.toContain("secret:");
+
+    const server = await serve(founder);
+    const kubeconfig = join(scratch, ".kube/bramble-home.yaml");
+    expect((await bramble(`card sign-in ${server}`)).out).toContain(kubeconfig);
+    expect(readdirSync(join(scratch, ".kube"))).toEqual(["bramble-home.yaml"]);
+    expect((await bramble(`card sign-in ${server}`)).err).toContain(`use ${kubeconfig}`);
+    expect((await bramble(`card prepare ${card} --found home`)).err).toContain("has a fleet home already");
+
+    const second = folderWith(makersSystem);
+    const line = `card prepare ${second} --release ${await releaseOf("1.0.0")} --kubeconfig ${kubeconfig} --name shed`;
+    expect((await bramble(line)).err).toContain("give a voter's address with --join");
+    expect((await bramble(`${line} --join ${server}`)).out).toContain("it joins the fleet home");
+    expect(await (await start(second)).readIdentity()).toMatchObject({ fleet: "home", node: "shed" });
+    expect(readFileSync(join(second, "bramble.yaml"), "utf8")).not.toContain("BR1");
+  });
+
+  it("is told apart from a board that has the laptop's request, but not its secret", async () => {
+    const card = await foundingCard();
+    const path = join(card, "bramble.yaml");
+    writeFileSync(path, readFileSync(path, "utf8").replace(/secret: .*/, `secret: ${"ab".repeat(32)}`));
+    const { err } = await bramble(`card sign-in ${await serve(await start(card))}`);
+    expect(err).toContain("has not founded its fleet from this laptop's card");
+    expect(readdirSync(join(scratch, ".kube"))).toEqual(["bramble-home.pending.json"]);
+  });
+
+  it("can be written by hand, and then has no laptop", async () => {
+    const founder = await start(folderWith({ "bramble.yaml": "newFleet: {name: home}\nhostName: gate\n" }));
+    expect((await bramble(`card sign-in ${await serve(founder)}`)).err).toContain("sudo bramble kubeconfig");
+  });
+
+  it("reports a damaged request on the card", async () => {
+    const card = await foundingCard();
+    const path = join(card, "bramble.yaml");
+    writeFileSync(path, readFileSync(path, "utf8").replace(/MI[GH]\w+/, "AAAA"));
+    await expect(start(card)).rejects.toThrow("bramble-error.txt");
+    expect(readFileSync(join(card, "bramble-error.txt"), "utf8")).toContain("prepare the card again");
+  });
+
+  it("is waited for", async () => {
+    const { code, err } = await bramble(`card sign-in 127.0.0.1:${await freePort()} --wait 10s`);
+    expect(code).toBe(1);
+    expect(err).toMatch(/^waiting for .*\n.*does not answer.*bramble-error\.txt/);
+  });
+});
+
+describe("preparing a maker's card", () => {
+  it("replaces only Bramble's files the second time", async () => {
+    const card = folderWith({ ...makersSystem, "bramble-error.txt": "old" });
+    for (const version of ["1.0.0", "1.1.0"]) {
+      const line = `card prepare ${card} --release ${await releaseOf(version)} --join 192.0.2.1 --token ${token}`;
+      expect((await bramble(line)).out).toContain(`is prepared with Bramble ${version}`);
+    }
+    const files = ["SHA256SUMS", "bramble_1.1.0_arm64.deb", "first-boot.sh", "hook.sh", "install.sh"];
+    expect(readdirSync(join(card, "bramble-install")).sort()).toEqual(files);
+    expect(readFileSync(join(card, "user-data"), "utf8")).toBe(makersSystem["user-data"]);
+    expect(existsSync(join(card, "bramble-error.txt"))).toBe(false);
+  });
+
+  it("changes nothing if something is missing", async () => {
+    const card = folderWith(makersSystem);
+    const release = `--release ${await releaseOf("1.0.0")}`;
+    mkdirSync(join(scratch, "data"));
+    for (const [line, message] of [
+      [`${card} --found home`, "with --release"],
+      [`${card} ${release} --found home --arch amd64`, "has no package for amd64"],
+      [`${card} ${release} --data-dir ${scratch}/data`, "give --found NAME"],
+      [`${card} ${release} --token ${token}`, "give it with --join"],
+      [`${card}/user-data ${release} --found home`, "the folder at which its boot partition is mounted"],
+      [`${scratch} ${release} --found home`, "is not a boot partition"],
+    ])
+      expect(await bramble(`card prepare ${line}`)).toMatchObject({
+        code: 1,
+        err: expect.stringContaining(`${message}`),
+      });
+    expect(readdirSync(card).sort()).toEqual(Object.keys(makersSystem));
+    expect(existsSync(join(scratch, ".kube"))).toBe(false);
+  });
+});
