@@ -1,8 +1,11 @@
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, it } from "vitest";
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from "vitest";
 import { loopbackNetwork } from "../../../../test/support/loopback-network.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { parseOrRefuse } from "../../../api/parse-object.ts";
@@ -76,4 +79,21 @@ it.each([
   const error = await order(hosts, changes).catch((thrown: unknown) => thrown);
   expect(error).toBeInstanceOf(OrderError);
   expect(String(error)).toMatch(reason);
+});
+
+it("the authority is reached through the board's proxy", async () => {
+  const targets: unknown[] = [];
+  const gateway = createServer().on("connect", ({ url }, socket) => {
+    targets.push(url);
+    socket.end("HTTP/1.1 403 Forbidden\r\n\r\n");
+  });
+  await once(gateway.listen(0, "127.0.0.1"), "listening");
+  vi.stubEnv("https_proxy", `http://127.0.0.1:${(gateway.address() as AddressInfo).port}`);
+  vi.stubEnv("HTTPS_PROXY", undefined);
+  onTestFinished(() => {
+    vi.unstubAllEnvs();
+    gateway.close();
+  });
+  await expect(order(["a.example.org"], { directory: "https://authority.invalid/dir" })).rejects.toThrow("Forbidden");
+  expect(targets).toContain("authority.invalid:443");
 });

@@ -3,28 +3,22 @@
  * account's thumbprint.
  */
 import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, X509Certificate } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { dirname, join } from "node:path";
 import { type Clock, delay } from "../../../lib/clock.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/logger.ts";
-import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
-import { isInstalled, searchPath } from "../../../platform/host/run-command.ts";
+import { isInstalled } from "../../../platform/host/run-command.ts";
 import { fetchShortBody } from "../../../platform/http/http-exchange.ts";
 import {
   type CertificateAuthority,
   type CertificateFacts,
   type CertificateOrder,
-  type IssuedCertificate,
   OrderError,
 } from "../leader/certificates/certificate-authority.ts";
 import { readCertificate } from "./certificates.ts";
-import { toOrderError } from "./order-failure.ts";
+import { orderWithLego } from "./order-with-lego.ts";
 
 const program = "lego";
-const timeoutMs = 5 * 60_000;
-const outputLengthMax = 100_000;
 /** How long to wait for the proxies, which may need a reload. Then order anyway: the authority may still reach them. */
 const boardsAnswerWithinMs = 20_000;
 const askEveryMs = 500;
@@ -80,51 +74,6 @@ function readHostsAndValidity(pem: string): CertificateFacts {
     validFromMs: validFromDate.getTime(),
     validUntilMs: validToDate.getTime(),
   };
-}
-
-async function orderWithLego(
-  runDirectory: string,
-  { issuer, accountKey, hosts }: CertificateOrder,
-  signal: AbortSignal,
-): Promise<IssuedCertificate> {
-  const { directory, email, caBundle, externalAccount } = issuer;
-  await mkdir(runDirectory, { recursive: true, mode: 0o700 });
-  const place = await mkdtemp(join(runDirectory, "order-"));
-  try {
-    // lego expects the account key at a path made from the authority's host and the email address.
-    const server = new URL(directory).host.replaceAll(":", "_");
-    const keyFile = join(place, "accounts", server, email, "keys", `${email}.key`);
-    const web = join(place, "web");
-    const trusted = join(place, "authority.pem");
-    await mkdir(dirname(keyFile), { recursive: true, mode: 0o700 });
-    await mkdir(web);
-    await writeFile(keyFile, accountKey, { mode: 0o600 });
-    if (caBundle !== undefined) await writeFile(trusted, caBundle);
-    const account = externalAccount && ["--eab", "--kid", externalAccount.keyId, "--hmac", externalAccount.hmacKey];
-    const options = [
-      ...["--server", directory, "--accept-tos", "--email", email, ...(account ?? [])],
-      ...["--path", place, "--key-type", "ec256", "--http", "--http.webroot", web],
-      ...hosts.flatMap((host) => ["--domains", host]),
-    ];
-    const lego = startProcess([program, ...options, "run"], {
-      env: { PATH: searchPath(), LC_ALL: "C", ...(caBundle !== undefined && { LEGO_CA_CERTIFICATES: trusted }) },
-      cwd: "/",
-      timeoutMs,
-      signal,
-      stopSignal: "SIGTERM",
-      stderrMax: outputLengthMax,
-      keepsStderrEnd: true,
-    });
-    const { status, error, output, stderr } = await finishProcess(lego);
-    signal.throwIfAborted();
-    if (status !== 0) throw error ?? toOrderError(`${output}${stderr}`.slice(-outputLengthMax), directory, hosts);
-    const issued = join(place, "certificates");
-    const names = await readdir(issued);
-    const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
-    return { certificate: await read(/(?<!\.issuer)\.crt$/), key: await read(/\.key$/) };
-  } finally {
-    await rm(place, { recursive: true, force: true });
-  }
 }
 
 /** Waits until the boards answer challenges, or until a timeout. */

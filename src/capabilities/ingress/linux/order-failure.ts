@@ -13,11 +13,17 @@ const accountRequiredMessage =
 const detailLengthMax = 300;
 
 /** Builds an error from lego's `output` for a failed order of `hosts` at the authority's URL `directory`. */
-export function toOrderError(output: string, directory: string, hosts: readonly string[]): OrderError {
+export function toOrderError(printed: string, directory: string, hosts: readonly string[]): OrderError {
+  const output = printed.replaceAll(/^time=\S+ level=ERROR .*? error="(.*)"$/gm, (_, error) => unquote(error));
   // A stale nonce is not the cause, because lego retries after it.
   const problems = parseAcmeProblems(output, hosts).filter(({ type }) => type !== "badNonce");
   if (problems.length === 0) return new OrderError(explainConnectionFailure(output, directory));
   return new OrderError(Array.from(new Set(problems.map(explainAcmeProblem))).join("; "), parseRetryTime(output));
+}
+
+/** Release 5 of lego prints its error as a quoted value. */
+function unquote(text: string): string {
+  return text.replaceAll(/\\(.)/g, (_, character) => (character === "n" ? "\n" : character));
 }
 
 /**

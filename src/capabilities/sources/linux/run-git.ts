@@ -1,6 +1,7 @@
 /** Runs git without the board's settings, with resource limits, and as an unprivileged user. */
 
 import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
+import { proxyEnvironment } from "../../../platform/host/proxy-environment.ts";
 import { searchPath } from "../../../platform/host/run-command.ts";
 import type { GitAccess } from "./git-access.ts";
 import { limits } from "./manifest-tree.ts";
@@ -10,7 +11,6 @@ export const gitUser = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } :
 
 const outputBytesMax = 8_000_000;
 const resourceLimits = [`--fsize=${limits.downloadBytes}`, "--data=268435456", "--cpu=300", "--core=0"];
-const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
 const config = {
   "protocol.version": "2",
   "core.hooksPath": "/dev/null",
@@ -66,7 +66,7 @@ export async function runGit(args: readonly string[], run: GitRun): Promise<GitR
 function gitEnvironment({ directory, access }: GitRun): NodeJS.ProcessEnv {
   const settings = Object.entries({ ...config, ...access.config });
   return {
-    ...Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]])),
+    ...proxyEnvironment(),
     PATH: searchPath(),
     HOME: directory,
     GIT_DIR: `${directory}/repository`,

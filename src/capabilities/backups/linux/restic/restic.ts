@@ -1,9 +1,11 @@
 /** Runs restic on one repository, within limits that suit a small board. */
+
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { totalmem } from "node:os";
 import { join } from "node:path";
 import { finishProcess, startProcess } from "../../../../platform/host/child-process.ts";
 import { installProgram } from "../../../../platform/host/install-program.ts";
+import { proxyEnvironment } from "../../../../platform/host/proxy-environment.ts";
 import { isInstalled, searchPath } from "../../../../platform/host/run-command.ts";
 import { BackupError, type Repository } from "../../contract/backup-jobs.ts";
 import { buildResticAccess, type ResticAccess } from "./restic-access.ts";
@@ -13,7 +15,6 @@ import { explainResticFailure, isRetryPointless } from "./restic-failure.ts";
 const scratchParent = "/dev/shm";
 const scratchName = "bramble-restic";
 const errorLengthMax = 32_768;
-const proxyVariables = ["https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"];
 const mebibyte = 1024 * 1024;
 
 export interface ResticRun {
@@ -140,7 +141,7 @@ export class Restic implements AsyncDisposable {
     const { scratch } = this;
     const isServer = !this.repository.address.startsWith("rest:");
     return {
-      ...(isServer && Object.fromEntries(proxyVariables.map((name) => [name, process.env[name]]))),
+      ...(isServer && proxyEnvironment()),
       PATH: searchPath(),
       LC_ALL: "C",
       TZ: "UTC",

@@ -1,0 +1,119 @@
+/** Runs `lego` for one order, with the fleet's account key. Its releases 4 and 5 differ in their options and files. */
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { finishProcess, startProcess } from "../../../platform/host/child-process.ts";
+import { proxyEnvironment } from "../../../platform/host/proxy-environment.ts";
+import { searchPath } from "../../../platform/host/run-command.ts";
+import type { CertificateOrder, IssuedCertificate } from "../leader/certificates/certificate-authority.ts";
+import { toOrderError } from "./order-failure.ts";
+
+const timeoutMs = 5 * 60_000;
+const outputLengthMax = 100_000;
+
+interface LegoResult {
+  readonly isDone: boolean;
+  readonly output: string;
+}
+
+interface Lego {
+  /** The directory for this order's files. */
+  readonly place: string;
+  run(args: readonly string[], input?: string): Promise<LegoResult>;
+}
+
+/** `runDirectory` gets private keys. Throws `OrderError` if no certificate is issued. */
+export async function orderWithLego(
+  runDirectory: string,
+  order: CertificateOrder,
+  signal: AbortSignal,
+): Promise<IssuedCertificate> {
+  const { directory, caBundle } = order.issuer;
+  await mkdir(runDirectory, { recursive: true, mode: 0o700 });
+  const place = await mkdtemp(join(runDirectory, "order-"));
+  try {
+    const trusted = join(place, "authority.pem");
+    if (caBundle !== undefined) await writeFile(trusted, caBundle);
+    await mkdir(join(place, "web"));
+    const lego = legoIn(place, caBundle === undefined ? {} : { LEGO_CA_CERTIFICATES: trusted }, signal);
+    // Debian's builds call their version "dev". The command `accounts` came with release 5.
+    const isRelease5 = /^\s+accounts\s/m.test((await lego.run(["--help"])).output);
+    const { isDone, output } = await (isRelease5 ? runRelease5 : runRelease4)(lego, order);
+    if (!isDone) throw toOrderError(output, directory, order.hosts);
+    const issued = join(place, "certificates");
+    const names = await readdir(issued);
+    const read = (ending: RegExp) => readFile(join(issued, names.find((name) => ending.test(name)) ?? ""), "utf8");
+    return { certificate: await read(/(?<!\.issuer)\.crt$/), key: await read(/\.key$/) };
+  } finally {
+    await rm(place, { recursive: true, force: true });
+  }
+}
+
+function legoIn(place: string, settings: NodeJS.ProcessEnv, signal: AbortSignal): Lego {
+  const env = { ...proxyEnvironment(), PATH: searchPath(), LC_ALL: "C", LEGO_LOG_FORMAT: "text", ...settings };
+  return {
+    place,
+    async run(args, input) {
+      const lego = startProcess(["lego", ...args], {
+        env,
+        cwd: "/",
+        timeoutMs,
+        signal,
+        stopSignal: "SIGTERM",
+        stderrMax: outputLengthMax,
+        keepsStderrEnd: true,
+      });
+      const { status, error, output, stderr } = await finishProcess(lego, input);
+      signal.throwIfAborted();
+      if (error !== undefined) throw error;
+      return { isDone: status === 0, output: `${output}${stderr}`.slice(-outputLengthMax) };
+    },
+  };
+}
+
+async function runRelease4({ place, run }: Lego, order: CertificateOrder): Promise<LegoResult> {
+  const { externalAccount: customer } = order.issuer;
+  await writeAccountKey(join(accountDirectory(place, order), "keys"), order);
+  const binding = customer === undefined ? [] : ["--eab", "--kid", customer.keyId, "--hmac", customer.hmacKey];
+  return run([...accountOptions(place, order), ...binding, ...orderOptions(place, order), "run"]);
+}
+
+/**
+ * Release 5 replaces a key that has no `account.json` beside it, and registers only keys that it made itself. So a new
+ * account is registered with such a key, which is then exchanged for the fleet's.
+ */
+async function runRelease5({ place, run }: Lego, order: CertificateOrder): Promise<LegoResult> {
+  const { directory: server, email, externalAccount: customer } = order.issuer;
+  const account = accountDirectory(place, order);
+  const keyFile = await writeAccountKey(account, order);
+  await writeFile(join(account, "account.json"), JSON.stringify({ id: email, email, server }));
+  const runOrder = () => run(["run", ...accountOptions(place, order), ...orderOptions(place, order)]);
+  const first = await runOrder();
+  if (first.isDone || !first.output.includes("acme:error:accountDoesNotExist")) return first;
+
+  const newAccount = accountOptions(join(place, "new"), order);
+  const binding = customer === undefined ? [] : ["--eab", "--eab.kid", customer.keyId, "--eab.hmac", customer.hmacKey];
+  const registered = await run(["accounts", "register", ...newAccount, ...binding, "--accept-tos"]);
+  if (!registered.isDone) return registered;
+  const exchanged = await run(["accounts", "keyrollover", ...newAccount, "--private-key", keyFile], "Y\n");
+  return exchanged.isDone ? runOrder() : exchanged;
+}
+
+function accountDirectory(place: string, { issuer: { directory, email } }: CertificateOrder): string {
+  return join(place, "accounts", new URL(directory).host.replaceAll(":", "_"), email);
+}
+
+async function writeAccountKey(directory: string, { issuer, accountKey }: CertificateOrder): Promise<string> {
+  const path = join(directory, `${issuer.email}.key`);
+  await mkdir(directory, { recursive: true, mode: 0o700 });
+  await writeFile(path, accountKey, { mode: 0o600 });
+  return path;
+}
+
+function accountOptions(place: string, { issuer: { directory, email } }: CertificateOrder): string[] {
+  return ["--server", directory, "--email", email, "--path", place, "--key-type", "ec256"];
+}
+
+function orderOptions(place: string, { hosts }: CertificateOrder): string[] {
+  const domains = hosts.flatMap((host) => ["--domains", host]);
+  return ["--accept-tos", "--http", "--http.webroot", join(place, "web"), ...domains];
+}
