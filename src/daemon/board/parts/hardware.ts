@@ -5,21 +5,35 @@ import { pulseMs, untilNext } from "../../../lib/clock.ts";
 import { hasErrorCode } from "../../../lib/errors.ts";
 import type { Fault } from "../../../lib/parts/fault.ts";
 import { hardwareFaults } from "../../../lib/parts/hardware-faults.ts";
-import type { PartContext } from "../../../lib/parts/part-loop.ts";
-import { type BoardPartContext, definePart, type RunningPart, startLoop } from "../../../platform/board/board-part.ts";
+import type { PartContext, PartLoop } from "../../../lib/parts/part-loop.ts";
+import { type BoardPartContext, definePart, startLoop } from "../../../platform/board/board-part.ts";
 import { boardGauge } from "../../../platform/host/measurements/board-gauge.ts";
 
 const checkMs = 9 * pulseMs;
 /** How long low voltage stays reported, because a weak power supply shows only briefly, under load. */
 const lowVoltageLastsMs = 300_000;
 
-export const hardwarePart = definePart({ name: "hardware", start: startHardware });
+export const hardwarePart = definePart({ name: "hardware", start: (context) => startHardware(context) });
 
-export function startHardware(context: PartContext & Pick<BoardPartContext, "board">): RunningPart {
+interface HardwareContext extends PartContext {
+  readonly board: Pick<BoardPartContext["board"], "directory">;
+}
+
+/** `root` is `/` except in tests. */
+export function startHardware(context: HardwareContext, root = "/"): PartLoop {
   const { board, clock } = context;
-  const gauge = boardGauge(board.directory.path);
+  const gauge = boardGauge(board.directory.path, root);
   let faults: readonly Fault[] = [];
   let lowUntilMs = 0;
+  let dueAtMs = 0;
+  const measure = async () => {
+    const reading = await gauge.read();
+    if (reading.underVoltage === true) lowUntilMs = clock.monotonicMs() + lowVoltageLastsMs;
+    const found = { underVoltage: clock.monotonicMs() < lowUntilMs, isReadOnly: isReadOnly(board.directory.path) };
+    const before = faults.map(({ reason }) => reason);
+    faults = hardwareFaults({ ...reading, ...found }, (reason) => before.includes(reason));
+    dueAtMs = clock.monotonicMs() + checkMs;
+  };
   return startLoop(
     {
       name: "hardware",
@@ -31,12 +45,10 @@ export function startHardware(context: PartContext & Pick<BoardPartContext, "boa
         isCritical: true,
       },
       async reconcile() {
-        const reading = await gauge.read();
-        if (reading.underVoltage === true) lowUntilMs = clock.monotonicMs() + lowVoltageLastsMs;
-        const found = { underVoltage: clock.monotonicMs() < lowUntilMs, isReadOnly: isReadOnly(board.directory.path) };
-        const before = faults.map(({ reason }) => reason);
-        faults = hardwareFaults({ ...reading, ...found }, (reason) => before.includes(reason));
-        return { faults, againMs: untilNext(clock, checkMs) };
+        // The voltage driver keeps its alarm for only two seconds, so it is read at each pulse.
+        const alarm = await gauge.readVoltageAlarm();
+        if (alarm !== false || clock.monotonicMs() >= dueAtMs) await measure();
+        return { faults, againMs: untilNext(clock, alarm === undefined ? checkMs : pulseMs) };
       },
     },
     context,

@@ -51,6 +51,16 @@ describe("a board's gauge", () => {
     expect(reading.throttled).toBeUndefined();
   });
 
+  it("asks the firmware's command whether the board is throttled, where the kernel has the voltage driver", async () => {
+    place({ "sys/class/hwmon/hwmon1/name": "rpi_volt\n", "sys/class/hwmon/hwmon1/in0_lcrit_alarm": "0\n" });
+    mkdirSync(join(root, "bin"), { recursive: true });
+    writeFileSync(join(root, "bin/vcgencmd"), "#!/bin/sh\necho throttled=0x80008\n", { mode: 0o755 });
+    vi.stubEnv("PATH", `${join(root, "bin")}:${process.env["PATH"]}`);
+    const gauge = boardGauge(root, root);
+    await eventually("the firmware has answered", async () => (await gauge.read()).throttled === true);
+    vi.unstubAllEnvs();
+  });
+
   it("does not wait for a disk that is slow to tell its wear", async () => {
     const { dev } = statSync(root, { bigint: true });
     const major = (dev >> 8n) & 0xfffn;
@@ -58,7 +68,7 @@ describe("a board's gauge", () => {
     mkdirSync(join(root, "sys/dev/block"), { recursive: true });
     symlinkSync("../../devices/usb/block/sda/sda2", join(root, `sys/dev/block/${major}:${minor}`));
     const answer = JSON.stringify({ endurance_used: { current_percent: 7 } });
-    mkdirSync(join(root, "bin"));
+    mkdirSync(join(root, "bin"), { recursive: true });
     writeFileSync(join(root, "bin/smartctl"), `#!/bin/sh\nsleep 1\necho '${answer}'\n`, { mode: 0o755 });
     vi.stubEnv("PATH", `${join(root, "bin")}:${process.env["PATH"]}`);
     const gauge = boardGauge(root, root);

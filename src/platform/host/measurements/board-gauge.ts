@@ -3,7 +3,7 @@ import { readlink, stat, statfs } from "node:fs/promises";
 import { join } from "node:path";
 import type { BoardGauge, BoardReading } from "../../../agent/telemetry/ports.ts";
 import { defaultLink } from "../network/default-link.ts";
-import { runCommand } from "../run-command.ts";
+import { isInstalled, runCommand } from "../run-command.ts";
 import { boardUsage } from "./board-meter.ts";
 import { diskOfLink, emmcLifeUsedPercent, smartCommand, smartLifeUsedPercent } from "./disk-life.ts";
 import { listKernelDirectory, readKernelFile } from "./kernel-text.ts";
@@ -12,21 +12,32 @@ import { readTemperature, readVoltageAlarm, throttledPath } from "./sensors.ts";
 /** The length of a clock tick in `/proc`: `USER_HZ` is 100 on every Linux. */
 const msPerTick = 10;
 
+const minuteMs = 60_000;
 const dayMs = 86_400_000;
 
+export interface HardwareGauge extends BoardGauge {
+  /** Reads only the voltage driver's alarm, which is cheap. Undefined without that driver. */
+  readVoltageAlarm(): Promise<boolean | undefined>;
+}
+
 /** Creates the gauge. Disk figures are for the file system of `dataDir`. `root` is `/` except in tests. */
-export function boardGauge(dataDir: string, root = "/"): BoardGauge {
+export function boardGauge(dataDir: string, root = "/"): HardwareGauge {
   const read = (path: string) => readKernelFile(join(root, path));
   const files = {
     text: async (path: string) => read(path),
     names: async (path: string) => listKernelDirectory(join(root, path)),
   };
-  const lifeUsedPercent = createDiskWearGauge(dataDir, root);
+  const lifeUsedPercent = slowGauge(dayMs, () => readDiskWearPercent(dataDir, root));
+  const firmwareFlags = slowGauge(minuteMs, async () =>
+    isInstalled("vcgencmd") ? runCommand(["vcgencmd", "get_throttled"]).catch(() => undefined) : undefined,
+  );
   return {
+    readVoltageAlarm: () => readVoltageAlarm(files),
     async read() {
       const storage = await statfs(dataDir);
       const diskLifeUsedPercent = lifeUsedPercent();
       const temperatureCelsius = await readTemperature(files);
+      const alarm = await readVoltageAlarm(files);
       const stat = read("proc/stat");
       const meminfo = read("proc/meminfo");
       const link = mainLink(read("proc/net/route"));
@@ -44,7 +55,9 @@ export function boardGauge(dataDir: string, root = "/"): BoardGauge {
         },
         ...(diskLifeUsedPercent !== undefined && { diskLifeUsedPercent }),
         ...(temperatureCelsius !== undefined && { temperatureCelsius }),
-        ...readPower(await readVoltageAlarm(files), read),
+        // A kernel with the voltage driver logs a stack trace when the firmware's file is read.
+        ...parseFirmwareFlags(alarm === undefined ? read(throttledPath) : firmwareFlags()),
+        ...(alarm !== undefined && { underVoltage: alarm }),
         link: { receivedBytes: counter("rx_bytes"), sentBytes: counter("tx_bytes") },
       };
     },
@@ -52,23 +65,23 @@ export function boardGauge(dataDir: string, root = "/"): BoardGauge {
 }
 
 /**
- * Returns a getter for the disk's wear, which changes slowly and is read once a day. The read runs in the background,
- * because some disks take minutes, so the first calls return undefined.
+ * Returns a getter for a value that is costly to read. The read runs in the background, because some disks take
+ * minutes, so the first calls return undefined.
  */
-function createDiskWearGauge(dataDir: string, root: string): () => number | undefined {
-  let percent: number | undefined;
+function slowGauge<Value>(everyMs: number, read: () => Promise<Value | undefined>): () => Value | undefined {
+  let value: Value | undefined;
   let isDueAtMs = 0;
   return () => {
     if (performance.now() >= isDueAtMs) {
-      isDueAtMs = performance.now() + dayMs;
-      readDiskWearPercent(dataDir, root).then(
-        (read) => {
-          percent = read;
+      isDueAtMs = performance.now() + everyMs;
+      read().then(
+        (latest) => {
+          value = latest;
         },
         () => {},
       );
     }
-    return percent;
+    return value;
   };
 }
 
@@ -101,17 +114,10 @@ function mainLink(route: string): string | undefined {
   return defaultLink(route) ?? names.find((name) => name !== "" && !/^(docker|br-|bramble)/.test(name));
 }
 
-type ReadText = (path: string) => string;
-
-/**
- * Reads under-voltage from the alarm of the Raspberry Pi driver `rpi_volt`. Only without that driver are the firmware's
- * bits read, since other kernels then log a stack trace. Bit 0: under-voltage now; 1 and 3: frequency capped or at its
- * soft temperature limit; 2: throttled.
- */
-function readPower(alarm: boolean | undefined, read: ReadText): Pick<BoardReading, "underVoltage" | "throttled"> {
-  if (alarm !== undefined) return { underVoltage: alarm };
-  const throttled = read(throttledPath);
-  if (!/^(0x)?[0-9a-f]+\s*$/i.test(throttled)) return {};
-  const bits = Number.parseInt(throttled, 16);
+/** Bit 0: under-voltage now; 1 and 3: frequency capped or at its soft temperature limit; 2: throttled. */
+function parseFirmwareFlags(text = ""): Pick<BoardReading, "underVoltage" | "throttled"> {
+  const digits = /^(?:throttled=)?(?:0x)?([0-9a-f]+)\s*$/i.exec(text)?.[1];
+  if (digits === undefined) return {};
+  const bits = Number.parseInt(digits, 16);
   return { underVoltage: (bits & 0b1) !== 0, throttled: (bits & 0b1110) !== 0 };
 }

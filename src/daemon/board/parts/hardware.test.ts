@@ -1,0 +1,33 @@
+import { writeFileSync } from "node:fs";
+import { mkdir, mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { partContext } from "../../../lib/testing/part-context.ts";
+import { VirtualClock } from "../../../lib/testing/virtual-clock.ts";
+import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { startHardware } from "./hardware.ts";
+
+it("reports a dip of the voltage that the kernel shows for only two seconds", async () => {
+  const root = await mkdtemp(join(tmpdir(), "bramble-hardware-"));
+  onTestFinished(() => rm(root, { recursive: true }));
+  const sensor = join(root, "sys/class/hwmon/hwmon1");
+  await mkdir(sensor, { recursive: true });
+  writeFileSync(join(sensor, "name"), "rpi_volt\n");
+  const clock = new VirtualClock();
+  const context = partContext(clock);
+  const part = startHardware({ ...context, board: { directory: new FleetDirectory(root) } }, root);
+  onTestFinished(() => part.stop());
+  const reasonsAfter = async (seconds: number, alarm: string) => {
+    writeFileSync(join(sensor, "in0_lcrit_alarm"), alarm);
+    for (let step = 0; step < seconds * 10; step += 1) {
+      await part.whenIdle();
+      clock.advance(100);
+    }
+    return context.health.rows.map(({ reason }) => reason);
+  };
+  expect(await reasonsAfter(3, "0\n")).not.toContain("UnderVoltage");
+  await reasonsAfter(2, "1\n");
+  expect(await reasonsAfter(120, "0\n")).toContain("UnderVoltage");
+  expect(await reasonsAfter(600, "0\n")).not.toContain("UnderVoltage");
+});
