@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { gzipSync } from "node:zlib";
+import { unmanagedLinks } from "../../src/doctor/checks/neighbours.ts";
 import type { Architecture } from "./architectures.ts";
 import { manPages } from "./man-pages.ts";
 import { runTool } from "./run-tool.ts";
@@ -54,6 +55,7 @@ export async function makeDebianPackage(options: PackageOptions, tree: string, o
   place("etc/bramble/config.yaml", read("config/bramble.yaml"));
   // No conffile, so that it goes as soon as the package is removed.
   place("etc/apt/apt.conf.d/50bramble", read("packaging/debian/apt.conf"));
+  place(`usr/lib/NetworkManager/conf.d/${unmanagedLinks.name}`, unmanagedLinks.text);
   place("usr/share/doc/bramble/copyright", read("packaging/debian/copyright"));
   place("usr/share/doc/bramble/NOTICES.gz", gzipSync(options.notices, { level: 9 }));
   for (const [name, page] of manPages(options.version, new Date(options.sourceDateEpoch * 1_000)))

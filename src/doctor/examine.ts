@@ -6,7 +6,9 @@ import { checkFirewall } from "./checks/firewall.ts";
 import { checkHardware } from "./checks/hardware.ts";
 import { checkHealth } from "./checks/health.ts";
 import { checkIdentity } from "./checks/identity.ts";
+import { checkImage } from "./checks/image.ts";
 import { checkKernel } from "./checks/kernel.ts";
+import { checkNeighbours } from "./checks/neighbours.ts";
 import { checkNetwork } from "./checks/network.ts";
 import { checkPrograms } from "./checks/programs.ts";
 import { checkRequirements } from "./checks/requirements.ts";
@@ -28,9 +30,11 @@ export function examine(facts: HostFacts): readonly Finding[] {
     checkClock,
     checkStorage,
     checkNetwork,
+    checkNeighbours,
     checkFirewall,
     checkAddress,
     checkHardware,
+    checkImage,
     checkIdentity,
     checkHealth,
   ];

@@ -82,6 +82,8 @@ export interface SystemFacts {
   /** The entropy in the kernel's pool, in bits. */
   readonly entropyBits: number | undefined;
   readonly hasRandomDevice: boolean;
+  /** The names of what the board's image cannot do; empty on other systems. */
+  readonly imageLimits: readonly string[];
 }
 
 export interface KernelFacts {
@@ -175,6 +177,10 @@ export interface NetworkFacts {
   readonly upstreamServers: readonly string[];
   /** The service, if any, that delays the engine at boot until there is a network. */
   readonly waitService: string | undefined;
+  /** `restricted`: it runs, and its settings exclude Bramble's links. */
+  readonly networkManager: "absent" | "restricted" | "unrestricted";
+  /** The Wi-Fi interfaces that are connected. */
+  readonly wifiLinks: readonly { readonly name: string; readonly savesPower: boolean | undefined }[];
 }
 
 export interface Listener {

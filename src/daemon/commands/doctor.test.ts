@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from "vitest";
 import type { DoctorOptions } from "../../cli/cli-actions.ts";
+import { unmanagedLinks } from "../../doctor/checks/neighbours.ts";
 import { type FakeRoot, fakeEngine, fakeRoot } from "../../platform/host/testing/fake-root.ts";
 import { raspberryPi, raspberryPiEngine, raspberryPiLinks } from "../../platform/host/testing/raspberry-pi.ts";
 import { examineBoard } from "./doctor.ts";
@@ -226,6 +227,42 @@ describe("bramble doctor", () => {
     });
     expect((await examined(waiting)).checks).toEqual(["note boot-wait"]);
     expect((await examined(waiting, { fix: true })).checks).toEqual([]);
+  });
+
+  it("a board with NetworkManager, until Bramble's links are excluded", async () => {
+    const files = { "/proc/700/comm": "NetworkManager\n" };
+    const managed = await board({ files, answers: { "nmcli general reload conf": "" } });
+    expect((await examined(managed)).checks).toEqual(["note network-manager"]);
+    expect((await examined(managed, { fix: true })).checks).toEqual([]);
+    const packaged = { ...files, "/usr/lib/NetworkManager/conf.d/bramble.conf": unmanagedLinks.text };
+    expect((await examined(await board({ files: packaged }))).checks).toEqual([]);
+  });
+
+  it("a board on Wi-Fi, whose power saving is on, off or unknown", async () => {
+    const files = { "/sys/class/net/wlan0/uevent": "DEVTYPE=wlan\n", "/sys/class/net/wlan0/operstate": "up\n" };
+    const switchOff = "iw dev wlan0 set power_save off";
+    const onWifi = (state: string) =>
+      board({ files, answers: { "iw dev wlan0 get power_save": `Power save: ${state}\n`, [switchOff]: "" } });
+    expect((await examined(await onWifi("off"))).checks).toEqual([]);
+    expect((await examined(await board({ files }))).findings).toMatchObject([
+      { fix: expect.stringContaining("install iw") },
+    ]);
+    const saving = await onWifi("on");
+    expect((await examined(saving)).checks).toEqual(["note wifi-power-saving"]);
+    await examined(saving, { fix: true });
+    expect(saving.commands).toContain(switchOff);
+    expect(await saving.root.text("/etc/udev/rules.d/70-bramble-wifi.rules")).toContain("power_save off");
+  });
+
+  it("a board image with limits, one of them from a later release, and a Pi without a voltage sensor", async () => {
+    const whats = async (from: Board) => (await examined(await board(from))).findings.map(({ what }) => what);
+    expect(await whats({ files: { "/usr/lib/bramble-image/limits": "fan\nwarp-drive\n" } })).toEqual([
+      "the fan does not turn, and the temperature cannot be measured",
+    ]);
+    const files = { "/sys/class/hwmon/hwmon1/name": undefined };
+    expect(await whats({ files, answers: { "vcgencmd get_throttled": "" } })).toEqual([
+      "the supply voltage cannot be measured",
+    ]);
   });
 
   it("a board without a clock, before and after a time server is asked for", async () => {

@@ -112,7 +112,7 @@ function checkSwap(swaps: HostFacts["swaps"]): readonly Finding[] {
       what: `swap is on flash: ${paths}`,
       why: "a board that is short of memory writes to swap constantly, which slows it down and wears out a card within weeks",
       fix: onFlash.some(({ path }) => path === "/var/swap")
-        ? "systemctl disable --now dphys-swapfile; for swap in compressed memory: apt-get install zram-tools"
+        ? "set Mechanism=zram under [Main] in /etc/rpi/swap.conf, and reboot; on a Raspberry Pi OS without that file: systemctl disable --now dphys-swapfile"
         : `swapoff ${paths}, and remove it from /etc/fstab; for swap in compressed memory: apt-get install zram-tools`,
     },
   ];

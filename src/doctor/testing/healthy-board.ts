@@ -42,6 +42,7 @@ export const healthyBoard: HostFacts = {
     hasSystemd: true,
     entropyBits: 256,
     hasRandomDevice: true,
+    imageLimits: [],
   },
   kernel: {
     cgroupVersion: 2,
@@ -93,6 +94,8 @@ export const healthyBoard: HostFacts = {
     nameServers: ["192.168.1.1"],
     upstreamServers: [],
     waitService: undefined,
+    networkManager: "absent",
+    wifiLinks: [],
   },
   health: [],
   firewall: [],

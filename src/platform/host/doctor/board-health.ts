@@ -1,5 +1,6 @@
 /** Reads the board's sensors, clocks and names for the doctor. */
 import type { ClockFacts, PowerFacts, SystemFacts } from "../../../doctor/facts.ts";
+import { imageLimitsPath } from "../../../doctor/image-limits.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { readTemperature, readVoltageAlarm, throttledPath } from "../measurements/sensors.ts";
 import { hasBatteryClock, timesyncPath } from "./clock-keeper.ts";
@@ -33,6 +34,7 @@ export async function readSystemFacts(root: HostRoot): Promise<SystemFacts> {
     hasSystemd: await root.exists("/run/systemd/system"),
     entropyBits: entropy === undefined ? undefined : Number(entropy),
     hasRandomDevice: randomDevice !== "none" && randomDevice !== "",
+    imageLimits: (await root.text(imageLimitsPath))?.match(/\S+/g) ?? [],
   };
 }
 

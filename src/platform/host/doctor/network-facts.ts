@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { unmanagedLinks } from "../../../doctor/checks/neighbours.ts";
 import type { Listener, NetworkFacts } from "../../../doctor/facts.ts";
 import type { HostRoot } from "../../../doctor/ports.ts";
 import { formatAddress } from "../../../lib/ipv4.ts";
@@ -28,7 +29,32 @@ export async function readNetworkFacts(root: HostRoot, processes: readonly Proce
     nameServers: parseNameServers((await root.text("/etc/resolv.conf")) ?? ""),
     upstreamServers: parseNameServers((await root.text(upstreamPath)) ?? ""),
     waitService: await findWaitService(root),
+    networkManager: await readNetworkManager(root, processes),
+    wifiLinks: await readWifiLinks(root),
   };
+}
+
+async function readNetworkManager(
+  root: HostRoot,
+  processes: readonly Process[],
+): Promise<NetworkFacts["networkManager"]> {
+  if (!processes.some(({ program }) => program === "NetworkManager")) return "absent";
+  // A file in /etc hides the package's file of the same name.
+  const read = (top: string) => root.text(`${top}/NetworkManager/conf.d/${unmanagedLinks.name}`);
+  const text = (await read("/etc")) ?? (await read("/usr/lib"));
+  return text?.includes("interface-name:bramble*") ? "restricted" : "unrestricted";
+}
+
+async function readWifiLinks(root: HostRoot): Promise<NetworkFacts["wifiLinks"]> {
+  const links = [];
+  for (const name of await root.names("/sys/class/net")) {
+    const read = async (file: string) => (await root.text(`/sys/class/net/${name}/${file}`)) ?? "";
+    if (!/^DEVTYPE=wlan$/m.test(await read("uevent")) || (await read("operstate")).trim() !== "up") continue;
+    const answer = await root.run(["iw", "dev", name, "get", "power_save"]).catch(() => "");
+    const state = /^Power save: (on|off)$/m.exec(answer)?.[1];
+    links.push({ name, savesPower: state === undefined ? undefined : state === "on" });
+  }
+  return links;
 }
 
 /** Finds an enabled wait-online service without a timeout override. It delays the start of the container engine. */

@@ -1,0 +1,71 @@
+/** Settings of the system's network that disturb a board: NetworkManager's claim on its links, and Wi-Fi power saving. */
+import type { HostFacts } from "../facts.ts";
+import type { Finding, FixStep } from "../finding.ts";
+
+/** The package has the same text in `/usr/lib/NetworkManager/conf.d`. A pod's link is `pod` and 12 characters. */
+export const unmanagedLinks = {
+  name: "bramble.conf",
+  text: "[device-bramble]\nmatch-device=interface-name:bramble*,interface-name:pod????????????\nmanaged=0\n",
+} as const;
+
+/** Board images have the same rule. */
+export const powerSavingRule =
+  'ACTION=="add", SUBSYSTEM=="net", ENV{DEVTYPE}=="wlan", RUN+="/usr/sbin/iw dev $name set power_save off"\n';
+
+const managerSettings = "/etc/NetworkManager/conf.d";
+const reloadManager: FixStep = { kind: "run", command: ["nmcli", "general", "reload", "conf"] };
+
+export function checkNeighbours(facts: HostFacts): readonly Finding[] {
+  return [...checkNetworkManager(facts), ...checkPowerSaving(facts)];
+}
+
+function checkNetworkManager({ network: { networkManager } }: HostFacts): readonly Finding[] {
+  if (networkManager !== "unrestricted") return [];
+  const path = `${managerSettings}/${unmanagedLinks.name}`;
+  return [
+    {
+      check: "network-manager",
+      severity: "note",
+      what: "NetworkManager may manage Bramble's network interfaces",
+      why: "a profile that matches them would change their addresses, and cut pods off",
+      fix: `bramble doctor --fix excludes them in ${path}`,
+      steps: [{ kind: "write", path, text: unmanagedLinks.text }, reloadManager],
+    },
+  ];
+}
+
+function checkPowerSaving({ network: { wifiLinks, networkManager } }: HostFacts): readonly Finding[] {
+  const check = "wifi-power-saving";
+  const why = "the radio sleeps between packets, which delays answers and can make voters lose their leader";
+  const saving = wifiLinks.filter(({ savesPower }) => savesPower === true).map(({ name }) => name);
+  if (saving.length === 0) {
+    return wifiLinks
+      .filter(({ savesPower }) => savesPower === undefined)
+      .map(({ name }) => ({
+        check,
+        severity: "note",
+        what: `iw is missing or gives no answer for ${name}, so its power saving may be on`,
+        why,
+        fix: "apt-get install iw, then run the doctor again",
+      }));
+  }
+  // NetworkManager sets power saving at each connection, which would undo the rule.
+  const inManager: readonly FixStep[] = [
+    { kind: "write", path: `${managerSettings}/wifi-bramble.conf`, text: "[connection-bramble]\nwifi.powersave=2\n" },
+    reloadManager,
+  ];
+  return [
+    {
+      check,
+      severity: "note",
+      what: `Wi-Fi power saving is on for ${saving.join(", ")}`,
+      why,
+      fix: "bramble doctor --fix switches it off, now and at each boot",
+      steps: [
+        { kind: "write", path: "/etc/udev/rules.d/70-bramble-wifi.rules", text: powerSavingRule },
+        ...(networkManager === "absent" ? [] : inManager),
+        ...saving.map((name): FixStep => ({ kind: "run", command: ["iw", "dev", name, "set", "power_save", "off"] })),
+      ],
+    },
+  ];
+}
