@@ -16,17 +16,20 @@ kernel:
     - sdhci_pci
     - sdhci_acpi
     - dw_mmc_pltfm
+    # On most small boards, these switch the power of cards and USB ports.
+    - fixed
+    - gpio_regulator
 boot:
   method: uefi
   loader: systemd-boot
 firmwarePackages: [firmware-realtek]
-packages: [wpasupplicant, wireless-regdb]
+packages: [wpasupplicant, wireless-regdb, iw]
 consoles: [tty0]
 partitions: { table: gpt, bootMib: 128, rootMib: 1280, dataMib: 192 }
 root:
   readMostly: true
   why: Nothing in it changes between two flashings, and many of these boards boot from cards too.
+limits: [one-slot]
 caveats:
-  - The device tree is the firmware's own; a board whose firmware has none or an old one may lack devices.
-  - Not built yet, and not seen on a board of any maker. Its way of starting is tried under QEMU, with a tiny root.
-  - The card has one slot, so bramble upgrade replaces the program but not the system.
+  - It was never started on a real board. firmware-images/README.md says how far it was tried.
+  - The device tree is the firmware's own, so the build cannot check the drivers. With an old tree, devices may be missing.

@@ -3,6 +3,8 @@ import { hasSlots, type Recipe } from "./recipe.ts";
 
 /** Names on the boot partition, or in a slot's `slotBootDirectory`. */
 export const kernelName = "kernel.img";
+/** For a Raspberry Pi's firmware, `kernel.img` is the name of a 32-bit kernel. */
+export const piKernelName = "kernel8.img";
 export const initrdName = "initrd.img";
 export const uBootName = "u-boot.bin";
 /** Where `boot.cmd` looks in a slot. */
@@ -20,7 +22,7 @@ export function bootTexts(recipe: Recipe): BootText[] {
   if (boot.method === "raspberry-pi") {
     const [start, words] = hasSlots(recipe)
       ? [[`kernel=${uBootName}`], consoleWords(recipe).join(" ")]
-      : [[`kernel=${kernelName}`, `initramfs ${initrdName} followkernel`], commandLine(recipe)];
+      : [[`kernel=${piKernelName}`, `initramfs ${initrdName} followkernel`], commandLine(recipe)];
     return [
       { path: "config.txt", text: firmwareConfig([...start, ...boot.config]) },
       { path: "cmdline.txt", text: `${words}\n` },

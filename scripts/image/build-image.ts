@@ -2,6 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
+import { imageLimits } from "../../src/doctor/image-limits.ts";
 import { UsageError } from "../../src/lib/errors.ts";
 import { assembleImage, checksumLine, compressImage, mapImage } from "./assemble-image.ts";
 import { layoutOf } from "./layout.ts";
@@ -70,6 +71,7 @@ export async function buildImage({ board, out, deb, work, raw, say }: BuildReque
       say(`${bundle} ${mib(statSync(bundle).size)} upgrades boards that run this image, once it is signed:`);
       say(`  bramble release sign ${dirname(bundle)} --key KEY --as ${version}`);
     }
+    for (const limit of recipe.limits) say(`note: ${imageLimits[limit].what}`);
     for (const caveat of recipe.caveats) say(`note: ${caveat.trim()}`);
     return { image: flashable, blockMap, checksums, version, ...(bundle !== undefined && { bundle }) };
   } finally {

@@ -35,7 +35,7 @@ export function modulesToLoad(wanted: readonly string[], dependencies: string, b
 }
 
 /** `kernel/fs/ext4/ext4.ko.xz` → `ext4`; hyphens and underscores are the same to the kernel. */
-function moduleName(path: string): string {
+export function moduleName(path: string): string {
   const name = path.slice(path.lastIndexOf("/") + 1).replace(/\.ko(\.[a-z]+)?$/, "");
   return name.replaceAll("-", "_");
 }

@@ -11,11 +11,12 @@ import {
 } from "node:fs";
 import { dirname, join } from "node:path";
 import { UsageError } from "../../src/lib/errors.ts";
-import { bootTexts, initrdName, kernelName, uBootName } from "./boot-texts.ts";
+import { bootTexts, initrdName, kernelName, piKernelName, uBootName } from "./boot-texts.ts";
+import { overlaySource } from "./device-tree.ts";
+import { type KernelFiles, kernelOf, readDeviceTree } from "./kernel-files.ts";
 import { layoutOf, mibBytes } from "./layout.ts";
 import { makeInitrd } from "./make-initrd.ts";
-import { kernelOf } from "./make-root.ts";
-import { hasSlots, type Recipe, recipesDirectory } from "./recipe.ts";
+import { hasSlots, type Overlay, type Recipe, recipesDirectory } from "./recipe.ts";
 import { runProgram } from "./run-program.ts";
 import { fitForSlot } from "./slot-files.ts";
 
@@ -32,7 +33,7 @@ export async function makePartitions(
   { root, work, log }: { root: string; work: string; log: string },
 ): Promise<PartitionFiles> {
   const initrd = join(work, "initrd.img");
-  makeInitrd(recipe, kernelOf(root).modules, join(root, "bin/busybox"), initrd);
+  makeInitrd(recipe, kernelOf(root), join(root, "bin/busybox"), initrd);
   if (hasSlots(recipe)) fitForSlot(recipe, version, root, initrd);
   const files = { boot: join(work, "boot.part"), root: join(work, "root.part"), data: join(work, "data.part") };
   for (const { role, sizeBytes } of layoutOf(recipe).partitions) {
@@ -78,12 +79,13 @@ async function makeBoot(
         log,
       });
     } else {
-      place(kernel.image, kernelName);
+      place(kernel.image, boot.method === "raspberry-pi" ? piKernelName : kernelName);
       place(initrd, initrdName);
     }
     if (boot.method === "raspberry-pi") {
       for (const name of boot.firmwareFiles) place(join(root, "usr/lib/raspi-firmware", name), name);
       for (const name of boot.deviceTrees) place(join(kernel.deviceTrees, name), name);
+      for (const overlay of boot.overlays) await makeOverlay(overlay, kernel, join(tree, "overlays"), log);
       if (boot.uBoot !== undefined) {
         place(join(root, "usr/lib/u-boot", boot.uBoot, uBootName), uBootName);
         for (const name of boot.deviceTrees) await forbidPrompt(join(tree, name), log);
@@ -111,7 +113,16 @@ async function makeBoot(
   }
 }
 
-/** U-Boot stops at its prompt for any byte on the serial pins, such as a GPS receiver's, unless its device tree says otherwise. */
+async function makeOverlay(overlay: Overlay, kernel: KernelFiles, directory: string, log: string): Promise<void> {
+  const input = overlaySource(readDeviceTree(kernel, overlay.base), readDeviceTree(kernel, overlay.result));
+  mkdirSync(directory, { recursive: true });
+  await runProgram(["dtc", "-q", "-O", "dtb", "-o", join(directory, `${overlay.name}.dtbo`), "-"], { input, log });
+}
+
+/**
+ * U-Boot stops at its prompt for any byte on the serial pins, such as a GPS receiver's, unless its device tree forbids that.
+ * The build `rpi_3` ignores this setting, because it has a tree of its own.
+ */
 export async function forbidPrompt(deviceTree: string, log: string): Promise<void> {
   await runProgram(["fdtput", "--auto-path", "--type", "i", deviceTree, "--", "/config", "bootdelay", "-2"], { log });
 }

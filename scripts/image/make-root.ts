@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { UsageError } from "../../src/lib/errors.ts";
+import { imageLimitsPath } from "../../src/doctor/image-limits.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
 import { rootCommand } from "./root-packages.ts";
@@ -22,6 +22,7 @@ const units = "etc/systemd/system";
 /** Enabled by hand: whoever builds may have no systemd. */
 const enabled: readonly (readonly [unit: string, target: string, from: string])[] = [
   ["bramble-grow.service", "multi-user.target.wants", "/etc/systemd/system"],
+  ["bramble-radio-firmware.service", "multi-user.target.wants", "/etc/systemd/system"],
   ["bramble-first-boot.service", "multi-user.target.wants", "/etc/systemd/system"],
   ["systemd-networkd.service", "multi-user.target.wants", "/lib/systemd/system"],
 ];
@@ -93,26 +94,8 @@ export function dressRoot(recipe: Recipe, root: string): void {
   }
   for (const directory of ["var/cache/apt", "var/lib/apt/lists", "var/log"]) emptyDirectory(join(root, directory));
   write(join(root, "etc/bramble-image"), `${recipe.board}: ${recipe.title}\n`);
+  write(join(root, imageLimitsPath), recipe.limits.map((limit) => `${limit}\n`).join(""));
   chmodSync(join(root, "root"), 0o700);
-}
-
-/** The one kernel of a root, where its files are, which differs from release to release of Debian. */
-export function kernelOf(root: string): {
-  readonly image: string;
-  readonly modules: string;
-  readonly deviceTrees: string;
-} {
-  const [release, ...others] = readdirSync(join(root, "usr/lib/modules"));
-  if (release === undefined || others.length > 0) {
-    throw new UsageError(`the root has ${others.length + 1} kernels, and must have one: see the recipe's packages`);
-  }
-  const modules = join(root, "usr/lib/modules", release);
-  const firstOf = (paths: readonly string[]) => paths.find((path) => existsSync(path)) ?? paths[0] ?? "";
-  return {
-    modules,
-    image: firstOf([join(root, "boot", `vmlinuz-${release}`), join(modules, "vmlinuz")]),
-    deviceTrees: firstOf([join(root, `usr/lib/linux-image-${release}`, "broadcom"), join(modules, "dtb/broadcom")]),
-  };
 }
 
 function link(target: string, path: string): void {

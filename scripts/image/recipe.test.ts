@@ -3,8 +3,9 @@ import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { stringify } from "yaml";
 import { readBootFile } from "../../src/cli/boot-file.ts";
-import { bootTexts, commandLine, slotArguments } from "./boot-texts.ts";
-import { layoutOf } from "./layout.ts";
+import { imageLimitNames, imageLimits } from "../../src/doctor/image-limits.ts";
+import { bootTexts, commandLine, initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot-texts.ts";
+import { layoutOf, mibBytes } from "./layout.ts";
 import { hasSlots, knownBoards, parseRecipe, readRecipe, recipesDirectory } from "./recipe.ts";
 import { packagesOf, rootCommand, sourcesOf } from "./root-packages.ts";
 
@@ -47,7 +48,7 @@ describe("the recipes of firmware-images", () => {
     expect(slotArguments(readRecipe("pi-4")).text).toMatch(
       /^slot_args=bramble.root=.* panic=10 .*trial_seconds=270\n$/,
     );
-    expect(texts("pi-5")).toMatch(/\nkernel=kernel.img\ninitramfs initrd.img followkernel\nconsole=.* panic=10 /);
+    expect(texts("pi-5")).toMatch(/\nkernel=kernel8.img\ninitramfs initrd.img followkernel\nconsole=.* panic=10 /);
   });
 
   it.each(knownBoards().filter((board) => board.startsWith("pi-")))(
@@ -58,6 +59,24 @@ describe("the recipes of firmware-images", () => {
       expect(read.partitions.table).toBe("dos");
     },
   );
+
+  it.each(["pi-3", "pi-4", "pi-zero-2-w"])("%s makes systems for the slots of the cards that are in use", (board) => {
+    const places = layoutOf(readRecipe(board)).partitions.map((each) => [each.offsetBytes, each.sizeBytes]);
+    expect(places.slice(1, 3).map((place) => place.map((bytes) => bytes / mibBytes))).toEqual([
+      [268, 2048],
+      [2316, 2048],
+    ]);
+    const released = readFileSync(join(recipesDirectory, "../test/fixtures/released-card/boot.cmd"), "utf8");
+    for (const name of [kernelName, initrdName, slotArguments(readRecipe(board)).path])
+      expect(released).toContain(`/${slotBootDirectory}/${name} `);
+  });
+
+  it.each(imageLimitNames)("that have the limit %s are listed in the guide", (limit) => {
+    const boards = knownBoards().filter((board) => readRecipe(board).limits.includes(limit));
+    const { what, fix } = imageLimits[limit];
+    const guide = readFileSync(join(recipesDirectory, "../docs/guides/flashing.md"), "utf8");
+    expect(guide).toContain(`| ${boards.map((board) => `\`${board}\``).join(", ")} | ${what} | ${fix} |`);
+  });
 
   it("have a boot file to fill in that says what it lacks, and nothing else", () => {
     const text = readFileSync(join(recipesDirectory, "boot/bramble.example.yaml"), "utf8");

@@ -3,6 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { z } from "zod";
+import { imageLimitNames } from "../../src/doctor/image-limits.ts";
 import { messageOf, UsageError } from "../../src/lib/errors.ts";
 
 export const recipesDirectory = join(import.meta.dirname, "../../firmware-images");
@@ -13,12 +14,17 @@ const fileName = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._+-]*$/, "must be a fi
 const word = z.string().regex(/^\S+$/, "must be one word: give several as several items");
 const mib = z.int().positive();
 
+/** An overlay that the firmware applies by itself. It is made from the difference between two of the kernel's trees. */
+const overlaySchema = z.strictObject({ name: fileName, base: fileName, result: fileName });
+export type Overlay = z.infer<typeof overlaySchema>;
+
 const raspberryPiBootSchema = z.strictObject({
   method: z.literal("raspberry-pi"),
   /** Of the package raspi-firmware; none where the board has its boot program in a chip of its own. */
   firmwareFiles: z.array(fileName),
   /** Of the kernel's package, in its directory `broadcom`. */
   deviceTrees: z.array(fileName).min(1),
+  overlays: z.array(overlaySchema).default([]),
   /** A build in the package u-boot-rpi. With it the card has two slots; without it the firmware starts the kernel. */
   uBoot: fileName.optional(),
   /** More lines for `config.txt`. */
@@ -42,7 +48,7 @@ export const recipeSchema = z.strictObject({
     package: debianPackage,
     /** The suite it comes from where that is another than the rest's. */
     suite: suite.optional(),
-    /** What the card or disk is reached with, in the first file system; what they need is found out. */
+    /** The drivers that the initramfs loads, in this order. The modules that they link to are added. */
     modules: z.array(word).min(1),
   }),
   boot: z.discriminatedUnion("method", [raspberryPiBootSchema, uefiBootSchema, uBootSchema]),
@@ -67,7 +73,9 @@ export const recipeSchema = z.strictObject({
     readMostly: z.boolean(),
     why: z.string().min(1),
   }),
-  /** What does not work, or was not seen to: said when an image is built. */
+  /** What the image cannot do. The build, the doctor and the guide show these. */
+  limits: z.array(z.enum(imageLimitNames)).default([]),
+  /** Further notes, which the build prints. */
   caveats: z.array(z.string().min(1)).default([]),
 });
 export type Recipe = z.infer<typeof recipeSchema>;

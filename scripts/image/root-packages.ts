@@ -33,7 +33,7 @@ const basePackages = [
   "unbound",
 ];
 /** The kernel's package wants some initrd program; ours is made here, so the smallest will do. */
-const initrdProgram = "tiny-initramfs";
+export const initrdProgram = "tiny-initramfs";
 /** Read by nobody on a board without a screen, and a fifth of the image. */
 const leftOut = [
   "/usr/share/doc/*",
@@ -46,7 +46,6 @@ const leftOut = [
 const archive = "/debian";
 
 export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }: Recipe): string[] {
-  const from = kernel.suite === undefined ? "" : `/${kernel.suite}`;
   // Debian 12 has the engine's client in docker.io itself.
   const client = debian.suite === "bookworm" ? [] : ["docker-cli"];
   return [
@@ -55,10 +54,15 @@ export function packagesOf({ debian, boot, kernel, firmwarePackages, packages }:
     initrdProgram,
     ...bootPackages(boot),
     ...(hasSlots({ boot }) ? ["rauc", "rauc-service", "openssl"] : []),
-    `${kernel.package}${from}`,
+    kernelPackageOf({ kernel }),
     ...firmwarePackages,
     ...packages,
   ];
+}
+
+/** As `apt` takes it. */
+export function kernelPackageOf({ kernel }: Pick<Recipe, "kernel">): string {
+  return kernel.suite === undefined ? kernel.package : `${kernel.package}/${kernel.suite}`;
 }
 
 function bootPackages(boot: Boot): string[] {

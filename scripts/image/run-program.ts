@@ -18,6 +18,7 @@ const packageOf: Readonly<Record<string, string>> = {
   tune2fs: "e2fsprogs",
   resize2fs: "e2fsprogs",
   mkimage: "u-boot-tools",
+  dtc: "device-tree-compiler",
   fdtput: "device-tree-compiler",
   zstd: "zstd",
   "dpkg-deb": "dpkg",

@@ -7,7 +7,7 @@ import {
   type SystemDescription,
 } from "../../src/capabilities/upgrades/linux/system-files.ts";
 import { initrdName, kernelName, slotArguments, slotBootDirectory } from "./boot-texts.ts";
-import { kernelOf } from "./make-root.ts";
+import { kernelOf } from "./kernel-files.ts";
 import { type Recipe, recipesDirectory } from "./recipe.ts";
 
 /** Repeating it changes nothing. */

@@ -6,6 +6,8 @@ import { runCommand } from "../../src/platform/host/run-command.ts";
 export interface BootPartition {
   read(path: string): Promise<string>;
   write(path: string, text: string): Promise<void>;
+  /** Copies a file from the partition to `target`. */
+  copy(path: string, target: string): Promise<void>;
   /** The names in its topmost directory. */
   list(): Promise<string[]>;
 }
@@ -16,6 +18,9 @@ export function bootPartitionOf(image: string, recipe: Recipe): BootPartition {
     read: (path) => runCommand(["mtype", "-i", place, `::${path}`]),
     async write(path, text) {
       await runCommand(["mcopy", "-o", "-i", place, "-", `::${path}`], text);
+    },
+    async copy(path, target) {
+      await runCommand(["mcopy", "-n", "-i", place, `::${path}`, target]);
     },
     async list() {
       const text = await runCommand(["mdir", "-b", "-i", place, "::"]);

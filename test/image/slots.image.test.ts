@@ -1,17 +1,15 @@
 /** The boot script, its counter and the initramfs under QEMU with Debian's U-Boot, on a tiny root and without a network. */
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
-import { assembleImage } from "../../scripts/image/assemble-image.ts";
-import { counterOffsetsBytes, layoutOf } from "../../scripts/image/layout.ts";
-import { forbidPrompt, makePartitions } from "../../scripts/image/make-partitions.ts";
-import { makeDebianRoot } from "../../scripts/image/make-root.ts";
+import { counterOffsetsBytes } from "../../scripts/image/layout.ts";
+import { forbidPrompt } from "../../scripts/image/make-partitions.ts";
 import { type Recipe, readRecipe } from "../../scripts/image/recipe.ts";
-import { runCommand, runLongCommand } from "../../src/platform/host/run-command.ts";
-import { imagesDirectory, virtWork } from "./image-work.ts";
-import { makeTinyRoot, TinyBoard } from "./tiny-board.ts";
+import { runCommand } from "../../src/platform/host/run-command.ts";
+import { imagesDirectory } from "./image-work.ts";
+import { makeTinyCard, TinyBoard, writeSlotB } from "./tiny-board.ts";
 import { bootsIn, machine, uBoot } from "./virtual-board.ts";
 
 const log = join(imagesDirectory, "slots.console.log");
@@ -25,13 +23,11 @@ const recipe: Recipe = {
   commandLine: ["quiet"],
   partitions: { ...virt.partitions, rootMib: 64, dataMib: 96 },
 };
-let debianRoot = "";
 let board: TinyBoard;
 
 beforeAll(async () => {
   mkdirSync(imagesDirectory, { recursive: true });
   writeFileSync(log, "");
-  debianRoot = await makeDebianRoot(virt, virtWork, log);
   await build("old", recipe);
   await build("good", recipe, (root) => {
     for (const name of ["app", "package"]) mkdirSync(join(root, "var/lib", name));
@@ -164,7 +160,7 @@ describe("a card with two slots", () => {
     ]);
     await forbidPrompt(at("tree"), log);
     await runCommand(["fdtput", "--type", "s", at("tree"), "/chosen", "bootargs", "from=firmware"]);
-    board = new TinyBoard(["-bios", uBoot, "-dtb", at("tree"), ...drive], log);
+    board = new TinyBoard([...machine, "-bios", uBoot, "-dtb", at("tree"), ...drive], log);
     board.type("# $GPGGA\n".repeat(50));
     await board.booted();
     board.type("\n");
@@ -175,11 +171,8 @@ describe("a card with two slots", () => {
 describe("a card with one slot", () => {
   it("is started by UEFI, and keeps its changes", async () => {
     const generic = readRecipe("generic-arm64");
-    const loader = "usr/lib/systemd/boot/efi";
     const partitions = { ...generic.partitions, rootMib: 64, dataMib: 96 };
-    await build("generic", { ...generic, consoles: virt.consoles, commandLine: ["quiet"], partitions }, (root) =>
-      cpSync(join(debianRoot, loader), join(root, loader), { recursive: true }),
-    );
+    await build("generic", { ...generic, consoles: virt.consoles, commandLine: ["quiet"], partitions });
     await runCommand(["cp", "--sparse=always", at("generic/image"), card]);
     await powerOn(["-bios", "/usr/share/qemu-efi-aarch64/QEMU_EFI.fd", ...drive]);
     await board.run("echo mine >/etc/version");
@@ -192,25 +185,16 @@ describe("a card with one slot", () => {
 
 const drive = ["-drive", `file=${card},if=virtio,format=raw`];
 
-/** Leaves `image` and `root.part` in a directory of this name. */
-async function build(name: string, from: Recipe, change = (_root: string) => {}): Promise<void> {
-  const work = at(name);
-  const root = at(`${name}/root`);
-  makeTinyRoot(debianRoot, root);
-  writeFileSync(join(root, "etc/version"), `${name}\n`);
-  change(root);
-  const files = await makePartitions(from, "1.0.0", { root, work, log });
-  await assembleImage(from, layoutOf(from), files, join(work, "image"), log);
+function build(name: string, from: Recipe, change?: (root: string) => void): Promise<void> {
+  return makeTinyCard(from, at(name), change);
 }
 
-async function fillSlotB(name: string): Promise<void> {
-  const offsetBytes = layoutOf(recipe).partitions.find(({ role }) => role === "spare")?.offsetBytes;
-  const how = ["bs=1M", `seek=${offsetBytes}`, "oflag=seek_bytes", "conv=notrunc,sparse"];
-  await runLongCommand(["dd", `if=${at(`${name}/root.part`)}`, `of=${card}`, ...how]);
+function fillSlotB(name: string): Promise<void> {
+  return writeSlotB(recipe, at(name), card);
 }
 
 function powerOn(options = ["-bios", uBoot, ...drive]): Promise<string> {
-  board = new TinyBoard(options, log);
+  board = new TinyBoard([...machine, ...options], log);
   return board.booted();
 }
 

@@ -5,24 +5,51 @@
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, cpSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { kernelOf } from "../../scripts/image/make-root.ts";
+import { basename, dirname, join } from "node:path";
+import type { Duplex } from "node:stream";
+import { assembleImage } from "../../scripts/image/assemble-image.ts";
+import { kernelOf } from "../../scripts/image/kernel-files.ts";
+import { layoutOf } from "../../scripts/image/layout.ts";
+import { makePartitions } from "../../scripts/image/make-partitions.ts";
+import type { Recipe } from "../../scripts/image/recipe.ts";
+import { runLongCommand } from "../../src/platform/host/run-command.ts";
 import { waitUntil } from "../lab/wait-until.ts";
-import { machine } from "./virtual-board.ts";
+import { unpackDebian } from "./unpack-debian.ts";
 
-const stepMs = 300_000;
+/** U-Boot needs a minute of processor time to read the kernel from an emulated Pi's card. */
+const stepMs = 1_800_000;
 const greeting = "tiny system is up";
 
-/** Takes the kernel and busybox from `debianRoot`. */
-export function makeTinyRoot(debianRoot: string, root: string): void {
+/** Makes the recipe's card with a tiny root, which `change` may alter. Leaves `image` and `root.part` in `work`. */
+export async function makeTinyCard(recipe: Recipe, work: string, change = (_root: string) => {}): Promise<void> {
+  const root = join(work, "root");
+  const log = join(work, "programs.log");
+  mkdirSync(work, { recursive: true });
+  makeTinyRoot(await unpackDebian(recipe, log), root);
+  writeFileSync(join(root, "etc/version"), `${basename(work)}\n`);
+  change(root);
+  const files = await makePartitions(recipe, "1.0.0", { root, work, log });
+  await assembleImage(recipe, layoutOf(recipe), files, join(work, "image"), log);
+}
+
+/** Writes the system that `makeTinyCard` left in `work` to slot B of `card`, as RAUC does. */
+export async function writeSlotB(recipe: Recipe, work: string, card: string): Promise<void> {
+  const offsetBytes = layoutOf(recipe).partitions.find(({ role }) => role === "spare")?.offsetBytes;
+  const how = ["bs=1M", `seek=${offsetBytes}`, "oflag=seek_bytes", "conv=notrunc,sparse"];
+  await runLongCommand(["dd", `if=${join(work, "root.part")}`, `of=${card}`, ...how]);
+}
+
+function makeTinyRoot(debianRoot: string, root: string): void {
   const { image, modules } = kernelOf(debianRoot);
   const [release = ""] = readdirSync(dirname(modules));
   for (const directory of "bin boot data dev etc/systemd proc root sbin system usr/lib/modules var/lib".split(" "))
     mkdirSync(join(root, directory), { recursive: true });
-  cpSync(join(debianRoot, "bin/busybox"), join(root, "bin/busybox"));
+  cpSync(join(debianRoot, "usr/bin/busybox"), join(root, "bin/busybox"));
   cpSync(image, join(root, "boot", `vmlinuz-${release}`));
-  // For the initramfs only.
+  // For the initramfs and the boot partition only.
   symlinkSync(modules, join(root, "usr/lib/modules", release));
+  for (const name of [`linux-image-${release}`, "raspi-firmware", "systemd", "u-boot"])
+    symlinkSync(join(debianRoot, "usr/lib", name), join(root, "usr/lib", name));
   writeFileSync(join(root, "root/.profile"), "the system's\n");
   const init = `#!/bin/busybox sh\nstty -echo\necho ${greeting}\nwhile read -r line; do eval "$line" </dev/null; done\n`;
   writeFileSync(join(root, "sbin/init"), init, { mode: 0o755 });
@@ -30,14 +57,21 @@ export function makeTinyRoot(debianRoot: string, root: string): void {
 
 export class TinyBoard {
   readonly #emulator: ChildProcessWithoutNullStreams;
+  readonly #secondLine: Duplex;
   readonly #ended: Promise<unknown>;
   #unread = "";
 
-  /** `options` are QEMU's, with the firmware and the disk. It has no network. */
+  /**
+   * `options` are QEMU's, with the machine, the firmware and the disk. It has no network. File descriptor 3 is
+   * a socket for a second serial line.
+   */
   constructor(options: readonly string[], log: string) {
-    this.#emulator = spawn("qemu-system-aarch64", [...machine, "-nic", "none", ...options]);
+    this.#emulator = spawn("qemu-system-aarch64", ["-nic", "none", ...options], {
+      stdio: ["pipe", "pipe", "pipe", "pipe"],
+    });
+    this.#secondLine = (this.#emulator.stdio[3] as Duplex).on("error", () => {});
     this.#ended = once(this.#emulator, "exit");
-    for (const stream of [this.#emulator.stdout, this.#emulator.stderr]) {
+    for (const stream of [this.#emulator.stdout, this.#emulator.stderr, this.#secondLine]) {
       stream.setEncoding("latin1").on("data", (text: string) => {
         appendFileSync(log, text);
         this.#unread += text.replaceAll("\r", "");
@@ -67,8 +101,12 @@ export class TinyBoard {
     this.#emulator.stdin.write(text);
   }
 
+  typeOnSecondLine(text: string): void {
+    this.#secondLine.write(text);
+  }
+
   async until(text: string): Promise<string> {
-    await waitUntil(`the console shows "${text}"`, stepMs, async () => this.#unread.includes(text), 20);
+    await waitUntil(`the console shows "${text}"`, stepMs, async () => this.#unread.includes(text), 100);
     const index = this.#unread.indexOf(text);
     const before = this.#unread.slice(0, index);
     this.#unread = this.#unread.slice(index + text.length);

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { hasErrorCode, messageOf, UsageError } from "../../lib/errors.ts";
 
 /** Not /tmp, which is memory on many boards. */
-const scratchParent = () => process.env["TMPDIR"] || (process.platform === "linux" ? "/var/tmp" : tmpdir());
+export const scratchParent = (): string =>
+  process.env["TMPDIR"] || (process.platform === "linux" ? "/var/tmp" : tmpdir());
 
 export function makeScratch(prefix: string): Promise<string> {
   return mkdtemp(join(scratchParent(), prefix)).catch((cause: unknown) => {

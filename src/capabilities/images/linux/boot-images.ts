@@ -7,6 +7,7 @@ import { messageOf } from "../../../lib/errors.ts";
 import { engineSocketPath } from "../../../platform/docker/engine-socket.ts";
 import { readLargeFile } from "../../../platform/host/large-files.ts";
 import { readBoardFacts } from "../../../platform/host/measurements/board-facts.ts";
+import { scratchParent } from "../../../platform/host/scratch-directory.ts";
 import { openArchive } from "../board/archive/open-archive.ts";
 import { type ArchiveImage, readImages } from "../board/archive/read-images.ts";
 import { loadArchiveImage } from "../board/engine/load-archive-image.ts";
@@ -30,7 +31,7 @@ const noArchive = /^(\.|desktop\.ini$|thumbs\.db$)|\.(txt|md|sha256)$/i;
 export async function loadOwnBootImages(bootDir: string, progress: (line: string) => void): Promise<readonly string[]> {
   const { arch: architecture } = await readBoardFacts("/");
   const engine = await openImageStore(engineSocketPath(process.env));
-  return loadBootImages(bootDir, { engine, architecture, scratch: "/var/tmp", progress });
+  return loadBootImages(bootDir, { engine, architecture, scratch: scratchParent(), progress });
 }
 
 /** Returns one error line for each archive that failed. The other archives are still loaded. */
