@@ -24,6 +24,13 @@ async function read(bytes: Buffer | AsyncIterable<Uint8Array>) {
   return readImages(await openArchive({ name: "app.tar", chunks }, copy, unpackWith));
 }
 
+/** Changes the first header's size from 0 to 1. Another digit of the mode keeps the checksum right. */
+function withSizeOfOne(archive: Buffer): Buffer {
+  archive.write("1", 134);
+  archive.write("754", archive.indexOf("755"));
+  return archive;
+}
+
 describe("an archive is read", () => {
   it.each<[string, () => Buffer]>([
     ["plain", () => saved],
@@ -101,6 +108,7 @@ describe("an archive is refused with the cause:", async () => {
     ["/etc/x, which leads outside", await tar([file("/etc/x", "x")])],
     ["a/b, which leads outside", await tar([{ name: "a/b", linkname: "../../etc", mode: 0o777 }])],
     ["has another digest", changed],
+    ["neither manifest.json nor index.json", withSizeOfOne(await tar([{ name: "folder", mode: 0o755 }]))],
     ["manifest.json has an unknown form", await tar([file("manifest.json", "{}")])],
   ])("%s", async (cause, bytes) => {
     await expect(read(bytes)).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(cause) });

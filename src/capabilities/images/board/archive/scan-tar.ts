@@ -28,7 +28,10 @@ export async function* scanTar(
   source.on("error", (error) => extract.destroy(error)).pipe(extract as unknown as NodeJS.WritableStream);
   try {
     for await (const content of extract) {
-      const { name, type, linkname, size = 0 } = content.header;
+      const { name, type, linkname } = content.header;
+      // A directory has no content, whatever size its header states. The library would wait for that content for ever.
+      if (type === "directory") content.header.size = 0;
+      const { size = 0 } = content.header;
       const start = Number(Reflect.get(content.header, "byteOffset"));
       const entry = { name: name.replace(/^(\.\/)+/, ""), type: type ?? "", linkname: linkname ?? "", start, size };
       onHeader(entry);
