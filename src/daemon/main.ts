@@ -11,6 +11,7 @@ import { useOptimizingCompilers } from "../platform/host/optimizing-compilers.ts
 import { bramble } from "../platform/host/release.ts";
 import { secureRandom } from "../platform/host/secure-random.ts";
 import { hasServiceUnit } from "../platform/host/service-unit.ts";
+import { innerPrograms } from "./lists/inner-programs.ts";
 
 /** A command that runs longer than this probably computes a lot, so V8's optimizing compilers are enabled. */
 const longCommandMs = 2_000;
@@ -112,6 +113,12 @@ const context: CliContext = {
 };
 
 async function main(): Promise<void> {
+  // Only a parent process that has opened a channel can start an inner program.
+  const inner = process.send && innerPrograms.get(process.argv[2] ?? "");
+  if (inner !== undefined) {
+    useOptimizingCompilers();
+    return inner();
+  }
   const loadSets = async () => (await import("./lists/commands.ts")).commandSets;
   const exitCode = await runCli(process.argv.slice(2), actions, context, loadSets);
   // Writes to a slow pipe or a Windows terminal finish later. A closed reader is not an error.

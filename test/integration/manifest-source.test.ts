@@ -220,6 +220,12 @@ describe("pruning", () => {
     ["a link to nothing", { link: "y.yaml" }, "leads nowhere"],
     ["a large file", "#".repeat(1_000_001), "TooLarge: x.yaml is larger than 1 MB"],
     ["a huge document", two("- a\n".repeat(10_000)), "x.yaml:7: this document has more than 25000 words"],
+    ["deep nesting", two(`a: ${"[".repeat(1_000)}`), "x.yaml:8: nested too deep: the limit is 100 levels"],
+    [
+      "aliases that make a huge object",
+      object("ConfigMap", "d", `a: &a ${"x".repeat(1e5)}\nb: [${"*a,".repeat(40)}]`),
+      "TooLarge: x.yaml:1: ConfigMap d is larger than 3 MB",
+    ],
     ["too many objects", `${configMap("c")}---\n`.repeat(501), "TooLarge: there are more than 500 objects"],
     ["an unknown field", two(deployment("imag: web")), 'x.yaml:19: Deployment web: unknown field "spec.template'],
     ["an invalid value", two(deployment("image: web", -1)), "x.yaml:12: Deployment web: spec.replicas: Invalid value"],

@@ -1,4 +1,5 @@
 /** An API server with one ManifestSource, whose rounds the test starts. Reader, rights and store are the real ones. */
+
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -8,6 +9,8 @@ import { administrator, type Loose, TestApi } from "../../src/apiserver/testing/
 import { manifestSourceResource } from "../../src/capabilities/sources/contract/manifest-source.ts";
 import type { SourcePorts } from "../../src/capabilities/sources/leader/ports.ts";
 import { SourceSync } from "../../src/capabilities/sources/leader/source-sync.ts";
+import { parseSource } from "../../src/capabilities/sources/linux/parse-source.ts";
+import type { SourceParser } from "../../src/capabilities/sources/linux/source-content.ts";
 import { sourceReader } from "../../src/capabilities/sources/linux/source-reader.ts";
 import { ApiClient } from "../../src/client/api-client.ts";
 import { SharedInformers } from "../../src/client/shared-informers.ts";
@@ -22,8 +25,11 @@ export const configMap = (name: string, value = "1") =>
 
 export type SourceFleet = Awaited<ReturnType<typeof openSourceFleet>>;
 
-/** The ServiceAccount `deployer` may do everything in the namespace `default`. */
-export async function openSourceFleet() {
+/**
+ * The ServiceAccount `deployer` may do everything in the namespace `default`. By default the parser runs in this
+ * process, which saves a second for each change.
+ */
+export async function openSourceFleet(parse: SourceParser = parseSource) {
   const api = await TestApi.open();
   const home = mkdtempSync(join(tmpdir(), "bramble-source-"));
   const directory = mkdtempSync(join(tmpdir(), "bramble-source-run-"));
@@ -46,7 +52,7 @@ export async function openSourceFleet() {
   };
   const ports: SourcePorts = {
     actAs: (account) => accountTransport(api.api, account),
-    openReader: async (uid, namespace) => sourceReader({ directory, uid, namespace, board: state.board, clock }),
+    openReader: async (uid, namespace) => sourceReader({ directory, uid, namespace, board: state.board, clock, parse }),
   };
   const syncs = new Map<string, SourceSync>();
   const create = async (path: string, object: object) => {

@@ -121,3 +121,12 @@ describe("the cost of an expression", () => {
     expect(costMax - budget.left).toBeLessThan(50);
   });
 });
+
+it.each([
+  ["is too long", `${" ".repeat(100_000)}true`, "must be no more than 100000 characters"],
+  ["is too deep", `${"(".repeat(1_000)}true${")".repeat(1_000)}`, "nested too deep: the limit is 250 levels"],
+  ["has a huge pattern", `'a'.matches('${"a{1000}".repeat(2_000)}')`, "no more than 20000 characters"],
+  ["repeats much in a pattern", `'${"a".repeat(10_000)}'.matches('(a?){1000}b')`, "cost limit exceeded"],
+])("an expression that %s is refused", (_, text, words) => {
+  expect(() => evaluate(text)).toThrow(words);
+});

@@ -2,6 +2,7 @@
 
 import { type ASTNode, type Environment, Optional, type ParsedExpression } from "@marcbachmann/cel-js";
 import { messageOf } from "../../lib/errors.ts";
+import { nestedTooDeep } from "../../lib/nesting.ts";
 import { remembered } from "../../lib/remembered.ts";
 import { environmentWith, type Variables } from "./environment.ts";
 import { typedObjectName } from "./functions/patches.ts";
@@ -33,13 +34,18 @@ const resultTypes: Readonly<Record<ResultType, RegExp>> = {
 };
 const resultNames: Readonly<Partial<Record<ResultType, string>>> = { object: "Object", patch: "list(JSONPatch)" };
 
+/** The same limit as in Kubernetes. */
+const lengthMax = 100_000;
+
 /** Throws `CompileError`. */
 export function compileExpression(text: string, variables: Variables, result: ResultType): Expression {
+  if (text.length > lengthMax) throw new CompileError(`must be no more than ${lengthMax} characters`);
   let parsed: ParsedExpression;
   try {
     parsed = parseExpression(environmentWith(variables), rewriteTypedLiterals(text));
   } catch (thrown) {
-    throw new CompileError(`compilation failed: ${firstLine(thrown)}`);
+    const why = firstLine(thrown).replace(/^Exceeded maxDepth \((\d+)\)/u, (_, max) => nestedTooDeep(Number(max)));
+    throw new CompileError(`compilation failed: ${why}`);
   }
   findNode(parsed.ast, useLinearMatching);
   const { valid, type, error } = parsed.check();

@@ -4,7 +4,7 @@
  */
 import type { ObjectMeta } from "../../api/meta/object-meta.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
-import { nestingMax } from "../../api/meta/without-nulls.ts";
+import { nestingMax } from "../../lib/nesting.ts";
 import { emptyFieldSet, type FieldNode, type FieldSet, fieldNode } from "./field-set.ts";
 import { fieldSetText, fieldsV1Json, parseFieldSetText } from "./field-set-text.ts";
 import { readElement } from "./path-element.ts";

@@ -1,7 +1,7 @@
 /** Parses a file of a ManifestSource into objects. Only this module depends on the formats of such files. */
-import { isMap, isNode, isScalar, isSeq, type Node } from "yaml";
-import { manifestObjects, type PlainObject } from "../../api/rules/manifests/manifest-object.ts";
-import type { PlacedObject } from "../../api/rules/manifests/placed-object.ts";
+import { isMap, isNode, isScalar, isSeq } from "yaml";
+import { manifestObjects } from "../../api/rules/manifests/manifest-object.ts";
+import { type FieldLines, type ObjectInFile, placeObject } from "../../api/rules/manifests/placed-object.ts";
 import { pathSegment } from "../../api/validation/names.ts";
 import { UsageError } from "../../lib/errors.ts";
 import { textOfBytes, UnreadableTextError } from "../../lib/text-of-bytes.ts";
@@ -15,7 +15,7 @@ export interface ManifestFile {
 }
 
 /** Parses lazily. Throws `UsageError` with a message that begins with the file and line. */
-export function* objectsOfFile(file: ManifestFile): Generator<PlacedObject> {
+export function* objectsOfFile(file: ManifestFile): Generator<ObjectInFile> {
   const { path, bytes } = file;
   // A file is empty while a program rewrites it, and often after a power cut. That must not prune its objects.
   if (bytes.length === 0) throw new UsageError(`${path} is empty: fill it or delete it`);
@@ -32,23 +32,33 @@ export function* objectsOfFile(file: ManifestFile): Generator<PlacedObject> {
   }
 }
 
-function objectsOfDocument(file: ManifestFile, document: YamlDocument): PlacedObject[] {
+function objectsOfDocument({ path }: ManifestFile, document: YamlDocument): ObjectInFile[] {
   const { contents } = document.parsed;
-  const line = document.lineOf(contents);
+  const root = linesOf(document, contents, document.lineOf(contents));
   const isList = isMap(contents) && isSeq(contents.get("items")) && String(contents.get("kind")).endsWith("List");
-  return manifestObjects(yamlValue(document), `${file.path}:${line}`).map((object, index) =>
-    withSourcePosition(file, line, isList ? `items[${index}].` : "", object),
-  );
+  const items = isList ? root[1]?.["items"]?.[1] : undefined;
+  return manifestObjects(yamlValue(document), `${path}:${root[0]}`).map((object, index) => {
+    const found = { object, file: path, lines: JSON.stringify(items?.[index] ?? root) };
+    checkIdentity(found);
+    return found;
+  });
 }
 
-/** Syntax trees are large, so the file is parsed again when a field's line is needed. */
-function withSourcePosition(file: ManifestFile, line: number, prefix: string, object: PlainObject): PlacedObject {
-  const lines = new Map([["", line]]);
-  const placeOf = (field = "") => {
-    const path = prefix + field;
-    if (!lines.has(path)) lines.set(path, lineOfField(file, line, path));
-    return `${file.path}:${lines.get(path)}`;
-  };
+/** The lines of a node that begins at `line`. A field has the line of its key. */
+function linesOf(document: YamlDocument, node: unknown, line: number): FieldLines {
+  const entry = (name: unknown, start: unknown, value: unknown) =>
+    [String(name), linesOf(document, value, isNode(start) ? document.lineOf(start) : line)] as const;
+  if (isSeq(node)) return [line, Object.fromEntries(node.items.map((item, index) => entry(index, item, item)))];
+  if (!isMap(node)) return [line];
+  return [
+    line,
+    Object.fromEntries(node.items.map(({ key, value }) => entry(isScalar(key) ? key.value : "", key, value))),
+  ];
+}
+
+/** Throws `UsageError` unless the object's name, namespace and version can be parts of a request's path. */
+function checkIdentity(found: ObjectInFile): void {
+  const { object, placeOf } = placeObject(found);
   const { name = "", namespace } = object.metadata;
   const refuse = (field: string, why: string) => new UsageError(`${placeOf(field)}: ${field} ${why}`);
   if (name === "") throw refuse("metadata.name", "is missing: name the object");
@@ -59,20 +69,4 @@ function withSourcePosition(file: ManifestFile, line: number, prefix: string, ob
   }
   if (!/^([a-z\d][a-z\d.-]{0,252}\/)?[a-z\d-]{1,63}$/i.test(object.apiVersion))
     throw refuse("apiVersion", "must be like v1 or apps/v1");
-  return { object, name, placeOf };
-}
-
-/** Returns the line of the deepest part of `path` that exists in the document at `line`. */
-function lineOfField({ bytes }: ManifestFile, line: number, path: string): number {
-  const document = eachYamlDocument(textOfBytes(bytes)).find((each) => each.lineOf(each.parsed.contents) === line);
-  let node: unknown = document?.parsed.contents;
-  let found: Node | undefined;
-  for (const [, index, name = index] of path.matchAll(/\[([^\]]*)\]|([^.[]+)/g)) {
-    const pair = isMap(node) ? node.items.find(({ key }) => isScalar(key) && key.value === name) : undefined;
-    node = isSeq(node) ? node.items[Number(name)] : pair?.value;
-    const start = pair?.key ?? node;
-    if (!isNode(start)) break;
-    found = start;
-  }
-  return found === undefined ? line : (document?.lineOf(found) ?? line);
 }

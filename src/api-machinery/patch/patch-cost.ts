@@ -1,6 +1,8 @@
 /** Bounds the work that a patch causes beyond its own size, while it is applied: a short patch can ask for a lot. */
+
 import { ApiError } from "../../api/api-error.ts";
 import { isPlainObject } from "../../api/meta/schema.ts";
+import { nestedTooDeep } from "../../lib/nesting.ts";
 
 /** The number of bytes that all copy operations of one patch may add. */
 const copiedBytesMax = 3 * 1024 * 1024;
@@ -24,7 +26,7 @@ export class PatchCost {
 /** Returns a deep copy, and charges the work to `cost` if given. Throws `ApiError` (413). */
 export function copyJson(value: unknown, cost?: PatchCost, nesting = 0): unknown {
   cost?.spend(1, typeof value === "string" ? value.length : 0);
-  if (nesting > nestingMax) throw ApiError.badRequest(`the patch nests the object more than ${nestingMax} levels deep`);
+  if (nesting > nestingMax) throw ApiError.badRequest(`the patched object is ${nestedTooDeep(nestingMax)}`);
   if (Array.isArray(value)) return value.map((element) => copyJson(element, cost, nesting + 1));
   if (!isPlainObject(value)) return value;
   const copy: Record<string, unknown> = {};

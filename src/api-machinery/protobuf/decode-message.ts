@@ -5,6 +5,7 @@
 
 import type { z } from "zod";
 import { fieldsOf, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
 import { fieldNumbers } from "./field-numbers.ts";
 import { numberedFields } from "./numbered-fields.ts";
 import { readBase64, readNumber, readRawJson, readText, type ValueReader, wellKnownReaders } from "./value-readers.ts";
@@ -12,8 +13,6 @@ import { bytesOf, MalformedProtobufError, type WireField, wireFields } from "./w
 
 /** The limit on fields in one body, since objects need far more memory than their encoding. */
 const fieldsMax = 100_000;
-/** Some schemas are recursive: the body decides how deep they go. */
-const depthMax = 100;
 
 /** The fields and levels read so far in one body. */
 interface Reading {
@@ -50,7 +49,7 @@ function readMessage(schema: Unwrapped, message: Uint8Array, reading: Reading): 
 
 function decodeFields(plan: Plan, found: Found, message: Uint8Array, reading: Reading): void {
   reading.depth += 1;
-  if (reading.depth > depthMax) throw new MalformedProtobufError("it is nested too deeply");
+  if (reading.depth > nestingMax) throw new MalformedProtobufError(`it is ${nestedTooDeep()}`);
   for (const field of wireFields(message)) {
     reading.fields += 1;
     if (reading.fields > fieldsMax) throw new MalformedProtobufError(`it has more than ${fieldsMax} fields`);

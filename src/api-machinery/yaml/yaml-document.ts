@@ -1,4 +1,5 @@
 /** Parses YAML into documents of typed nodes. `yaml-value.ts` turns these into values. */
+
 import {
   type Alias,
   Composer,
@@ -12,6 +13,7 @@ import {
   type Scalar,
   visit,
 } from "yaml";
+import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 
 export interface YamlDocument {
@@ -26,34 +28,19 @@ export interface YamlDocument {
  * line and column. A key may occur twice only with `keepsLast`; then the last one counts, as for kubectl.
  */
 export function parseYaml(text: string, { keepsLast = false }: { readonly keepsLast?: boolean } = {}): YamlDocument[] {
-  return catchDeepNesting(() => [...parsedDocuments(text, keepsLast)]);
+  return [...parsedDocuments(text, keepsLast, Number.POSITIVE_INFINITY)];
 }
 
 /** The same limit as for one API request. Each token costs kilobytes and dozens of microseconds. */
-const tokensMax = 25_000;
+const documentTokensMax = 25_000;
 
-/** Like `parseYaml`, but yields one size-limited document at a time, so the caller can do other work in between. */
-export function* eachYamlDocument(text: string): Generator<YamlDocument> {
-  const documents = parsedDocuments(text, false, limitedTokens);
-  const next = () => catchDeepNesting(() => documents.next());
-  for (let step = next(); step.done !== true; step = next()) yield step.value;
+/** Like `parseYaml`, but yields one size-limited document at a time, so that only one syntax tree is in memory. */
+export function eachYamlDocument(text: string): Generator<YamlDocument> {
+  return parsedDocuments(text, false, documentTokensMax);
 }
 
-/** Runs `read`, and reports a stack overflow from deep nesting as an `UnreadableTextError`. */
-export function catchDeepNesting<Result>(read: () => Result): Result {
-  try {
-    return read();
-  } catch (thrown) {
-    if (thrown instanceof RangeError) throw new UnreadableTextError("nested too deep");
-    throw thrown;
-  }
-}
-
-function allTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
-  return new Parser(lines.addNewLine).parse(text);
-}
-
-function* limitedTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
+/** Checks size and depth as it reads, because the library has no limits and builds its nodes recursively. */
+function* limitedTokens(text: string, lines: LineCounter, tokensMax: number): Iterable<CST.Token> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
   let count = 0;
@@ -68,27 +55,30 @@ function* limitedTokens(text: string, lines: LineCounter): Iterable<CST.Token> {
       if (token.type === "document" && CST.isCollection(token.value)) [count, line] = [0, lines.lineStarts.length];
       yield token;
     }
+    if (parser.stack.length > nestingMax && parser.stack.filter(CST.isCollection).length > nestingMax)
+      throw new UnreadableTextError(nestedTooDeep(), lines.lineStarts.length);
   }
   yield* parser.end();
 }
 
-function* parsedDocuments(source: string, keepsLast: boolean, tokensOf = allTokens): Generator<YamlDocument> {
+function* parsedDocuments(source: string, keepsLast: boolean, tokensMax: number): Generator<YamlDocument> {
   const lines = new LineCounter();
   const text = source.replace(/^\uFEFF/, "").replaceAll(/\r\n?/g, "\n");
   const composer = new Composer({
     logLevel: "silent",
     resolveKnownTags: false,
     schema: "failsafe",
-    uniqueKeys: !keepsLast,
+    // The library would compare each key of a map with all earlier ones.
+    uniqueKeys: false,
   });
-  for (const parsed of composer.compose(tokensOf(text, lines))) {
+  for (const parsed of composer.compose(limitedTokens(text, lines, tokensMax))) {
     if (!hasContentOrErrors(parsed)) continue;
     const [error] = parsed.errors;
     if (error !== undefined) {
-      if (error.code === "DUPLICATE_KEY") refuseRepeatedKey(parsed, lines);
       const { line, col } = lines.linePos(error.pos[0]);
       throw new UnreadableTextError(explainSyntaxError(error.message, text.split("\n", line).at(-1) ?? ""), line, col);
     }
+    if (!keepsLast) refuseRepeatedKey(parsed, lines);
     const lineOf = (node: Node | null | undefined) => lines.linePos(node?.range?.[0] ?? 0).line;
     // If a no-break space follows every colon, YAML parses the whole document as one string.
     const { contents } = parsed;

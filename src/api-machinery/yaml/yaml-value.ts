@@ -1,13 +1,17 @@
 /** Converts a YAML document to a value, either as kubectl does or guided by a settings schema. */
+
 import { type Alias, isAlias, isMap, isScalar, isSeq, type Node, Scalar, type YAMLMap } from "yaml";
 import type { z } from "zod";
 import { elementSchema, fieldSchema, type Unwrapped, unwrap } from "../../api/meta/schema-walk.ts";
+import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
 import { UnreadableTextError } from "../../lib/text-of-bytes.ts";
 import { type PlainValue, plainValue } from "./plain-value.ts";
-import { catchDeepNesting, type YamlDocument } from "./yaml-document.ts";
+import type { YamlDocument } from "./yaml-document.ts";
 
-/** The number of values that aliases may add to a document. */
-const repeatedValuesMax = 50_000;
+/** The number of keys and values that aliases may add to a document. */
+const repeatedValuesMax = 100_000;
+/** A text counts as one more value for each this many characters. */
+const charactersPerValue = 64;
 const mergeKey = "<<";
 const coreTag = "tag:yaml.org,2002:";
 const typedTags = new Set(["int", "float", "bool", "null"].map((name) => `${coreTag}${name}`));
@@ -26,7 +30,7 @@ export function settingsValue(document: YamlDocument, schema: z.core.$ZodType): 
 }
 
 function read(document: YamlDocument, expected: Unwrapped | undefined): unknown {
-  return catchDeepNesting(() => new Reading(document).value(document.parsed.contents, expected));
+  return new Reading(document).value(document.parsed.contents, expected);
 }
 
 type MaybeNode = Node | null | undefined;
@@ -35,14 +39,29 @@ class Reading {
   readonly #document: YamlDocument;
   readonly #open = new Set<Node>();
   #repeatedValues = 0;
+  #depth = 0;
 
   constructor(document: YamlDocument) {
     this.#document = document;
   }
 
   value(node: MaybeNode, expected: Unwrapped | undefined): unknown {
-    if (this.#open.size > 0 && ++this.#repeatedValues > repeatedValuesMax)
-      throw new UnreadableTextError("too many aliases: write the values out");
+    return this.#withinLimits(node, () => this.#readValue(node, expected));
+  }
+
+  /** Counts a node and its depth. Aliases can make both far larger than they are in the text. */
+  #withinLimits<Result>(node: MaybeNode, read: () => Result): Result {
+    const length = isScalar(node) ? (node.source?.length ?? 0) : 0;
+    if (this.#open.size > 0) this.#repeatedValues += 1 + Math.floor(length / charactersPerValue);
+    if (this.#repeatedValues > repeatedValuesMax) throw this.#errorAt(node, "too many aliases: write the values out");
+    if (this.#depth > nestingMax) throw this.#errorAt(node, nestedTooDeep());
+    this.#depth += 1;
+    const result = read();
+    this.#depth -= 1;
+    return result;
+  }
+
+  #readValue(node: MaybeNode, expected: Unwrapped | undefined): unknown {
     if (isAlias(node)) return this.#followAlias(node, (target) => this.value(target, expected));
     const element = elementSchema(expected);
     if (isSeq<Node>(node))
@@ -64,7 +83,7 @@ class Reading {
         for (const [merged, item] of this.#readMergedMaps(value, expected)) entries.set(merged, item);
         continue;
       }
-      const name = this.#readKey(key, expected);
+      const name = this.#withinLimits(key, () => this.#readKey(key, expected));
       const item = this.value(value, fieldOf(expected, name));
       if (item !== undefined) entries.set(name, item);
     }
@@ -73,15 +92,18 @@ class Reading {
 
   /** Reads the maps of a merge key (`<<`). If several have the same key, the first one wins. */
   #readMergedMaps(node: MaybeNode, expected: Unwrapped | undefined): Map<string, unknown> {
-    if (isAlias(node)) return this.#followAlias(node, (target) => this.#readMergedMaps(target, expected));
-    if (isMap<Node, Node | null>(node)) return this.#readEntries(node, expected);
-    if (isSeq<Node>(node))
-      return new Map(node.items.toReversed().flatMap((item) => [...this.#readMergedMaps(item, expected)]));
-    throw this.#errorAt(node, `${mergeKey} takes in other maps, and this is none`);
+    return this.#withinLimits(node, () => {
+      if (isAlias(node)) return this.#followAlias(node, (target) => this.#readMergedMaps(target, expected));
+      if (isMap<Node, Node | null>(node)) return this.#readEntries(node, expected);
+      if (isSeq<Node>(node))
+        return new Map(node.items.toReversed().flatMap((item) => [...this.#readMergedMaps(item, expected)]));
+      throw this.#errorAt(node, `${mergeKey} takes in other maps, and this is none`);
+    });
   }
 
   #readKey(key: Node, expected: Unwrapped | undefined): string {
-    if (isAlias(key)) return this.#followAlias(key, (target) => this.#readKey(target, expected));
+    if (isAlias(key))
+      return this.#followAlias(key, (target) => this.#withinLimits(target, () => this.#readKey(target, expected)));
     const value = isScalar(key) ? (expected === undefined ? this.#readScalar(key) : key.source) : null;
     if (value === null || value === undefined) throw this.#errorAt(key, "a key must be text");
     return String(value);

@@ -1,6 +1,8 @@
 /** Validates the JSON Schema of a custom kind, with Kubernetes' messages. */
+
 import { issueToCause } from "../parse-object.ts";
 import { type Cause, invalid, required } from "../validation/cause.ts";
+import { patternSizeFault } from "../validation/pattern-size.ts";
 import { parseStructuralSchema, type StructuralSchema, structuralIssues } from "./structural-schema.ts";
 import { isPattern } from "./validate-value.ts";
 
@@ -57,6 +59,9 @@ function validateChildSchemas(schema: StructuralSchema, path: string, isLoose: b
 }
 
 function validatePattern({ pattern }: StructuralSchema, path: string): Cause[] {
-  if (pattern === undefined || isPattern(pattern)) return [];
+  if (pattern === undefined) return [];
+  const tooLarge = patternSizeFault(pattern);
+  if (tooLarge !== undefined) return [invalid(`${path}.pattern`, pattern, tooLarge)];
+  if (isPattern(pattern)) return [];
   return [invalid(`${path}.pattern`, pattern, "must be a valid regular expression in RE2's syntax")];
 }

@@ -14,6 +14,7 @@ import {
   tooMany,
   typeInvalid,
 } from "../validation/cause.ts";
+import { patternSize, patternSizeMax } from "../validation/pattern-size.ts";
 import { hasFormat } from "../validation/text-format.ts";
 import type { StructuralSchema } from "./structural-schema.ts";
 
@@ -80,8 +81,7 @@ function validateString(schema: StructuralSchema, value: string, path: string): 
   if (length < minLength)
     causes.push(invalid(path, value, formatBodyMessage(path, `should be at least ${minLength} chars long`)));
   if (length > maxLength) causes.push(tooLong(path, maxLength));
-  if (pattern !== undefined && !matchesPattern(pattern, value))
-    causes.push(invalid(path, value, formatBodyMessage(path, `should match '${pattern}'`)));
+  if (pattern !== undefined) causes.push(...validateMatch(pattern, value, path));
   if (format !== undefined && !hasFormat(format, value))
     causes.push(
       typeInvalid(path, value, formatBodyMessage(path, `must be of type ${format}: ${JSON.stringify(value)}`)),
@@ -89,11 +89,20 @@ function validateString(schema: StructuralSchema, value: string, path: string): 
   return causes;
 }
 
-const compiled = remembered((pattern) => RE2JS.compile(pattern), { keptMax: 1000 });
+/** Limit on a text's length times its pattern's size. It allows 1 MB of base64 with the usual pattern for it. */
+const matchStepsMax = 50_000_000;
+
+const compiled = remembered(
+  (pattern) => ({ expression: RE2JS.compile(pattern), size: Math.min(patternSize(pattern), patternSizeMax) }),
+  { keptMax: 1000 },
+);
 
 /** Matches with RE2, because patterns are untrusted and RE2 runs in linear time for any pattern. */
-function matchesPattern(pattern: string, value: string): boolean {
-  return compiled(pattern).matcher(value).find();
+function validateMatch(pattern: string, value: string, path: string): Cause[] {
+  const { expression, size } = compiled(pattern);
+  if (value.length * size > matchStepsMax) return [tooLong(path, Math.floor(matchStepsMax / size))];
+  if (expression.matcher(value).find()) return [];
+  return [invalid(path, value, formatBodyMessage(path, `should match '${pattern}'`))];
 }
 
 /** Whether RE2 supports a pattern. */

@@ -1,11 +1,14 @@
 /** Validates a pod's affinity, tolerations and node selector. */
-import { type Cause, invalid, required } from "../validation/cause.ts";
+import { type SelectorCondition, selectorSizeFault } from "../selectors/selector-size.ts";
+import { type Cause, forbidden, invalid, required } from "../validation/cause.ts";
 import { validateLabelSelector } from "../validation/label-selector.ts";
 import { labelKey } from "../validation/names.ts";
 import type { Affinity, PodAffinityTerm, Toleration } from "./affinity.ts";
 import type { NodeSelector, NodeSelectorTerm } from "./node-selector.ts";
 
 export function validateAffinity(affinity: Affinity | undefined, path: string): Cause[] {
+  const tooLarge = affinity && selectorSizeFault(conditionsOf(affinity));
+  if (tooLarge !== undefined) return [forbidden(path, tooLarge)];
   const causes: Cause[] = [];
   const node = affinity?.nodeAffinity;
   const nodePath = `${path}.nodeAffinity`;
@@ -35,6 +38,22 @@ export function validateAffinity(affinity: Affinity | undefined, path: string): 
     }
   }
   return causes;
+}
+
+/** The conditions of all terms, which the scheduler evaluates together. A term for pods counts as one itself. */
+function conditionsOf({ nodeAffinity: node, podAffinity, podAntiAffinity }: Affinity): SelectorCondition[] {
+  const nodeTerms = [
+    ...(node?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? []),
+    ...(node?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ preference }) => preference),
+  ];
+  const podTerms = [podAffinity, podAntiAffinity].flatMap((pods) => [
+    ...(pods?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+    ...(pods?.preferredDuringSchedulingIgnoredDuringExecution ?? []).map(({ podAffinityTerm }) => podAffinityTerm),
+  ]);
+  return [
+    ...nodeTerms.flatMap(({ matchExpressions = [], matchFields = [] }) => [...matchExpressions, ...matchFields]),
+    ...podTerms.flatMap(({ labelSelector }) => [{}, ...(labelSelector?.matchExpressions ?? [])]),
+  ];
 }
 
 function validateWeight(weight: number, path: string): Cause[] {

@@ -1,10 +1,9 @@
 /** Removes nulls that clients send: most mean that a field is absent. */
+
 import type { z } from "zod";
+import { nestingMax } from "../../lib/nesting.ts";
 import { apiMetaOf, isPlainObject } from "./schema.ts";
 import { fieldsOf, type Unwrapped, unwrap } from "./schema-walk.ts";
-
-/** The maximum nesting depth. Far deeper than any schema, it protects against stack overflow attacks. */
-export const nestingMax = 100;
 
 type AnySchema = z.core.$ZodType;
 

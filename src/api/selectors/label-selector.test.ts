@@ -80,7 +80,7 @@ describe("parseLabelSelector", () => {
 
   it("takes time in proportion to the text", () => {
     const long = Array.from({ length: 20_000 }, (_, index) => `k${index} notin (a,b)`).join(",");
-    expect(requirements(long)).toHaveLength(20_000);
+    expect(() => requirements(long)).toThrow("no more than 1000 conditions");
     expect(parseLabelSelector("(".repeat(200_000)).ok).toBe(false);
   });
 });

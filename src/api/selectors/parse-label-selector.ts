@@ -1,6 +1,8 @@
 /** Reads label selectors as queries write them: `app=web,tier in (a,b),!old,size>3`. */
+
 import { labelKey, labelValue } from "../validation/names.ts";
 import { type LabelRequirement, parseLabelInteger } from "./label-selector.ts";
+import { selectorSizeFault } from "./selector-size.ts";
 
 export type ParsedLabelSelector =
   | { readonly ok: true; readonly requirements: readonly LabelRequirement[] }
@@ -23,7 +25,9 @@ const space = new Set([" ", "\t", "\n", "\r"]);
 /** Parses a label selector in linear time. An empty text selects everything. */
 export function parseLabelSelector(text: string): ParsedLabelSelector {
   try {
-    return { ok: true, requirements: new Parser(tokenize(text)).requirements() };
+    const requirements = new Parser(tokenize(text)).requirements();
+    const tooLarge = selectorSizeFault(requirements);
+    return tooLarge === undefined ? { ok: true, requirements } : { ok: false, message: `a selector ${tooLarge}` };
   } catch (error) {
     if (error instanceof SelectorSyntaxError)
       return { ok: false, message: `unable to parse requirement: ${error.message}` };

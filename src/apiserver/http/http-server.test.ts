@@ -152,7 +152,7 @@ describe("bodies", () => {
   it.each([
     ["malformed JSON", '{"metadata":{"name":"a"},,}', "application/json", 400, "line 1 column"],
     ["malformed YAML", "a: [1\nb: 2", "application/yaml", 400, "line 2 column 1"],
-    ["nesting", "[".repeat(100_000), "application/json", 400, "nested more than 100"],
+    ["nesting", "[".repeat(100_000), "application/json", 400, "nested too deep: the limit is 100"],
     ["no UTF-8", Buffer.from([0x22, 0xff, 0x22]), "application/json", 400, "UTF-8"],
     ["another type", "x", "text/plain", 415, "application/json"],
     ["an empty envelope", "k8s\0", "application/vnd.kubernetes.protobuf", 400, 'no kind "" is registered'],

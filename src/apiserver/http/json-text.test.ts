@@ -10,8 +10,8 @@ describe("parseJsonText", () => {
     ['{"a":1', "line 1 column 7"],
     ["", "line 1 column 1"],
     ['{"a":1}}', "line 1 column 8"],
-    ["[".repeat(1_000_000), "nested more than 100 levels deep (line 1 column 101)"],
-    [`{"a":"\\"[[[","b":${"[".repeat(101)}`, "nested more than"],
+    ["[".repeat(1_000_000), "nested too deep: the limit is 100 levels (line 1 column 101)"],
+    [`{"a":"\\"[[[","b":${"[".repeat(101)}`, "nested too deep"],
     [`{"text":"\\\\","b":[${"0,".repeat(100_000)}0]}`, "more than 32000 values (line 1 column 640"],
   ])("says where %j goes wrong", (text, where) => {
     expect(() => parseJsonText(text)).toThrow(where);
@@ -51,9 +51,27 @@ describe("parseYamlText", () => {
   it.each([
     ["two documents", "a: 1\n---\nb: 2\n", "more than one document"],
     ["a tab", "a:\n\t- b", "line 2 column 1"],
+    [
+      "a billion merged maps that are empty",
+      ["a0: &a0 {}", ...Array.from({ length: 30 }, (_, n) => `a${n + 1}: &a${n + 1} {<<: [*a${n}, *a${n}]}`)].join(
+        "\n",
+      ),
+      "too many aliases",
+    ],
+    ["a long text, many times", `a: &a ${"x".repeat(1e6)}\nb: [${"*a,".repeat(5_000)}]`, "too many aliases"],
+    ["a long key, many times", `a: &a ${"x".repeat(1e6)}\nb: [${"{*a : 1},".repeat(2_000)}]`, "too many aliases"],
+    [
+      "depth through aliases",
+      ["a0: &a0 1", ...Array.from({ length: 200 }, (_, n) => `a${n + 1}: &a${n + 1} [*a${n}]`)].join("\n"),
+      "nested too deep: the limit is 100",
+    ],
     ["a billion laughs", laughs.join("\n"), "too many aliases"],
     ["an alias within itself", "a: &x [*x]", "refers to what contains it"],
-    ["depth", Array.from({ length: 300 }, (_, depth) => `${" ".repeat(depth)}a:`).join("\n"), "nested more than 100"],
+    [
+      "depth",
+      Array.from({ length: 300 }, (_, depth) => `${" ".repeat(depth)}a:`).join("\n"),
+      "nested too deep: the limit is 100",
+    ],
     ["more depth", "[".repeat(20_000), "line 1"],
     ["more than is understood in a moment", "- 0\n".repeat(700_000), "send it as JSON"],
     ["nothing", "", "empty"],

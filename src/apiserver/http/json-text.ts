@@ -2,9 +2,10 @@
  * Parses JSON of untrusted clients. Depth and number of values are limited first, and errors name their position. Also
  * finds fields that an object names twice, of which parsing keeps the last.
  */
-import type { DuplicateField } from "../../api/exchange.ts";
 
-const depthMax = 100;
+import type { DuplicateField } from "../../api/exchange.ts";
+import { nestedTooDeep, nestingMax } from "../../lib/nesting.ts";
+
 /** Each JSON value costs 25 µs and a kilobyte until it is stored; the largest known definitions have 22,000. */
 const objectValuesMax = 32_000;
 /** Enough values for the 10,000 operations that a JSON patch may have; these are not stored themselves. */
@@ -80,8 +81,8 @@ function checkShape(text: string, valuesMax: number): number {
         names += 1;
         break;
     }
-    if (depth > depthMax) {
-      throw new MalformedTextError(`nested more than ${depthMax} levels deep (${describeOffset(text, offset)})`);
+    if (depth > nestingMax) {
+      throw new MalformedTextError(`${nestedTooDeep()} (${describeOffset(text, offset)})`);
     }
     if (values > valuesMax) {
       throw new MalformedTextError(`more than ${valuesMax} values (${describeOffset(text, offset)})`);

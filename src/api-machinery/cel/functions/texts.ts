@@ -2,6 +2,7 @@
 
 import type { Environment } from "@marcbachmann/cel-js";
 import { RE2JS } from "re2js";
+import { patternSize, patternSizeFault } from "../../../api/validation/pattern-size.ts";
 import { remembered } from "../../../lib/remembered.ts";
 import { charge } from "../metered.ts";
 
@@ -45,9 +46,13 @@ export function addTextFunctions(environment: Environment): void {
     .registerFunction("string.format(list): string", formatTemplate, sync);
 }
 
-function compilePattern(pattern: string): RE2JS {
+function compilePattern(pattern: string): { readonly expression: RE2JS; readonly size: number } {
   charge(pattern.length);
-  return RE2JS.compile(pattern);
+  const fault = patternSizeFault(pattern);
+  if (fault !== undefined) throw new Error(`a regular expression ${fault}`);
+  const size = patternSize(pattern);
+  charge(size);
+  return { expression: RE2JS.compile(pattern), size };
 }
 
 const compiledPattern = remembered(compilePattern, { keptMax: 200 });
@@ -55,8 +60,9 @@ const compiledPattern = remembered(compilePattern, { keptMax: 200 });
 const patternPart = 4;
 
 function matcher(text: string, pattern: string) {
-  charge((text.length * Math.max(1, pattern.length / patternPart)) / 10);
-  return compiledPattern(pattern).matcher(text);
+  const { expression, size } = compiledPattern(pattern);
+  charge((text.length * Math.max(1, size / patternPart)) / 10);
+  return expression.matcher(text);
 }
 
 function findAll(text: string, pattern: string, max: number): string[] {

@@ -35,7 +35,7 @@ import { SourceObjects } from "./source-objects.ts";
 const suspended: SyncCondition = { status: "Unknown", reason: "Suspended", message: "spec.suspend is set" };
 /** A new failure is retried soon: a Secret, a binding or a kind may be created just after the object needing it. */
 const firstRetryMs = 5_000;
-const workMsMax = 50;
+const workMsMax = 10;
 const eventsMax = 10;
 const notesMax = 20;
 /** One round at a time per namespace, so that two sources cannot both take the same free claim name. */

@@ -3,32 +3,29 @@
 import { posix } from "node:path";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { isWithin } from "../../../lib/is-within.ts";
+import { nestedTooDeep } from "../../../lib/nesting.ts";
 import { type Converted, convertProject } from "../../compose/contract/convert/convert-project.ts";
 import { composeFileNames, hasManifestKeys, isComposeFile } from "../../compose/contract/is-compose.ts";
 import { loadProject } from "../../compose/contract/load/load-project.ts";
 import { ComposeError, formatNote } from "../../compose/contract/notes.ts";
 import type { ProjectFiles } from "../../compose/contract/project-files.ts";
-import { SourceError, type SourceProject } from "../leader/ports.ts";
-import {
-  checkFileSizes,
-  type FileTree,
-  limits,
-  type Resolved,
-  resolveInTree,
-  type SourceContent,
-  tooLargeError,
-} from "./manifest-tree.ts";
+import { SourceError } from "../leader/ports.ts";
+import { checkFileSizes, type FileTree, limits, type Resolved, resolveInTree, tooLargeError } from "./manifest-tree.ts";
+import type { SourceItem } from "./source-content.ts";
 
 /** The source's root as the converter sees it. No real path of a board is below it. */
 const root = "/.source";
 /** Maximum number of tries. Each try stops at the first unread file. */
 const roundsMax = 100;
+/** The notes of one project that are passed on. A source shows only the first few. */
+const notesMax = 200;
 
-export async function convertComposeProjects(
+/** Yields the projects with their objects, and returns the files that are plain manifests. */
+export async function* convertComposeProjects(
   tree: FileTree,
   files: readonly ManifestFile[],
   namespace: string,
-): Promise<SourceContent> {
+): AsyncGenerator<SourceItem, readonly ManifestFile[]> {
   const lazy = new LazyFiles(tree, files);
   const candidates = files.filter(({ path, bytes }) => isComposeFile(path, bytes)).map(({ path }) => `${root}/${path}`);
   const usual = [...Map.groupBy(candidates, posix.dirname)].flatMap(([folder, paths]) =>
@@ -39,7 +36,6 @@ export async function convertComposeProjects(
   );
   const folders = usual.map(posix.dirname);
   const isOfProject = (path: string) => folders.some((folder) => isWithin(path, folder));
-  const projects: SourceProject[] = [];
   // Outer Compose files come first, because they may include the others.
   for (const path of [
     ...usual.toSorted((one, other) => one.length - other.length),
@@ -50,16 +46,19 @@ export async function convertComposeProjects(
       const defaultName = posix.dirname(path) === root ? namespace : undefined;
       return convertProject(loadProject({ files, paths: [path], workingFolder: root, defaultName }), { namespace });
     });
-    const objects = converted.objects.map(({ object, at }) => ({
-      object,
-      name: object.metadata.name ?? "",
-      placeOf: () => `${at.file}:${at.line}`,
-    }));
-    projects.push({ key: converted.key, shared: converted.shared, objects, notes: converted.notes.map(formatNote) });
+    const { key, shared, notes, objects } = converted;
+    yield { type: "project", project: { key, shared, notes: notes.slice(0, notesMax).map(formatNote) } };
+    for (const { object, at } of objects)
+      yield { type: "converted", found: { object, file: at.file, lines: JSON.stringify([at.line]) } };
   }
   const isManifest = ({ path, bytes }: ManifestFile) =>
     !lazy.used.has(`${root}/${path}`) && (hasManifestKeys(bytes) || !isOfProject(`${root}/${path}`));
-  return { files: files.filter(isManifest), projects };
+  return files.filter(isManifest);
+}
+
+interface Entry extends Resolved {
+  readonly names: readonly string[];
+  readonly size: number;
 }
 
 /** The converter reads synchronously, so it is rerun with the files that it missed until none is missing. */
@@ -67,10 +66,7 @@ class LazyFiles {
   /** The files whose content a conversion has read. */
   readonly used = new Set<string>();
   readonly #tree: FileTree;
-  readonly #entries = new Map<
-    string,
-    (Resolved & { readonly names: readonly string[]; readonly size: number }) | undefined
-  >();
+  readonly #entries = new Map<string, Entry | undefined>();
   readonly #contents: Map<string, Uint8Array>;
 
   constructor(tree: FileTree, known: readonly ManifestFile[]) {
@@ -85,6 +81,8 @@ class LazyFiles {
       const missedContents = new Set<string>();
       const entry = (path: string) => {
         if (!isWithin(path, root)) throw new Error(`it is outside ${this.#tree.name}`);
+        const known = this.#knownFile(path);
+        if (known !== undefined) return known;
         if (!this.#entries.has(path)) missedEntries.add(path);
         return this.#entries.get(path);
       };
@@ -111,10 +109,19 @@ class LazyFiles {
       }
       await this.#loadMissingFiles([...missedEntries], [...missedContents]);
     }
-    throw tooLargeError("a Compose file names files that are nested too deep");
+    throw tooLargeError(`the files that a Compose file names are ${nestedTooDeep(roundsMax)}`);
+  }
+
+  /** The entry of a file that has been read, such as an included one. This saves a try. */
+  #knownFile(absolute: string): Entry | undefined {
+    const path = posix.relative(root, absolute);
+    const size = this.#contents.get(path)?.length;
+    return size === undefined ? undefined : { path, type: "file", names: [], size };
   }
 
   async #loadMissingFiles(paths: readonly string[], contents: readonly string[]): Promise<void> {
+    if (this.#entries.size + paths.length > limits.entries)
+      throw tooLargeError(`Compose files name more than ${limits.entries} files`);
     const found = new Map<string, Resolved | undefined>();
     const find = (path: string) => resolveInTree(this.#tree, ".", posix.relative(root, path));
     for (const path of paths) found.set(path, await find(path));
@@ -124,8 +131,6 @@ class LazyFiles {
       const names = entry?.type === "folder" ? await this.#tree.namesIn(entry.path) : [];
       this.#entries.set(path, entry && { ...entry, names, size: sizes[files.indexOf(entry.path)] ?? 0 });
     }
-    if (this.#entries.size > limits.entries)
-      throw tooLargeError(`Compose files name more than ${limits.entries} files`);
     const small = files.filter((path, index) => (sizes[index] ?? 0) <= smallBytes && !this.#contents.has(path));
     for (const { path, bytes } of await this.#tree.read([...new Set([...contents, ...small])]))
       this.#contents.set(path, bytes);

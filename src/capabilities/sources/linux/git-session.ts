@@ -5,6 +5,7 @@
 
 import { chmod, lchown, mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
+import { setImmediate as otherWork } from "node:timers/promises";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { messageOf } from "../../../lib/errors.ts";
 import { installProgram } from "../../../platform/host/install-program.ts";
@@ -13,9 +14,8 @@ import { fullRefName, isHttps } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, SourceError } from "../leader/ports.ts";
 import { buildGitAccess, type GitAccess } from "./git-access.ts";
 import { explainGitFailure, unreachableError } from "./git-failure.ts";
-import { checkFileSizes, type EntryType, type FileTree, limits, type SourceContent } from "./manifest-tree.ts";
+import { checkFileSizes, type EntryType, type FileTree, limits } from "./manifest-tree.ts";
 import { gitUser, runGit } from "./run-git.ts";
-import { readSourceContent } from "./source-content.ts";
 
 const askTimeoutMs = 60_000;
 const fetchTimeoutMs = 600_000;
@@ -27,6 +27,8 @@ const entryTypes: Readonly<Record<string, EntryType>> = {
   "12": "link",
   "16": "submodule",
 };
+/** The records of a listing that are read before the leader does other work. */
+const recordsInARow = 1_000;
 const localRef = "refs/source";
 
 /** Runs git commands for one source's repository. All methods throw `SourceError`. */
@@ -90,30 +92,30 @@ export class GitSession {
     return (await this.#runForText(["rev-parse", "--verify", `${localRef}^{commit}`])).trim();
   }
 
-  /** The manifests of a fetched commit, with their paths in the repository. */
-  async content(commit: string, namespace: string): Promise<SourceContent> {
+  /** The files of a fetched commit. Their contents are fetched when they are read. */
+  async tree(commit: string): Promise<FileTree> {
+    const entries = new Map<string, { readonly id: string; readonly type: EntryType | undefined }>();
+    const folders = new Map<string, string[]>();
     const listed = await this.#runForText(["ls-tree", "-r", "-t", "-z", commit]);
-    const entries = new Map(
-      Array.from(listed.matchAll(/(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g), ([, mode = "", id = "", path = ""]) => [
-        path,
-        { id, type: entryTypes[mode] },
-      ]),
-    );
-    const folders = Map.groupBy(entries.keys(), (path) => posix.dirname(path));
-    const missing = new Set(
-      (await this.#runForText(["rev-list", "--objects", "--missing=print", "-1", commit])).split("\n"),
-    );
+    await forEachMatch(listed, /(\d\d)\d+ \w+ (\w+)\t([^\0]+)\0/g, ([, mode = "", id = "", path = ""]) => {
+      entries.set(path, { id, type: entryTypes[mode] });
+      const names = folders.get(posix.dirname(path)) ?? [];
+      names.push(posix.basename(path));
+      folders.set(posix.dirname(path), names);
+    });
+    const missing = new Set<string>();
+    const objects = await this.#runForText(["rev-list", "--objects", "--missing=print", "-1", commit]);
+    await forEachMatch(objects, /^\?\w+$/gm, ([line]) => missing.add(line));
     const withIds = (paths: readonly string[]) => paths.map((path) => ({ path, id: entries.get(path)?.id ?? "" }));
     const read = (paths: readonly string[]) => this.#readFiles(withIds(paths), missing);
-    const tree: FileTree = {
+    return {
       name: "the repository",
       typeOf: async (path) => (path === "." ? "folder" : entries.get(path)?.type),
-      namesIn: async (folder) => (folders.get(folder) ?? []).map((path) => posix.basename(path)),
+      namesIn: async (folder) => folders.get(folder) ?? [],
       targetOf: async (link) => new TextDecoder().decode((await read([link]))[0]?.bytes),
       sizesOf: (paths) => this.#fetchFileSizes(withIds(paths), missing),
       read,
     };
-    return readSourceContent(tree, this.#request.git.path ?? ".", namespace);
   }
 
   /** Whether `ancestor` is in the recent history of the fetched `commit`. */
@@ -235,4 +237,13 @@ interface Blob {
 
 function formatIdLines(files: readonly Blob[]): string {
   return files.map(({ id }) => `${id}\n`).join("");
+}
+
+/** Reads a listing in parts, because a repository may have a hundred thousand files. */
+async function forEachMatch(text: string, pattern: RegExp, take: (match: RegExpExecArray) => void): Promise<void> {
+  let count = 0;
+  for (const match of text.matchAll(pattern)) {
+    take(match);
+    if (++count % recordsInARow === 0) await otherWork();
+  }
 }

@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { isManifestName } from "../../../api/rules/manifests/manifest-object.ts";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
-import { SourceError, type SourceProject } from "../leader/ports.ts";
+import { SourceError } from "../leader/ports.ts";
 
 export type EntryType = "file" | "folder" | "link" | "submodule" | "other";
 
@@ -20,17 +20,36 @@ export interface FileTree {
   read(files: readonly string[]): Promise<ManifestFile[]>;
 }
 
-export interface SourceContent {
-  /** The manifest files, without those of Compose projects. */
-  readonly files: readonly ManifestFile[];
-  /** The projects of the tree's Compose files. */
-  readonly projects?: readonly SourceProject[];
+/** One call of a tree's method, as data. */
+export type TreeCall =
+  | { readonly method: "typeOf" | "namesIn" | "targetOf"; readonly path: string }
+  | { readonly method: "sizesOf" | "read"; readonly paths: readonly string[] };
+
+export function callTree(tree: FileTree, call: TreeCall): Promise<unknown> {
+  return "path" in call ? tree[call.method](call.path) : tree[call.method](call.paths);
+}
+
+/** A tree whose calls go to `answer`, which must return what `callTree` does. */
+export function treeOfCalls(name: string, answer: (call: TreeCall) => Promise<unknown>): FileTree {
+  const ask = <Result>(call: TreeCall) => answer(call) as Promise<Result>;
+  return {
+    name,
+    typeOf: (path) => ask({ method: "typeOf", path }),
+    namesIn: (path) => ask({ method: "namesIn", path }),
+    targetOf: (path) => ask({ method: "targetOf", path }),
+    sizesOf: (paths) => ask({ method: "sizesOf", paths }),
+    read: (paths) => ask({ method: "read", paths }),
+  };
 }
 
 export const limits = {
   fileBytes: 1_000_000,
   manifestBytes: 4_000_000,
   objects: 500,
+  /** One object has the limits of a request to the API. They count after aliases and variables are expanded. */
+  objectValues: 32_000,
+  objectBytes: 3 * 2 ** 20,
+  allObjectsBytes: 16_000_000,
   entries: 5_000,
   downloadBytes: 16_000_000,
 } as const;

@@ -1,26 +1,43 @@
 /** Reads the manifests of a folder on this board. */
 
-import { createHash } from "node:crypto";
+import { createHash, type Hash } from "node:crypto";
 import { constants } from "node:fs";
 import { lstat, readdir, readFile, readlink, realpath } from "node:fs/promises";
 import { isAbsolute, join, relative } from "node:path";
+import { setImmediate as otherWork } from "node:timers/promises";
+import { serialize } from "node:v8";
 import type { ManifestFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { ignoreMissing, messageOf } from "../../../lib/errors.ts";
 import { SourceError } from "../leader/ports.ts";
-import { checkFileSizes, type FileTree, type SourceContent } from "./manifest-tree.ts";
-import { readSourceContent } from "./source-content.ts";
+import { callTree, checkFileSizes, type FileTree, type TreeCall, treeOfCalls } from "./manifest-tree.ts";
+import type { SourceContent } from "./source-content.ts";
 
-export interface FolderContent extends SourceContent {
+export interface FolderContent {
+  /** The objects, or the mistake in the files. */
+  readonly parsed: SourceContent | SourceError;
   /** A digest of the files' names and contents. */
   readonly digest: string;
   /** The last change of a manifest or of a folder. */
   readonly changedMs: number;
+  /** The parser's calls to the tree, each with a digest of its answer. */
+  readonly calls: readonly (readonly [call: TreeCall, answer: string])[];
+}
+
+export interface FolderRequest {
+  readonly folder: string;
+  readonly board: string;
+  readonly parse: (tree: FileTree) => Promise<SourceContent | SourceError>;
+  /** An earlier result. The folder is not parsed again if all of its calls get the same answers. */
+  readonly earlier: FolderContent | undefined;
 }
 
 /** Reads the manifests and Compose projects in a folder of this board. Throws `SourceError`. */
-export async function readFolder(folder: string, board: string, namespace: string): Promise<FolderContent> {
+export async function readFolder({ folder, board, parse, earlier }: FolderRequest): Promise<FolderContent> {
   try {
-    return await readFolderContent(await realpath(folder), `the folder ${folder}`, namespace);
+    const root = await realpath(folder);
+    if (!(await lstat(root)).isDirectory()) throw new Error("it is not a folder");
+    const open = () => openFolder(root, `the folder ${folder}`);
+    return (earlier && (await confirmContent(open(), earlier))) ?? (await parseFolder(open(), parse));
   } catch (thrown) {
     if (thrown instanceof SourceError) throw thrown;
     throw new SourceError(
@@ -30,8 +47,52 @@ export async function readFolder(folder: string, board: string, namespace: strin
   }
 }
 
-async function readFolderContent(root: string, name: string, namespace: string): Promise<FolderContent> {
-  if (!(await lstat(root)).isDirectory()) throw new Error("it is not a folder");
+interface OpenFolder {
+  readonly tree: FileTree;
+  /** Has received the name and content of every file that was read. */
+  readonly hash: Hash;
+  /** The last change of anything that was read. */
+  changedMs(): number;
+}
+
+/** Returns the earlier content if it still holds. */
+async function confirmContent(folder: OpenFolder, earlier: FolderContent): Promise<FolderContent | undefined> {
+  for (const [call, answer] of earlier.calls)
+    if ((await digestOfAnswer(callTree(folder.tree, call))) !== answer) return undefined;
+  return { ...earlier, changedMs: folder.changedMs() };
+}
+
+async function parseFolder(
+  { tree, hash, changedMs }: OpenFolder,
+  parse: FolderRequest["parse"],
+): Promise<FolderContent> {
+  const calls: [TreeCall, string][] = [];
+  const parsed = await parse(
+    treeOfCalls(tree.name, async (call) => {
+      const answer = callTree(tree, call);
+      calls.push([call, await digestOfAnswer(answer)]);
+      return answer;
+    }),
+  );
+  if (parsed instanceof SourceError) hash.update(parsed.message);
+  else {
+    // A project's objects also depend on which files exist.
+    for (const { object } of parsed.projects?.flatMap(({ objects }) => objects) ?? []) {
+      hash.update(JSON.stringify(object));
+      await otherWork();
+    }
+  }
+  return { parsed, digest: hash.digest("hex"), changedMs: changedMs(), calls };
+}
+
+/** A failure counts as an answer, too. */
+async function digestOfAnswer(answer: Promise<unknown>): Promise<string> {
+  return createHash("sha256")
+    .update(serialize(await answer.catch(messageOf)))
+    .digest("base64");
+}
+
+function openFolder(root: string, name: string): OpenFolder {
   const hash = createHash("sha256");
   let changedMs = 0;
   const sizeOf = async (path: string) => {
@@ -62,11 +123,7 @@ async function readFolderContent(root: string, name: string, namespace: string):
       return files;
     },
   };
-  const content = await readSourceContent(tree, ".", namespace);
-  // A project's objects also depend on which files exist.
-  for (const { object } of content.projects?.flatMap(({ objects }) => objects) ?? [])
-    hash.update(JSON.stringify(object));
-  return { ...content, digest: hash.digest("hex"), changedMs };
+  return { tree, hash, changedMs: () => changedMs };
 }
 
 async function readEntryType(path: string): ReturnType<FileTree["typeOf"]> {

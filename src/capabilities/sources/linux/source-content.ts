@@ -1,10 +1,37 @@
-/** Reads the manifests of a tree, and converts its Compose files. */
-import { isComposeFile } from "../../compose/contract/is-compose.ts";
-import { type FileTree, findManifestPaths, type SourceContent } from "./manifest-tree.ts";
+/** The port to the parser of a source's files, and the objects that it finds. */
+import { type ObjectInFile, type PlacedObject, placeObject } from "../../../api/rules/manifests/placed-object.ts";
+import type { Snapshot, SourceProject } from "../leader/ports.ts";
+import type { FileTree } from "./manifest-tree.ts";
 
-/** Reads a folder's manifests, and converts its Compose projects for `namespace`. Throws `SourceError`. */
-export async function readSourceContent(tree: FileTree, folder: string, namespace: string): Promise<SourceContent> {
-  const files = await tree.read(await findManifestPaths(tree, folder));
-  if (!files.some(({ path, bytes }) => isComposeFile(path, bytes))) return { files };
-  return (await import("./compose-projects.ts")).convertComposeProjects(tree, files, namespace);
+export interface ParseRequest {
+  readonly tree: FileTree;
+  /** The folder of the manifests in the tree. */
+  readonly folder: string;
+  /** The namespace that Compose projects are converted for. */
+  readonly namespace: string;
+}
+
+/** One result of parsing. A project comes before its objects. */
+export type SourceItem =
+  | { readonly type: "project"; readonly project: Omit<SourceProject, "objects"> }
+  | { readonly type: "converted" | "manifest"; readonly found: ObjectInFile };
+
+/** Throws `SourceError`, and the errors of the tree. */
+export type SourceParser = (request: ParseRequest, signal: AbortSignal) => AsyncIterable<SourceItem>;
+
+export type SourceContent = Pick<Snapshot, "objects" | "projects">;
+
+export async function collectContent(items: AsyncIterable<SourceItem>): Promise<SourceContent> {
+  const objects: PlacedObject[] = [];
+  const projects: (Omit<SourceProject, "objects"> & { readonly objects: PlacedObject[] })[] = [];
+  for await (const item of items) {
+    if (item.type === "project") {
+      projects.push({ ...item.project, objects: [] });
+      continue;
+    }
+    const placed = placeObject(item.found);
+    objects.push(placed);
+    if (item.type === "converted") projects.at(-1)?.objects.push(placed);
+  }
+  return { objects, ...(projects.length > 0 && { projects }) };
 }

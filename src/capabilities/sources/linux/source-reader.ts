@@ -1,17 +1,14 @@
 /** Reads the manifests of one ManifestSource. Each commit or folder state is fetched and parsed only once. */
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { setImmediate as otherWork } from "node:timers/promises";
-import type { PlacedObject } from "../../../api/rules/manifests/placed-object.ts";
-import { objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
 import { type Clock, delay } from "../../../lib/clock.ts";
-import { UsageError } from "../../../lib/errors.ts";
 import { shortRevision } from "../contract/manifest-source.ts";
 import { formatGitLocation } from "../contract/manifest-source-spec.ts";
 import { type RepositoryRequest, type Snapshot, SourceError, type SourceReader } from "../leader/ports.ts";
 import { GitSession } from "./git-session.ts";
-import { limits, type SourceContent, tooLargeError } from "./manifest-tree.ts";
+import type { FileTree } from "./manifest-tree.ts";
 import { type FolderContent, readFolder } from "./read-folder.ts";
+import { collectContent, type SourceContent, type SourceParser } from "./source-content.ts";
 
 export interface SourceReaderOptions {
   /** An in-memory directory, in which the reader creates its own subdirectory. */
@@ -20,22 +17,25 @@ export interface SourceReaderOptions {
   readonly namespace: string;
   readonly board: string;
   readonly clock: Clock;
+  readonly parse: SourceParser;
 }
 
 /** A folder is used only after it is unchanged for this long, so that a half-copied one prunes nothing. */
 const settleMs = 2_000;
 const settleTriesMax = 30;
 
-export function sourceReader({ directory, uid, namespace, board, clock }: SourceReaderOptions): SourceReader {
+export function sourceReader({ directory, uid, namespace, board, clock, parse }: SourceReaderOptions): SourceReader {
   const home = join(directory, uid);
-  /** The last result or error. `after` is the commit that was searched for among the ancestors. */
+  /** The last result or error of a repository. `after` is the commit that was searched for among the ancestors. */
   let known:
     | { readonly key: string; readonly after?: string | undefined; readonly result: Snapshot | SourceError }
     | undefined;
-  const throwIfError = (result: Snapshot | SourceError) => {
-    if (result instanceof SourceError) throw result;
-    return result;
-  };
+  /** The last content of a folder that had stopped changing. */
+  let stable: { readonly folder: string; readonly content: FolderContent } | undefined;
+  const parseTree = (tree: FileTree, folder: string, signal: AbortSignal) =>
+    collectContent(parse({ tree, folder, namespace }, signal));
+  const readFolderAgain = (folder: string, earlier: FolderContent | undefined, signal: AbortSignal) =>
+    readFolder({ folder, board, earlier, parse: (tree) => parseTree(tree, ".", signal).catch(rethrowUnlessPermanent) });
 
   async function waitForStableFolder(
     folder: string,
@@ -45,7 +45,7 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
     let content = first;
     for (let tries = 0; tries < settleTriesMax; tries += 1) {
       await delay(clock, settleMs, signal);
-      const next = await readFolder(folder, board, namespace);
+      const next = await readFolderAgain(folder, content, signal);
       if (next.digest === content.digest) return next;
       content = next;
     }
@@ -65,22 +65,21 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
           if (result instanceof SourceError || known.after === after) return throwIfError(result);
           if (after === undefined || after === result.revision) return { ...result, isRewritten: false };
         }
-        known = { key, after, result: await readCommit(session, request, namespace) };
+        known = {
+          key,
+          after,
+          result: await readCommit(session, request, (tree) => parseTree(tree, git.path ?? ".", signal)),
+        };
         return throwIfError(known.result);
       }),
 
     async readFolder(folder, signal) {
-      let content = await readFolder(folder, board, namespace);
-      const cacheKey = () => `${folder} ${content.digest}`;
-      if (known?.key !== cacheKey()) {
-        content = await waitForStableFolder(folder, content, signal);
-        const base = { revision: content.digest, origin: `${board}:${folder}` };
-        known = {
-          key: cacheKey(),
-          result: await parseManifests(content).then((parsed) => ({ ...base, ...parsed }), rethrowUnlessPermanent),
-        };
-      }
-      return { ...throwIfError(known.result), changedMs: content.changedMs };
+      const earlier = stable?.folder === folder ? stable.content : undefined;
+      let content = await readFolderAgain(folder, earlier, signal);
+      if (content.digest !== earlier?.digest) content = await waitForStableFolder(folder, content, signal);
+      stable = { folder, content };
+      const { parsed, digest, changedMs } = content;
+      return { ...throwIfError(parsed), revision: digest, origin: `${board}:${folder}`, changedMs };
     },
 
     close: () => rm(home, { recursive: true, force: true, maxRetries: 3 }).catch(() => {}),
@@ -91,13 +90,13 @@ export function sourceReader({ directory, uid, namespace, board, clock }: Source
 async function readCommit(
   session: GitSession,
   { git, after }: RepositoryRequest,
-  namespace: string,
+  parse: (tree: FileTree) => Promise<SourceContent>,
 ): Promise<Snapshot | SourceError> {
   let prefix = "";
   try {
     const revision = await session.fetch();
     prefix = `commit ${shortRevision(revision)} is not applied: `;
-    const parsed = await parseManifests(await session.content(revision, namespace));
+    const parsed = await parse(await session.tree(revision));
     const isRewritten = after !== undefined && !(await isKnownDescendant(session, revision, after));
     return { revision, origin: formatGitLocation(git), ...parsed, isRewritten };
   } catch (thrown) {
@@ -126,21 +125,7 @@ function rethrowUnlessPermanent(thrown: unknown): SourceError {
   return thrown;
 }
 
-async function parseManifests({ files, projects }: SourceContent): Promise<Pick<Snapshot, "objects" | "projects">> {
-  const objects: PlacedObject[] = projects?.flatMap((project) => project.objects) ?? [];
-  const tooManyObjectsError = () => tooLargeError(`there are more than ${limits.objects} objects`);
-  if (objects.length > limits.objects) throw tooManyObjectsError();
-  try {
-    for (const file of files) {
-      await otherWork();
-      for (const object of objectsOfFile(file)) {
-        if (objects.push(object) > limits.objects) throw tooManyObjectsError();
-        // Yield, so that parsing does not delay the leader's heartbeats.
-        await otherWork();
-      }
-    }
-  } catch (thrown) {
-    throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
-  }
-  return { objects, ...(projects && { projects }) };
+function throwIfError<Result>(result: Result | SourceError): Result {
+  if (result instanceof SourceError) throw result;
+  return result;
 }

@@ -3,6 +3,7 @@
 import { accountTransport } from "../../../apiserver/authorization/account-transport.ts";
 import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
 import type { Leader } from "../../../platform/board/leader.ts";
+import { ownProgram } from "../../../platform/host/own-program.ts";
 import type { SourcePorts } from "../leader/ports.ts";
 import { manifestSourceController } from "../leader/reconcile.ts";
 
@@ -15,7 +16,16 @@ export function sourcesLeader(leader: Leader): ControllerExtension {
     actAs: (account) => accountTransport(apiServer, account, term),
     async openReader(uid, namespace) {
       const { sourceReader } = await import("./source-reader.ts");
-      return sourceReader({ directory, uid, namespace, board: board.identity.node, clock: board.environment.clock });
+      const { parserProcess } = await import("./parser-process.ts");
+      const { clock } = board.environment;
+      return sourceReader({
+        directory,
+        uid,
+        namespace,
+        board: board.identity.node,
+        clock,
+        parse: parserProcess(ownProgram),
+      });
     },
   };
   return { controllers: [manifestSourceController(leader, ports)] };

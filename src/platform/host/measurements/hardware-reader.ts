@@ -1,6 +1,6 @@
 /** Reads the hardware in a separate process, so that the library uses no memory afterwards. */
 import type { Clock } from "../../../lib/clock.ts";
-import { isSingleExecutable } from "../embedded-files.ts";
+import { ownProgram } from "../own-program.ts";
 import { runCommand } from "../run-command.ts";
 
 /** The result is cached: several pages may ask at once, and a small board has memory for only one such process. */
@@ -10,8 +10,7 @@ const validMs = 10_000;
 export function hardwareReader(clock: Clock): () => Promise<string> {
   let reading: Promise<string> | undefined;
   return () => {
-    const program = isSingleExecutable ? [] : process.argv.slice(1, 2);
-    reading ??= runCommand([process.execPath, ...program, "hardware", "-o", "json"]).finally(() =>
+    reading ??= runCommand([...ownProgram, "hardware", "-o", "json"]).finally(() =>
       clock.after(validMs, () => {
         reading = undefined;
       }),

@@ -1,4 +1,5 @@
 /** Reads Compose files with their variables, `include` and `extends`, and merges them into one model. */
+import { nestedTooDeep } from "../../../../lib/nesting.ts";
 import type { Place } from "../notes.ts";
 import { parentFolder, resolvePath } from "../project-files.ts";
 import type { Value } from "../value.ts";
@@ -16,6 +17,7 @@ export interface Loading extends FileContext {
 const sections = ["services", "volumes", "networks", "secrets", "configs", "models"];
 const topKeys = [...sections, "name", "version", "include"];
 const chainMax = 64;
+const servicesMax = 200;
 
 /** Adds the variables of the env files to `outer`. Without env files, uses the folder's `.env` if it exists. */
 export function withEnvFiles(
@@ -47,6 +49,7 @@ export function loadFiles(paths: readonly string[], loading: Loading, from: Valu
         model = mergeInclude(model, include, { ...loading, including: [...loading.including, path] });
       document.map().delete("include");
       model = mergeOverride(model, document);
+      refuseTooManyServices(model);
     }
   }
   return model;
@@ -55,6 +58,7 @@ export function loadFiles(paths: readonly string[], loading: Loading, from: Valu
 function readDocuments(path: string, loading: Loading, from: Place): Value[] {
   return loading.reader.documents(path, from).map((document) => {
     refuseUnknownKeys(document);
+    refuseTooManyServices(document);
     interpolateValues(document, loading.variables, loading.notes);
     loading.reader.count(document.weight, document.at);
     for (const service of document.get("services")?.map().values() ?? []) toLongForm(service, loading);
@@ -64,6 +68,11 @@ function readDocuments(path: string, loading: Loading, from: Place): Value[] {
     }
     return document;
   });
+}
+
+function refuseTooManyServices(model: Value): void {
+  if ((model.get("services")?.map().size ?? 0) > servicesMax)
+    throw model.error(`there are more than ${servicesMax} services: split the project`);
 }
 
 function refuseUnknownKeys(document: Value): void {
@@ -95,7 +104,7 @@ function resolveExtends(
   const self = `${service.key} of ${loading.reader.shown(path)}`;
   if (chain.includes(self))
     throw base.error(`extends has a cycle, ${[...chain, self].join(" → ")}: remove one of them`);
-  if (chain.length > chainMax) throw base.error(`extends is nested more than ${chainMax} deep`);
+  if (chain.length > chainMax) throw base.error(`extends is ${nestedTooDeep(chainMax)}`);
   const name = (base.isMap ? base.need("service") : base).text();
   const file = base.isMap ? base.get("file") : undefined;
   const basePath = file === undefined ? path : resolveHostPath(loading, file);
@@ -124,6 +133,8 @@ function mergeInclude(model: Value, include: Value, loading: Loading): Value {
     throw include.error(
       `include has a cycle, ${[...loading.including, ...paths].map(loading.reader.shown).join(" → ")}: remove one of them`,
     );
+  if (loading.including.length > chainMax) throw include.error(`include is ${nestedTooDeep(chainMax)}`);
+  loading.reader.countIncludes(paths.length, include.at);
   const [folder = parentFolder(paths[0] ?? "/")] = absolutePaths(long.get("project_directory"));
   const variables = withEnvFiles(
     loading.reader,

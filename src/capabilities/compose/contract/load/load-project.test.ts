@@ -112,6 +112,15 @@ it("reads files as Windows saves them", () => {
 
 const aliases = Array.from({ length: 12 }, (_, n) => `x-${n + 1}: &a${n + 1} [${Array(9).fill(`*a${n}`)}]`).join("\n");
 
+const chain = (length: number, link: (n: number) => string) => Array.from({ length }, (_, n) => link(n));
+
+/** A project in which each file includes the next. */
+const including = (length: number, list: (next: string) => string): TestFiles => ({
+  "compose.yaml": "include: [f0.yaml]",
+  ...Object.fromEntries(Array.from({ length }, (_, n) => [`f${n}.yaml`, `include: ${list(`f${n + 1}.yaml`)}`])),
+  [`f${length}.yaml`]: service(""),
+});
+
 it.each<[string | TestFiles, string | RegExp]>([
   [
     service("user: ${UID:?who runs it}"),
@@ -138,6 +147,14 @@ it.each<[string | TestFiles, string | RegExp]>([
   [service("image: b"), 'compose.yaml:4: the key "image" must be unique'],
   ["services:\n  a: {restart: always}", "compose.yaml:2: the service a has neither image nor build"],
   [`x-0: &a0 [1]\n${aliases}`, /compose.yaml:\d+: the project has more than 200000 values/],
+  [`x-a: ${"[".repeat(1_000)}`, "compose.yaml:1: nested too deep: the limit is 100 levels"],
+  [
+    `x-0: &a0 1\n${chain(200, (n) => `x-${n + 1}: &a${n + 1} [*a${n}]`).join("\n")}`,
+    "nested too deep: the limit is 100",
+  ],
+  [including(20, (next) => `[${next}, ./${next}]`), "the project includes files more than 1000 times"],
+  [including(70, (next) => `[${next}]`), "include is nested too deep: the limit is 64 levels"],
+  [`services: {${chain(201, (n) => `s${n}: {extends: none}`)}}`, "compose.yaml:1: there are more than 200 services"],
 ])("refuses with file, line and cause: %#", (files, message) => {
   expect(() => loaded(files)).toThrow(message);
 });

@@ -1,8 +1,10 @@
 /** Reads a project's text files, and parses a Compose file into values with their line numbers. */
+
 import { isAlias, isMap, isScalar, isSeq, type Node, Scalar } from "yaml";
 import { plainValue } from "../../../../api-machinery/yaml/plain-value.ts";
-import { catchDeepNesting, parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
+import { parseYaml, type YamlDocument } from "../../../../api-machinery/yaml/yaml-document.ts";
 import { messageOf } from "../../../../lib/errors.ts";
+import { nestedTooDeep, nestingMax } from "../../../../lib/nesting.ts";
 import { textOfBytes, UnreadableTextError } from "../../../../lib/text-of-bytes.ts";
 import { ComposeError, type Notes, type Place } from "../notes.ts";
 import type { ProjectFiles } from "../project-files.ts";
@@ -10,16 +12,23 @@ import { Value } from "../value.ts";
 
 /** The largest file that is read: the size limit of a ConfigMap or Secret, minus space for its key names. */
 export const fileBytesMax = 1_000_000;
-/** The size limit of a Compose file. It is small, because parsing blocks the leader's event loop. */
+/** The size limit of a Compose file. Its syntax tree takes a few hundred times as much memory. */
 const composeBytesMax = 250_000;
 /** Limit on a project's values, after expanding aliases, ranges, variables, `extends` and `include`. */
 const valuesMax = 200_000;
+/** Limit on included files. A file counts each time that it is included. */
+const includesMax = 1_000;
+/** Each reading of a text file counts as one value for this many bytes. */
+const bytesPerValue = 256;
 
 export class FileReader {
   readonly files: ProjectFiles;
   readonly notes: Notes;
   readonly shown: (path: string) => string;
+  /** Each file is parsed once, however often it is included or extended. */
+  readonly #parsed = new Map<string, { readonly documents: readonly Value[]; readonly values: number }>();
   #values = 0;
+  #includes = 0;
 
   constructor(files: ProjectFiles, notes: Notes, shown: (path: string) => string) {
     this.files = files;
@@ -50,7 +59,9 @@ export class FileReader {
 
   /** Reads a text file, with line endings normalized to `\n`. */
   text(path: string, from: Place): string {
-    return this.#wrapSyntaxErrors(path, () => textOfBytes(this.bytes(path, from)).replaceAll(/\r\n?/g, "\n"));
+    const bytes = this.bytes(path, from);
+    this.count(Math.floor(bytes.length / bytesPerValue), from);
+    return this.#wrapSyntaxErrors(path, () => textOfBytes(bytes).replaceAll(/\r\n?/g, "\n"));
   }
 
   /** Adds to the project's count of values, including generated ones. Throws if the limit is exceeded. */
@@ -59,8 +70,24 @@ export class FileReader {
     if (this.#values > valuesMax) throw new ComposeError(at, `the project has more than ${valuesMax} values: split it`);
   }
 
-  /** Parses a YAML file into one value per document. */
+  /** Adds to the project's count of included files. Throws if the limit is exceeded. */
+  countIncludes(files: number, at: Place): void {
+    this.#includes += files;
+    if (this.#includes > includesMax)
+      throw new ComposeError(at, `the project includes files more than ${includesMax} times: include each file once`);
+  }
+
+  /** Returns one value per document of a YAML file. The caller may change them. */
   documents(path: string, from: Place): Value[] {
+    const before = this.#values;
+    const known = this.#parsed.get(path);
+    this.count(known?.values ?? 0, from);
+    const parsed = known ?? { documents: this.#parse(path, from), values: this.#values - before };
+    this.#parsed.set(path, parsed);
+    return parsed.documents.map((document) => document.copy());
+  }
+
+  #parse(path: string, from: Place): Value[] {
     const file = this.shown(path);
     if ((this.stat(path, from)?.size ?? 0) > composeBytesMax)
       throw new ComposeError(from, `${file} is larger than 250 kB: split it with include`);
@@ -68,20 +95,21 @@ export class FileReader {
       parseYaml(this.text(path, from)).map((document) => {
         const { contents } = document.parsed;
         const at = { file, line: document.lineOf(contents) };
-        return catchDeepNesting(() => this.#convertNode(document, contents, "a Compose file", at, []));
+        return this.#convertNode(document, contents, "a Compose file", at, []);
       }),
     );
   }
 
-  /** Converts a YAML node to a `Value`. `open` lists the aliased nodes being expanded, to detect cycles. */
+  /** Converts a YAML node to a `Value`. `open` lists the nodes that it is inside of, through aliases too. */
   #convertNode(document: YamlDocument, node: unknown, key: string, at: Place, open: readonly Node[]): Value {
     this.count(1, at);
+    if (open.length > nestingMax) throw new ComposeError(at, nestedTooDeep());
     if (isAlias(node)) {
       const target = document.targets.get(node);
       if (target === undefined) throw new ComposeError(at, `nothing before is called &${node.source}`);
       if (open.includes(target))
         throw new ComposeError(at, `*${node.source} refers to a value that contains this alias`);
-      return this.#convertNode(document, target, key, at, [...open, target]);
+      return this.#convertNode(document, target, key, at, open);
     }
     const nodeLocation = (inner: Node) => ({ file: at.file, line: document.lineOf(inner) });
     const written = isMap(node) || isSeq(node) || isScalar(node) ? node.tag : undefined;
@@ -90,7 +118,7 @@ export class FileReader {
       return new Value(
         at,
         key,
-        node.items.map((item) => this.#convertNode(document, item, key, nodeLocation(item), open)),
+        node.items.map((item) => this.#convertNode(document, item, key, nodeLocation(item), [...open, node])),
         tag,
       );
     if (!isMap<Node, Node | null>(node)) return new Value(at, key, isScalar(node) ? parseScalar(node) : null, tag);
@@ -98,7 +126,7 @@ export class FileReader {
     for (const pair of node.items) {
       const name = isAlias(pair.key) ? document.targets.get(pair.key) : pair.key;
       if (!isScalar(name)) throw new ComposeError(at, "a key must be text: put values with { or [ in quotes");
-      const item = this.#convertNode(document, pair.value, name.source ?? "", nodeLocation(pair.key), open);
+      const item = this.#convertNode(document, pair.value, name.source ?? "", nodeLocation(pair.key), [...open, node]);
       if (item.key !== "<<") entries.set(item.key, item);
       // A mapping's own keys override merged ones, regardless of their position.
       else

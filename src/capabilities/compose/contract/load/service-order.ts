@@ -2,13 +2,10 @@
 import type { Notes } from "../notes.ts";
 import type { Value } from "../value.ts";
 
-const servicesMax = 200;
-
 /** Removes the other services from the model, and completes each `depends_on`. */
 export function chooseServices(model: Value, profiles: readonly string[], notes: Notes): Value[] {
   const all = new Map(model.get("services")?.map());
   if (all.size === 0) throw model.error("there is no service: add one under `services:`");
-  if (all.size > servicesMax) throw model.error(`there are more than ${servicesMax} services: split the project`);
   const active = model.need("services").map();
   for (const [name, service] of all) {
     if (!/^[\w.-]+$/.test(name))

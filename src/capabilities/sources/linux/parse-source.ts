@@ -1,0 +1,53 @@
+/** Turns the files of a source into objects. This can take seconds, so the leader runs it in another process. */
+import { type ObjectInFile, placeObject } from "../../../api/rules/manifests/placed-object.ts";
+import { type ManifestFile, objectsOfFile } from "../../../api-machinery/manifests/objects-of-file.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { isComposeFile } from "../../compose/contract/is-compose.ts";
+import { SourceError } from "../leader/ports.ts";
+import { findManifestPaths, limits, tooLargeError } from "./manifest-tree.ts";
+import type { ParseRequest, SourceItem } from "./source-content.ts";
+
+/** Yields only items within the limits, so that their reader's work is bounded. Throws `SourceError`. */
+export async function* parseSource(request: ParseRequest): AsyncGenerator<SourceItem> {
+  let objects = 0;
+  let bytes = 0;
+  try {
+    for await (const item of readItems(request)) {
+      if (item.type !== "project") {
+        if (++objects > limits.objects) throw tooLargeError(`there are more than ${limits.objects} objects`);
+        bytes += checkedBytesOf(item.found);
+        if (bytes > limits.allObjectsBytes) throw tooLargeError("the objects are larger than 16 MB");
+      }
+      yield item;
+    }
+  } catch (thrown) {
+    throw thrown instanceof UsageError ? new SourceError("InvalidManifest", thrown.message) : thrown;
+  }
+}
+
+async function* readItems({ tree, folder, namespace }: ParseRequest): AsyncGenerator<SourceItem> {
+  let files: readonly ManifestFile[] = await tree.read(await findManifestPaths(tree, folder));
+  if (files.some(({ path, bytes }) => isComposeFile(path, bytes))) {
+    const { convertComposeProjects } = await import("./compose-projects.ts");
+    files = yield* convertComposeProjects(tree, files, namespace);
+  }
+  for (const file of files) for (const found of objectsOfFile(file)) yield { type: "manifest", found };
+}
+
+/** Returns the length of an object's keys and texts. Throws `SourceError` if the object is too large. */
+function checkedBytesOf(found: ObjectInFile): number {
+  const pending: unknown[] = [found.object];
+  let bytes = 0;
+  for (const value of pending) {
+    if (typeof value === "string") bytes += value.length;
+    if (typeof value !== "object" || value === null) continue;
+    for (const [key, member] of Object.entries(value)) {
+      bytes += key.length;
+      if (member !== undefined) pending.push(member);
+    }
+  }
+  if (pending.length <= limits.objectValues && bytes <= limits.objectBytes) return bytes;
+  const { object, name, placeOf } = placeObject(found);
+  const excess = bytes > limits.objectBytes ? "is larger than 3 MB" : `has more than ${limits.objectValues} values`;
+  throw new SourceError("TooLarge", `${placeOf()}: ${object.kind} ${name} ${excess}: split it`);
+}

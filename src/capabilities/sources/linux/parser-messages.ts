@@ -1,0 +1,22 @@
+/** The messages between the leader and its parser process. The leader answers each one that does not end the work. */
+import type { SourceError } from "../leader/ports.ts";
+import type { TreeCall } from "./manifest-tree.ts";
+import type { SourceItem } from "./source-content.ts";
+
+/** The argument that makes the program run the parser. */
+export const parserWord = "parse-source";
+
+export type ParserMessage =
+  /** The first message. Its answer is the `ParserTask`. */
+  | { readonly type: "ready" }
+  /** Its answer is the result of the call. */
+  | { readonly type: "call"; readonly call: TreeCall }
+  | { readonly type: "item"; readonly item: SourceItem }
+  | { readonly type: "done" }
+  | { readonly type: "refused"; readonly reason: SourceError["reason"]; readonly message: string };
+
+export interface ParserTask {
+  readonly treeName: string;
+  readonly folder: string;
+  readonly namespace: string;
+}
