@@ -12,11 +12,12 @@ export interface CommandSet<Own extends object = object> {
   extend(actions: CliActions & Own, io: CliContext): CliExtension;
 }
 
-/** A section of `bramble --help`. Commands within a section keep the order of the list. */
+/** A section of `bramble --help`. Commands within a section keep the order of the list. `underBoards` gets `bramble boards`. */
 export type HelpPlace =
   | "afterDoctor"
   | "afterToken"
   | "afterTelemetry"
+  | "underBoards"
   | "afterSnapshot"
   | "afterAnnotate"
   | "afterResume"

@@ -79,7 +79,8 @@ export function addBoardsCommands(
   io: CliContext,
   extensions: readonly CliExtension[],
 ): void {
-  const boards = program.command("boards").description("remove boards from the fleet");
+  const boards = program.command("boards").description("add boards to the fleet, and remove them");
+  for (const { commands } of extensions) commands?.underBoards?.(boards);
   const steps = extensions.flatMap(({ beforeBoardRemoval }) => beforeBoardRemoval ?? []);
   const remove = administratorOptions(
     boards.command("remove").description("remove a board for good: it is cut off, and its certificate is refused"),

@@ -3,6 +3,7 @@ import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
 import { deviceCommands } from "../../capabilities/devices/cli/device-commands.ts";
 import { imageCommands, loadBuiltImage, uploadFile } from "../../capabilities/images/linux/commands.ts";
+import { boardsAddCommands } from "../../capabilities/install/linux/boards-add-commands.ts";
 import { cardCommands } from "../../capabilities/install/linux/card-commands.ts";
 import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
 import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
@@ -13,6 +14,7 @@ export const commandSets = [
   cardCommands,
   imageCommands,
   deviceCommands,
+  boardsAddCommands,
   monitoringCommands,
   upgradeCommands(uploadFile),
   backupCommands(claimOperations, async (...given) => (await import("../commands/restore.ts")).restoreFleet(...given)),

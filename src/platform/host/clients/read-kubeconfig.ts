@@ -164,7 +164,7 @@ function readReferencedFile(path: string, file: string): string {
 }
 
 /** Reads the fleet's name from its CA, since users rename kubeconfig clusters. Undefined for any other CA. */
-function fleetNameFromCa(caPem: string): string | undefined {
+export function fleetNameFromCa(caPem: string): string | undefined {
   try {
     return /^CN=bramble (.+)$/m.exec(new X509Certificate(caPem).subject)?.[1];
   } catch {

@@ -1,0 +1,230 @@
+/** Carries out `boards add`: examines the boards, installs them, and founds or joins their fleet. One failure stops one board. */
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import type { EngineName } from "../../../lib/engines.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import { inParallel } from "../../../lib/in-parallel.ts";
+import { BoardLines } from "./board-lines.ts";
+import { BoardLink, type LinkContext } from "./board-link.ts";
+import { readMembers, withToken } from "./fleet-control.ts";
+import type { InstallRelease, ReleaseFlags } from "./install-release.ts";
+import {
+  chooseAddress,
+  enterFleet,
+  finishInstallation,
+  needsReboot,
+  readFindings,
+  runInstaller,
+  sendRelease,
+} from "./install-steps.ts";
+import type { LaptopActions } from "./laptop-actions.ts";
+import {
+  chooseFleet,
+  type FleetIdentity,
+  type FoundBoard,
+  type InstallPlan,
+  type KnownFleet,
+  planBoards,
+} from "./plan.ts";
+import { type BoardResults, printResults } from "./print-results.ts";
+import { proposeVoters, type VoterFlags } from "./propose-voters.ts";
+import { type Fleet, reachFleet } from "./reach-fleet.ts";
+
+export interface BoardArgument {
+  readonly destination: string;
+  readonly name: string | undefined;
+}
+
+export interface AddFlags extends AdministratorFiles, ReleaseFlags, VoterFlags {
+  readonly fleet?: string;
+  readonly engine?: EngineName;
+  readonly reboot: boolean;
+  readonly sudoPasswordFile?: string;
+}
+
+interface Board extends FoundBoard {
+  readonly link: BoardLink;
+}
+
+interface NewBoard extends Board {
+  readonly plan: InstallPlan;
+}
+
+const boardsAtOnce = 8;
+
+/** Throws `ExitCode` after its report, if anything failed. */
+export async function addBoards(
+  given: readonly BoardArgument[],
+  flags: AddFlags,
+  actions: CliActions & LaptopActions,
+  io: CliContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const known = await actions.findKnownFleets(flags);
+  const givenPassword =
+    flags.sudoPasswordFile === undefined ? undefined : await actions.readPassword(flags.sudoPasswordFile);
+  await using release = await actions.openInstallRelease(flags, signal);
+  const context = { actions, io, signal, givenPassword, lines: new BoardLines(io) };
+  const boards = given.map((board) => ({ ...board, link: new BoardLink(board.destination, context) }));
+  const addition = new Addition({ flags, actions, context, known, release });
+  try {
+    await addition.run(boards);
+  } catch (error) {
+    signal.throwIfAborted();
+    addition.results.fleetFailure = messageOf(error);
+  } finally {
+    context.lines.clear();
+    await Promise.all(boards.map(({ link }) => link.close()));
+  }
+  printResults(
+    given.map(({ destination }) => destination),
+    addition.results,
+    io,
+  );
+}
+
+interface Setting {
+  readonly flags: AddFlags;
+  readonly actions: CliActions & LaptopActions;
+  readonly context: LinkContext;
+  readonly known: readonly KnownFleet[];
+  readonly release: InstallRelease;
+}
+
+class Addition {
+  readonly results: BoardResults = { ready: new Map(), failures: new Map() };
+  readonly #setting: Setting;
+  readonly #lines: BoardLines;
+  /** The user's answer counts for all boards. */
+  #mayReboot: Promise<boolean> | undefined;
+
+  constructor(setting: Setting) {
+    this.#setting = setting;
+    this.#lines = setting.context.lines;
+  }
+
+  async run(given: readonly Omit<Board, "facts">[]): Promise<void> {
+    const { flags, known, context } = this.#setting;
+    const boards = await this.#forEach(given, async (board) => {
+      this.#lines.show(board.destination, "connecting");
+      return { ...board, facts: await board.link.readFacts() };
+    });
+    if (boards.length === 0) return;
+    const identity = chooseFleet(boards, known, flags.fleet);
+    const members = boards.filter(
+      ({ facts }) => identity !== undefined && facts.membership?.caSha256 === identity.caSha256,
+    );
+    // An interrupted run may have left a member whose service is not started.
+    const running = await this.#forEach(members, (board) => this.#finish(board, board.facts.membership?.node ?? ""));
+    const existing = identity && (await this.#reachFleet(identity, running));
+    const plans = planBoards(boards, { fleet: identity, takenNames: existing?.takenNames ?? [], engine: flags.engine });
+    for (const [board, plan] of plans) if (plan.kind === "refused") this.#fail(board, plan.reason);
+    const planned = [...plans].flatMap(([board, plan]) => (plan.kind === "install" ? [{ ...board, plan }] : []));
+    const installed = await this.#forEach(planned, (board) => this.#install(board));
+    const fleet = existing ?? (await this.#found(installed.shift()));
+    if (fleet === undefined) return;
+    try {
+      await this.#forEach(installed, (board) => this.#join(board, fleet));
+      this.#lines.clear();
+      this.results.voters = await proposeVoters(fleet.control, flags, context.io);
+    } finally {
+      // Last, so that the kubeconfig lists the new voters too.
+      this.results.fleet = { name: fleet.name, kubeconfig: await fleet.keepKubeconfig() };
+    }
+  }
+
+  /** Runs `step` for several boards at once. Returns its results for those that did not fail, in their order. */
+  async #forEach<Given extends BoardArgument, Result>(
+    boards: readonly Given[],
+    step: (board: Given) => Promise<Result>,
+  ): Promise<Result[]> {
+    const results = new Map<Given, Result>();
+    await inParallel(boards, boardsAtOnce, async (board) => {
+      try {
+        results.set(board, await step(board));
+      } catch (error) {
+        this.#setting.context.signal.throwIfAborted();
+        this.#fail(board, messageOf(error));
+      }
+    });
+    return boards.flatMap((board) => results.get(board) ?? []);
+  }
+
+  #fail({ destination }: BoardArgument, reason: string): void {
+    this.results.failures.set(destination, reason);
+    this.#lines.finish(destination, "failed");
+  }
+
+  #reachFleet({ fleet: name, caSha256 }: FleetIdentity, members: readonly Board[]): Promise<Fleet> {
+    const { flags, actions, known, context } = this.#setting;
+    const voter = members.find(({ facts }) => facts.membership?.isVoter)?.link;
+    const routes = { name, voter, known: known.find((each) => each.caSha256 === caSha256) };
+    return reachFleet(routes, flags, actions, context.io);
+  }
+
+  /** Everything before the fleet, so that a reboot disturbs no pod. */
+  async #install(board: NewBoard): Promise<NewBoard> {
+    const { link, destination, facts, plan } = board;
+    this.#lines.show(destination, `checking the release for ${plan.architecture}`);
+    const files = await this.#setting.release.filesFor({ ...plan, hasDpkg: facts.hasDpkg }, (what, bytes, totalBytes) =>
+      this.#lines.update(destination, `${what}, ${byteText(bytes)} of ${byteText(totalBytes)}`),
+    );
+    await sendRelease(link, files, this.#lines);
+    await runInstaller(link, plan.engine, this.#lines);
+    if (needsReboot(await readFindings(link)) && (await this.#askToReboot(destination))) {
+      this.#lines.show(destination, "rebooting, to turn memory limits on");
+      await link.reboot((await link.readFacts()).bootId);
+    }
+    this.#lines.show(destination, "installed");
+    return board;
+  }
+
+  async #askToReboot(destination: string): Promise<boolean> {
+    const { flags, context } = this.#setting;
+    if (!flags.reboot || flags.yes) return flags.reboot;
+    const question = `${destination} needs a reboot to turn memory limits on. Reboot it now, and every other new board that needs it?`;
+    this.#mayReboot ??= this.#lines.withTerminal(async () => (await context.io.ask?.(question)) ?? false);
+    return this.#mayReboot;
+  }
+
+  /** If this fails, no other board tries: the first may have founded the fleet, and there would be two. */
+  async #found(founder: NewBoard | undefined): Promise<Fleet | undefined> {
+    if (founder === undefined) return undefined;
+    const { flags, actions, context } = this.#setting;
+    const { fleet: name = "bramble" } = flags;
+    const founded = await this.#forEach([founder], (board) =>
+      this.#enter(board, "founding the fleet", ["init", "--fleet", name]),
+    );
+    if (founded.length === 0)
+      throw new UsageError(
+        `${founder.destination} could not found the fleet: mend it, or leave it out, and run this command again`,
+      );
+    return reachFleet({ name, voter: founder.link, known: undefined }, flags, actions, context.io);
+  }
+
+  async #join(board: NewBoard, { control }: Fleet): Promise<void> {
+    const { server } = await readMembers(control);
+    await withToken(control, async (token) => {
+      await this.#enter(board, "joining the fleet", ["join", server], token);
+    });
+  }
+
+  async #enter(board: NewBoard, doing: string, fleetArgs: readonly string[], token = ""): Promise<Board> {
+    const { link, plan, facts } = board;
+    const address = await chooseAddress(link, facts);
+    const args = [...fleetArgs, "--name", plan.node, ...(address === undefined ? [] : ["--address", address])];
+    this.#lines.show(board.destination, doing);
+    await enterFleet(link, args, token);
+    return this.#finish(board, plan.node);
+  }
+
+  async #finish(board: Board, node: string): Promise<Board> {
+    const { link, destination, facts } = board;
+    this.#lines.show(destination, "waiting until it is Ready");
+    await finishInstallation(link);
+    const isNew = facts.membership === undefined;
+    this.results.ready.set(destination, { node, isNew, findings: await readFindings(link) });
+    this.#lines.finish(destination, "Ready");
+    return board;
+  }
+}

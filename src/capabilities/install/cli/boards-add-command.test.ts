@@ -1,0 +1,92 @@
+/** What `boards add` does about boards that fail. test/install/boards-add.install.test.ts runs it on real systems. */
+import { expect, it } from "vitest";
+import { brambleCommand } from "../../../cli/testing/bramble-command.ts";
+import { type BoardShell, LinkError, type ShellRequest } from "./board-shell.ts";
+
+const piFacts = "kernel=Linux\nmachine=aarch64\nbits=64\nhostName=shed\nsystemd=yes\ndpkg=/usr/bin/dpkg\n";
+
+/** A board that answers the first script with `facts`, and the installer by `install`. */
+function shellOf(
+  facts: string,
+  install: () => { status: number; output: string } = () => ({ status: 0, output: "" }),
+): BoardShell {
+  return {
+    address: "",
+    run: async (script) => (script.includes("bash /var/cache") ? install() : { status: 0, output: facts }),
+    send: async () => ({ status: 0, output: "" }),
+    close() {},
+  };
+}
+
+function boardsAdd(boards: string | readonly string[], openBoardShell: (request: ShellRequest) => Promise<BoardShell>) {
+  const words = [
+    "boards",
+    "add",
+    "--release",
+    "release",
+    "--",
+    ...(typeof boards === "string" ? boards.split(" ") : boards),
+  ];
+  const release = { version: "1.2.3", filesFor: async () => [], async [Symbol.asyncDispose]() {} };
+  return brambleCommand(words, {
+    actions: {
+      openBoardShell,
+      findKnownFleets: async () => [],
+      openInstallRelease: async () => release,
+      hasTerminal: () => false,
+    },
+  });
+}
+
+it.each([
+  [["-v"], "is not a board's address"],
+  [["pi@shed; ls"], "is not a board's address"],
+  [[""], "is not a board's address"],
+  [["pi@shed:2222"], "write ssh://pi@shed:2222"],
+  [["Shed=pi@shed"], '"Shed" is not a name'],
+  [["a=pi@shed", "b=pi@shed"], "pi@shed is given twice"],
+])("refuses %j before it connects", async (boards, message) => {
+  const { code, err } = await boardsAdd(boards, () => expect.unreachable());
+  expect(err).toContain(message);
+  expect(code).toBe(1);
+});
+
+it("names each board with its own cause", async () => {
+  const { code, err } = await boardsAdd(
+    "pi@off ssh://pi@old:2222 pi@locked pi@fe80::1%eth0 pi@full",
+    async ({ destination, sudoPassword }) => {
+      if (destination === "pi@off") throw new LinkError("it cannot be reached");
+      if (destination === "pi@locked") await sudoPassword(false);
+      if (destination === "pi@fe80::1%eth0") return shellOf(`${piFacts}identity={\nca=00`);
+      if (destination === "pi@full")
+        return shellOf(piFacts, () => ({
+          status: 1,
+          output: "▸ release\n  fine\n▸ program\nNo space left\u001b[2J\n",
+        }));
+      return shellOf(piFacts.replace("bits=64", "bits=32"));
+    },
+  );
+  expect(err).toContain("bramble: pi@off: it cannot be reached\n");
+  expect(err).toContain("bramble: ssh://pi@old:2222: it runs a 32-bit system");
+  expect(err).toContain("bramble: pi@locked: sudo asks for a password");
+  expect(err).toContain("bramble: pi@fe80::1%eth0: its /var/lib/bramble/identity.json is damaged");
+  expect(err).toContain("bramble: pi@full: No space left [2J\n");
+  expect(code).toBe(1);
+});
+
+it.each([
+  ["stays away", 1],
+  ["loses its link again and again", Number.POSITIVE_INFINITY],
+])("gives up on a board that %s in mid-install, and says how to continue", async (_, connectionsMax) => {
+  let connections = 0;
+  const lose = () => {
+    throw new LinkError("Broken pipe");
+  };
+  const { code, err } = await boardsAdd("pi@shed", async () => {
+    connections += 1;
+    return connections > connectionsMax ? lose() : shellOf(piFacts, lose);
+  });
+  expect(connections).toBeGreaterThan(1);
+  expect(err).toContain("bramble: pi@shed: it lost its link (Broken pipe); when it is back, run this command again");
+  expect(code).toBe(1);
+});

@@ -1,0 +1,63 @@
+/** Registers `bramble boards add`. */
+import { type Command, Option } from "commander";
+import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { nameValue } from "../../../cli/option-values.ts";
+import { administratorOptions } from "../../../cli/shared-options.ts";
+import { engineNames } from "../../../lib/engines.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import type { AddFlags, BoardArgument } from "./add-boards.ts";
+import { releaseOptions } from "./install-release.ts";
+import type { LaptopActions } from "./laptop-actions.ts";
+
+export function addBoardsAddCommand(boards: Command, actions: CliActions & LaptopActions, io: CliContext): void {
+  const add = releaseOptions(
+    boards.command("add").description("install boards over SSH; they join the fleet, or found one"),
+  )
+    .argument("<board...>", "as ssh takes it, such as pi@kitchen.local; NAME=pi@host also names the board")
+    .option(
+      "--fleet <name>",
+      "the fleet to join or found; by default the one of your kubeconfig, or of the first board",
+      nameValue("--fleet"),
+    )
+    .addOption(
+      new Option("--voters <count>", "the least number of voters; by default three are proposed").choices([
+        "1",
+        "3",
+        "5",
+      ]),
+    )
+    .addOption(
+      new Option("--engine <name>", "the engine of new boards; by default Podman below 1 GB of memory").choices(
+        engineNames,
+      ),
+    )
+    .option("--sudo-password-file <file>", "a file with the password that sudo asks for on the boards")
+    .option("--no-reboot", "never reboot a board")
+    .option("--yes", "agree to the reboot of new boards that need one, and to three voters", false);
+  administratorOptions(add).action(async (texts: readonly string[], flags: AddFlags) => {
+    const given = parseBoardArguments(texts);
+    const { addBoards } = await import("./add-boards.ts");
+    await io.interruptible((signal) => addBoards(given, flags, actions, io, signal));
+  });
+}
+
+function parseBoardArguments(texts: readonly string[]): readonly BoardArgument[] {
+  const boards = [...new Set(texts)].map(parseBoardArgument);
+  const twice = boards.find((board) => boards.find(({ destination }) => destination === board.destination) !== board);
+  if (twice !== undefined)
+    throw new UsageError(`${twice.destination} is given twice, with different names: give it once`);
+  return boards;
+}
+
+function parseBoardArgument(text: string): BoardArgument {
+  const [, name, destination = ""] = /^(?:([^=@]*)=)?(.*)$/s.exec(text) ?? [];
+  // Some versions of ssh put the user and the host into a shell's command line, for a ProxyCommand.
+  if (!/^(ssh:\/\/)?(\w[\w.@+-]*@)?[\w[:][\w.:%[\]-]*$/.test(destination))
+    throw new UsageError(
+      `"${oneLine(text, 80)}" is not a board's address: give it as ssh takes it, as in pi@kitchen.local`,
+    );
+  if (/^[^:]+:\d+$/.test(destination))
+    throw new UsageError(`ssh takes a port only in a URL: write ssh://${destination}`);
+  return { destination, name: name === undefined ? undefined : nameValue(`${destination}:`)(name) };
+}

@@ -1,0 +1,101 @@
+/** The requests of `boards add` to the fleet: through a voter's shell, or through the API if no voter was named. */
+import { z } from "zod";
+import { isNodeReady, nodeSchema } from "../../../api/kinds/node.ts";
+import { quantityValue } from "../../../api/meta/quantity.ts";
+import type { CliContext, FleetConnection } from "../../../cli/cli-actions.ts";
+import { createToken, deleteToken } from "../../../cli/token-commands.ts";
+import { addVoter, showVoters } from "../../../cli/voter-commands.ts";
+import { successBody } from "../../../client/reply.ts";
+import { hostOf } from "../../../lib/endpoint.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { parseJoinToken } from "../../../lib/join-token.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
+import { fleetVotersSchema } from "../../../protocol/operations-exchange.ts";
+import type { BoardLink } from "./board-link.ts";
+import { shellWords } from "./board-shell.ts";
+import type { FleetMembers } from "./plan.ts";
+
+/** Each request returns what the command of the same name prints. */
+export interface FleetControl {
+  getNodes(): Promise<string>;
+  listVoters(): Promise<string>;
+  addVoter(node: string): Promise<string>;
+  createToken(): Promise<string>;
+  deleteToken(id: string): Promise<string>;
+}
+
+/** A token is deleted after use; it expires in case the command is killed first. */
+const tokenMinutes = 30;
+const description = "bramble boards add";
+
+/** Needs no route to the API, so it also works behind a jump host. */
+export function controlByShell(voter: BoardLink): FleetControl {
+  const bramble = (...args: string[]) => voter.run(`bramble ${shellWords(...args)}`);
+  return {
+    getNodes: () => bramble("get", "nodes", "--output", "json"),
+    listVoters: () => bramble("voters", "list", "--output", "json"),
+    addVoter: (node) => bramble("voters", "add", node),
+    createToken: () => bramble("token", "create", "--ttl", `${tokenMinutes}m`, "--description", description),
+    deleteToken: (id) => bramble("token", "delete", id),
+  };
+}
+
+export function controlByApi(fleet: FleetConnection, io: CliContext): FleetControl {
+  const printedBy = async (command: (quiet: CliContext) => Promise<void>) => {
+    const parts: string[] = [];
+    await command({ ...io, out: (text) => parts.push(text), err: () => {} });
+    return parts.join("");
+  };
+  const token = { ttlMs: tokenMinutes * 60_000, voter: false, description };
+  return {
+    getNodes: async () =>
+      JSON.stringify(successBody(await fleet.api.request({ method: "GET", path: "/api/v1/nodes" }))),
+    listVoters: () => printedBy((quiet) => showVoters(fleet, "json", quiet)),
+    addVoter: (node) => printedBy((quiet) => addVoter(fleet, node, "text", quiet)),
+    createToken: () => printedBy((quiet) => createToken(fleet, token, quiet)),
+    deleteToken: (id) => printedBy((quiet) => deleteToken(fleet, id, quiet)),
+  };
+}
+
+const nodeListSchema = z.object({ items: z.array(nodeSchema) });
+
+interface ReadMembers extends FleetMembers {
+  /** The leader's API address, at which boards join. */
+  readonly server: string;
+  /** The address of each voter, by its name. */
+  readonly voterHosts: ReadonlyMap<string, string>;
+}
+
+/** Throws `UsageError`. */
+export async function readMembers(control: FleetControl): Promise<ReadMembers> {
+  const listed = jsonAs(fleetVotersSchema, await control.listVoters());
+  const nodes = jsonAs(nodeListSchema, await control.getNodes());
+  if (listed === undefined || nodes === undefined)
+    throw new UsageError("the fleet's answer cannot be read: use the bramble of the fleet's own release");
+  const { leaderApi, voters, invited } = listed;
+  if (leaderApi === undefined) throw new UsageError("the fleet has no leader: switch its voters on");
+  const withRole = (role: string) => voters.filter((voter) => voter.role === role).map(({ node }) => node);
+  return {
+    server: leaderApi,
+    voterHosts: new Map(voters.map(({ node, address }) => [node, hostOf(address)])),
+    voters: withRole("voter"),
+    invited: [...withRole("learner"), ...invited],
+    boards: nodes.items.map((node) => ({
+      node: node.metadata.name,
+      isReady: isNodeReady(node),
+      memoryBytes: quantityValue(node.status?.capacity?.["memory"] ?? "0"),
+    })),
+  };
+}
+
+/** Runs `use` with a new token for boards, and deletes the token afterwards. */
+export async function withToken(control: FleetControl, use: (token: string) => Promise<void>): Promise<void> {
+  const [token = ""] = /^BR1\S+/m.exec(await control.createToken()) ?? [];
+  const { id } = parseJoinToken(token);
+  try {
+    await use(token);
+  } finally {
+    // A failure here must not hide the board's result, and the token expires soon.
+    await control.deleteToken(id).catch(() => {});
+  }
+}

@@ -1,0 +1,88 @@
+/** The steps that install a release on one board. Each is safe to repeat. */
+import { z } from "zod";
+import { defaultDataDir } from "../../../cli/shared-options.ts";
+import { byteText } from "../../../lib/byte-text.ts";
+import type { EngineName } from "../../../lib/engines.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { parseAddress } from "../../../lib/ipv4.ts";
+import { jsonAs } from "../../../lib/json-of.ts";
+import type { BoardLines } from "./board-lines.ts";
+import { type BoardLink, successfulOutput } from "./board-link.ts";
+import { shellWords } from "./board-shell.ts";
+import type { CheckedFile } from "./install-release.ts";
+import type { BoardFacts } from "./plan.ts";
+
+/** Holds the release and the installer's log until the board is Ready. Unlike /tmp, it outlasts a reboot. */
+const directory = "/var/cache/bramble-install";
+const locked = `flock --close ${directory}`;
+
+/** Sends the files that the board does not have yet, and checks them there. */
+export function sendRelease(link: BoardLink, files: readonly CheckedFile[], lines: BoardLines): Promise<void> {
+  return link.use(async (shell) => {
+    successfulOutput(await shell.run(`install -d -m 700 ${directory}`));
+    for (const file of files) {
+      const path = `${directory}/${file.name}`;
+      const isThere = async () =>
+        (await shell.run(`echo ${shellWords(`${file.sha256}  ${path}`)} | sha256sum --check --status`)).status === 0;
+      if (await isThere()) continue;
+      lines.show(link.destination, "sending the release");
+      const { status, output } = await shell.send(file, path, (bytes) =>
+        lines.update(link.destination, `sending the release, ${byteText(bytes)} of ${byteText(file.size)}`),
+      );
+      if (status !== 0)
+        throw new UsageError(
+          `${path} cannot be written (${output.trim()}): free some space on the board, or check its card`,
+        );
+      if (!(await isThere()))
+        throw new UsageError(`${path} arrived damaged: check the board's card, then run this command again`);
+    }
+  });
+}
+
+/**
+ * Runs `install.sh`, up to the fleet. It runs to its end if the link breaks, because `tee -p` goes on without a reader.
+ * The lock makes the next step wait for that.
+ */
+export async function runInstaller(link: BoardLink, engine: EngineName | undefined, lines: BoardLines): Promise<void> {
+  const args = ["--no-fleet", "--fix", ...(engine === undefined ? [] : ["--engine", engine])];
+  const installer = `${locked} bash ${directory}/install.sh ${shellWords(...args)}`;
+  await link.run(`set -o pipefail; ${installer} 2>&1 | tee -p -a ${directory}/log`, (line) => {
+    const [, step] = /^▸ (.+)/.exec(line) ?? [];
+    if (step !== undefined) lines.show(link.destination, `installing: ${step}`);
+  });
+}
+
+/** Runs `bramble init` or `bramble join`, unless the board has a fleet by now. The token is only in its environment. */
+export async function enterFleet(link: BoardLink, args: readonly string[], token = ""): Promise<void> {
+  const once = `[ -e ${defaultDataDir}/identity.json ] || exec bramble "$@"`;
+  await link.run(`BRAMBLE_TOKEN=${shellWords(token)} ${locked} sh -c ${shellWords(once, "sh", ...args)}`);
+}
+
+/** Starts the service if it does not run, waits until the board is Ready, and deletes the release's files. */
+export async function finishInstallation(link: BoardLink): Promise<void> {
+  await link.run(`systemctl start bramble && bramble status --wait 180s && rm -rf ${directory}`);
+}
+
+/** The address at which other boards reach this one: that of the ssh connection, or else that of the default route. */
+export async function chooseAddress(link: BoardLink, { routeAddress }: BoardFacts): Promise<string | undefined> {
+  const address = await link.use(async (shell) => shell.address);
+  return parseAddress(address) === undefined || /^(127|169\.254)\./.test(address) ? routeAddress : address;
+}
+
+const reportSchema = z.object({
+  findings: z.array(z.object({ check: z.string(), severity: z.string(), what: z.string(), fix: z.string() })),
+});
+export type DoctorFinding = z.infer<typeof reportSchema>["findings"][number];
+
+/** The doctor's errors and warnings. Its exit code is their number. */
+export async function readFindings(link: BoardLink): Promise<readonly DoctorFinding[]> {
+  const { output } = await link.use((shell) => shell.run("bramble doctor --output json 2>/dev/null"));
+  const report = jsonAs(reportSchema, output);
+  if (report !== undefined) return report.findings.filter(({ severity }) => severity !== "note");
+  return [{ check: "doctor", severity: "warning", what: "the doctor gave no report", fix: "sudo bramble doctor" }];
+}
+
+/** Whether the doctor has turned the memory cgroup on for the next boot. */
+export function needsReboot(findings: readonly DoctorFinding[]): boolean {
+  return findings.some(({ check, fix }) => check === "cgroup-memory" && fix === "reboot");
+}

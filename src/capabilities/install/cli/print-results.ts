@@ -1,0 +1,48 @@
+/** The report at the end of `boards add`. */
+import type { CliContext } from "../../../cli/cli-actions.ts";
+import { ExitCode } from "../../../cli/objects/exit-code.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { shellWords } from "./board-shell.ts";
+import type { DoctorFinding } from "./install-steps.ts";
+
+/** The maps' keys are destinations. */
+export interface BoardResults {
+  readonly ready: Map<
+    string,
+    { readonly node: string; readonly isNew: boolean; readonly findings: readonly DoctorFinding[] }
+  >;
+  readonly failures: Map<string, string>;
+  /** A failure that concerns no single board. */
+  fleetFailure?: string;
+  fleet?: { readonly name: string; readonly kubeconfig: string };
+  voters?: readonly string[];
+}
+
+/** Throws `ExitCode` if anything failed. */
+export function printResults(destinations: readonly string[], results: BoardResults, io: CliContext): void {
+  const { ready, failures, fleetFailure, fleet, voters } = results;
+  io.err("\n");
+  for (const destination of destinations) {
+    const board = ready.get(destination);
+    if (board === undefined) continue;
+    io.out(`${oneLine(`${destination} ${board.isNew ? "was added" : "is in the fleet already"}, as ${board.node}`)}\n`);
+    for (const { severity, what, fix } of board.findings)
+      io.out(`    ${oneLine(`${severity}: ${what}; fix: ${fix}`)}\n`);
+  }
+  if (fleet !== undefined) {
+    const votersText = voters === undefined ? "" : ` Its voters: ${voters.join(", ")}.`;
+    io.out(`\n${oneLine(`The fleet ${fleet.name} is running.${votersText}`)} To use it:\n\n`);
+    io.out(`    ${kubeconfigLine(fleet.kubeconfig)}\n    bramble get nodes\n    bramble dashboard\n\n`);
+  }
+  for (const [destination, reason] of failures) io.err(`bramble: ${destination}: ${oneLine(reason)}\n`);
+  if (fleetFailure !== undefined) io.err(`bramble: ${oneLine(fleetFailure)}\n`);
+  const missing = destinations.filter((destination) => !ready.has(destination));
+  if (missing.length > 0)
+    throw new ExitCode(1, `Not added: ${missing.join(", ")}. The same command again does only what is left.`);
+  if (fleetFailure !== undefined) throw new ExitCode(1, "");
+}
+
+function kubeconfigLine(path: string): string {
+  if (process.platform === "win32") return `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`;
+  return `export KUBECONFIG=${/^[\w./@:-]+$/.test(path) ? path : shellWords(path)}`;
+}

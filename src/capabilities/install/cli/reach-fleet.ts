@@ -1,0 +1,63 @@
+/** Connects `boards add` to the boards' fleet, and makes sure that this machine has a kubeconfig for it. */
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import type { BoardLink } from "./board-link.ts";
+import { controlByApi, controlByShell, type FleetControl, readMembers } from "./fleet-control.ts";
+import type { LaptopActions } from "./laptop-actions.ts";
+import type { KnownFleet } from "./plan.ts";
+
+export interface Fleet {
+  readonly name: string;
+  readonly control: FleetControl;
+  /** The names of its boards and voters when it was reached. */
+  readonly takenNames: readonly string[];
+  /** Returns the path of the fleet's kubeconfig on this machine, and saves one if there is none. */
+  keepKubeconfig(): Promise<string>;
+}
+
+export interface FleetRoutes {
+  readonly name: string;
+  /** A running voter among the boards of the command. */
+  readonly voter: BoardLink | undefined;
+  readonly known: KnownFleet | undefined;
+}
+
+/** Throws `UsageError` if the fleet does not answer. */
+export async function reachFleet(
+  routes: FleetRoutes,
+  files: AdministratorFiles,
+  actions: CliActions & LaptopActions,
+  io: CliContext,
+): Promise<Fleet> {
+  const { name, voter, known } = routes;
+  if (voter !== undefined) {
+    const control = controlByShell(voter);
+    const takenNames = await readNames(control).catch((cause: unknown) => {
+      throw new UsageError(`the fleet ${name} does not answer on ${voter.destination}: ${messageOf(cause)}`, { cause });
+    });
+    const save = async () => {
+      const { voterHosts } = await readMembers(control);
+      return actions.saveKubeconfig({ text: await voter.run("bramble kubeconfig"), voterHosts }, files.kubeconfig);
+    };
+    return { name, control, takenNames, keepKubeconfig: async () => known?.path ?? save() };
+  }
+  if (known === undefined)
+    throw new UsageError(
+      `no running voter of the fleet ${name} was named: name one too, or give its kubeconfig with --kubeconfig`,
+    );
+  try {
+    const fleet = await actions.connect(known.isChosen ? files : { dataDir: files.dataDir, kubeconfig: known.path });
+    const control = controlByApi(fleet, io);
+    return { name, control, takenNames: await readNames(control), keepKubeconfig: async () => known.path };
+  } catch (cause) {
+    throw new UsageError(
+      `the fleet ${name} of ${known.path} does not answer (${messageOf(cause)}): name one of its voters too; or, if it no longer exists, found another with --fleet NAME`,
+      { cause },
+    );
+  }
+}
+
+async function readNames(control: FleetControl): Promise<readonly string[]> {
+  const { boards, voters } = await readMembers(control);
+  return [...boards.map(({ node }) => node), ...voters];
+}

@@ -1,0 +1,86 @@
+/** Finds the kubeconfigs of fleets on this machine, and saves new ones. No existing file is ever changed. */
+import { existsSync } from "node:fs";
+import { mkdir, readdir, writeFile } from "node:fs/promises";
+import { homedir } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import { hasErrorCode, ignoreMissingPath, messageOf, UsageError } from "../../../lib/errors.ts";
+import { administratorKubeconfig, kubeconfigUser } from "../../../platform/host/clients/administrator.ts";
+import { writeKubeconfig } from "../../../platform/host/clients/kubeconfig.ts";
+import { fleetNameFromCa, readKubeconfig } from "../../../platform/host/clients/read-kubeconfig.ts";
+import { FleetDirectory } from "../../../platform/host/fleet-directory.ts";
+import { requireNewFile } from "../../../platform/host/new-file.ts";
+import { certificateSha256 } from "../../../platform/pki/fingerprint.ts";
+import { nodeNamePattern } from "../../../protocol/join-exchange.ts";
+import type { VoterKubeconfig } from "../cli/laptop-actions.ts";
+import type { KnownFleet } from "../cli/plan.ts";
+
+const kubeDirectory = () => join(homedir(), ".kube");
+
+/** With `--kubeconfig`, only that file counts; if it is missing, it is where the new fleet's is saved. Throws `UsageError`. */
+export async function findKnownFleets(files: AdministratorFiles): Promise<readonly KnownFleet[]> {
+  const { kubeconfig, kubeconfigList, dataDir, context } = files;
+  if (kubeconfig !== undefined && !existsSync(kubeconfig)) {
+    await requireNewFile(kubeconfig);
+    return [];
+  }
+  if (kubeconfig !== undefined || context !== undefined) {
+    const path = kubeconfig ?? kubeconfigList ?? (await administratorKubeconfig(files)).path;
+    const fleet = await readFleet(files, path, true);
+    if (fleet !== undefined) return [fleet];
+    throw new UsageError(
+      `${path} is for a cluster that is not a fleet of bramble: give --kubeconfig the name of a new file`,
+    );
+  }
+  const names = (await readdir(kubeDirectory()).catch(ignoreMissingPath)) ?? [];
+  const saved = names.filter((name) => /^bramble-.+\.yaml$/.test(name)).map((name) => join(kubeDirectory(), name));
+  const usual = [join(kubeDirectory(), "config"), new FleetDirectory(dataDir).adminKubeconfigPath];
+  // The usual files may be missing, or belong to other clusters, whose kubeconfigs bramble cannot read.
+  const found = await Promise.all([
+    kubeconfigList === undefined ? undefined : readFleet(files, kubeconfigList, true).catch(() => undefined),
+    ...saved.sort().map((path) => readFleet({ dataDir, kubeconfig: path }, path, false)),
+    ...usual.map((path) => readFleet({ dataDir, kubeconfig: path }, path, false).catch(() => undefined)),
+  ]);
+  return found.flatMap((fleet) => fleet ?? []);
+}
+
+/** Undefined for a cluster of another kind. */
+async function readFleet(files: AdministratorFiles, path: string, isChosen: boolean): Promise<KnownFleet | undefined> {
+  const { caPem } = await kubeconfigUser(files);
+  const fleet = fleetNameFromCa(caPem);
+  return fleet === undefined ? undefined : { fleet, caSha256: certificateSha256(caPem), path, isChosen };
+}
+
+/** Returns the file's path. Throws `UsageError`. */
+export async function saveKubeconfig(kubeconfig: VoterKubeconfig, given: string | undefined): Promise<string> {
+  const { fleet, text } = rewriteKubeconfig(kubeconfig);
+  const path = resolve(given ?? join(kubeDirectory(), `bramble-${fleet}.yaml`));
+  try {
+    await mkdir(dirname(path), { recursive: true, mode: 0o700 });
+    await writeFile(path, text, { flag: "wx", mode: 0o600 });
+    return path;
+  } catch (cause) {
+    const why = hasErrorCode(cause, "EEXIST") ? "exists already" : `cannot be written (${messageOf(cause)})`;
+    throw new UsageError(
+      `${path} ${why}: to save the fleet's kubeconfig, run this command again with --kubeconfig NEW-FILE`,
+      { cause },
+    );
+  }
+}
+
+/** Keeps only names, addresses and keys: other fields of a board's text could make kubectl run a program here. */
+function rewriteKubeconfig({ text, voterHosts }: VoterKubeconfig): { fleet: string; text: string } {
+  const source = "the voter's kubeconfig";
+  const { fleet, server, caPem, certificatePem, keyPem } = readKubeconfig(text, source);
+  const { host, port } = new URL(server);
+  const voters = [...voterHosts].map(([node, address]) => ({
+    node,
+    server: `https://${new URL(`https://${address}:${port}`).host}`,
+  }));
+  const names = [fleet, ...voterHosts.keys()];
+  if (certificatePem === undefined || keyPem === undefined || !names.every((name) => nodeNamePattern.test(name)))
+    throw new UsageError(
+      `${source} is not the one that bramble writes: delete admin.kubeconfig there, and restart bramble`,
+    );
+  return { fleet, text: writeKubeconfig({ fleet, server: `https://${host}`, caPem, certificatePem, keyPem, voters }) };
+}

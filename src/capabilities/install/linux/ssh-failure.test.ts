@@ -1,0 +1,25 @@
+import { expect, it } from "vitest";
+import { UsageError } from "../../../lib/errors.ts";
+import { LinkError, LoginPromptError } from "../cli/board-shell.ts";
+import { loginFailure } from "./ssh-failure.ts";
+
+const changedKey = [
+  "@    WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED!     @",
+  "Offending ED25519 key in /Users/ada/.ssh/known_hosts:3",
+  "Host key for [shed]:2222 has changed and you have requested strict checking.",
+  "Host key verification failed.",
+].join("\r\n");
+
+it.each([
+  [changedKey, UsageError, 'ssh-keygen -f "/Users/ada/.ssh/known_hosts" -R "[shed]:2222"'],
+  ["Host key verification failed.", LoginPromptError, "run `ssh pi@shed` once"],
+  ["pi@shed: Permission denied (publickey,password).", LoginPromptError, "`ssh-copy-id pi@shed`"],
+  ["ssh: Could not resolve hostname shed: Name or service not known", LinkError, "(ssh: Could not resolve hostname"],
+  ["ssh: connect to host shed port 22: Connection refused", LinkError, "SSH is turned on"],
+  ["System is booting up.\npi@shed: Permission denied (publickey).", LinkError, "cannot be reached"],
+  ["/home/ada/.ssh/config: terminating, 1 bad configuration options", UsageError, "cannot use its settings"],
+])("explains %j", (stderr, kind, message) => {
+  const error = loginFailure("pi@shed", `${stderr}\r\n`);
+  expect(error.constructor).toBe(kind);
+  expect(error.message).toContain(message);
+});

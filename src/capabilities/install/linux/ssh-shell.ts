@@ -1,0 +1,164 @@
+/**
+ * A root shell on a board, through one connection of the user's own ssh: so a password or a key is needed once, on every
+ * system that has ssh. Scripts, files and sudo's password go to its standard input. A random mark ends each answer.
+ */
+import { type ChildProcessWithoutNullStreams, execFile, spawn } from "node:child_process";
+import { createReadStream } from "node:fs";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import { hasErrorCode, UsageError } from "../../../lib/errors.ts";
+import { oneLine } from "../../../lib/one-line.ts";
+import { Semaphore } from "../../../lib/semaphore.ts";
+import { randomHex } from "../../../platform/host/secure-random.ts";
+import { type BoardShell, type ScriptResult, type ShellRequest, shellWords } from "../cli/board-shell.ts";
+import type { CheckedFile } from "../cli/install-release.ts";
+import { linkFailure, loginFailure } from "./ssh-failure.ts";
+
+const stderrMax = 16_384;
+/** The Nodes of a few hundred boards fit several times. */
+const outputMax = 64 * 1_024 * 1_024;
+/** The status with which ssh reports its own failures. */
+const sshFailureStatus = 255;
+
+/** Throws `UsageError`, `LinkError` or `LoginPromptError`. */
+export async function openSshShell(request: ShellRequest): Promise<BoardShell> {
+  const { destination, isInteractive, signal } = request;
+  // As scp does, leave out the settings that are meant for a login at a terminal. None of these concerns host keys.
+  const settings = ["RemoteCommand=none", "ClearAllForwardings=yes", ...(await missingTimeouts(destination))];
+  if (!isInteractive) settings.push("BatchMode=yes");
+  signal.throwIfAborted();
+  const options = settings.flatMap((setting) => ["-o", setting]);
+  const shell = new SshShell(spawn("ssh", ["-T", "-x", ...options, "--", destination, "sh"], { signal }));
+  try {
+    await shell.becomeRoot(request);
+    return shell;
+  } catch (error) {
+    shell.close();
+    throw error;
+  }
+}
+
+/** Without these, ssh waits for a silent board for minutes or hours. The user's own values stay. */
+async function missingTimeouts(destination: string): Promise<readonly string[]> {
+  const { stdout } = await promisify(execFile)("ssh", ["-G", "--", destination]).catch((cause: unknown) => {
+    if (hasErrorCode(cause, "ENOENT"))
+      throw new UsageError("this machine has no ssh: install OpenSSH's client", { cause });
+    // The connection fails in the same way, and is explained then.
+    return { stdout: "" };
+  });
+  return [
+    ...(/^connecttimeout \d/m.test(stdout) ? [] : ["ConnectTimeout=20"]),
+    ...(/^serveraliveinterval [1-9]/m.test(stdout) ? [] : ["ServerAliveInterval=15"]),
+  ];
+}
+
+class SshShell implements BoardShell {
+  address = "";
+  readonly #ssh: ChildProcessWithoutNullStreams;
+  readonly #mark = `bramble-${randomHex(8)}`;
+  readonly #lines: AsyncIterator<string>;
+  readonly #status: Promise<number | null>;
+  readonly #turn = new Semaphore(1);
+  #stderr = "";
+
+  constructor(ssh: ChildProcessWithoutNullStreams) {
+    this.#ssh = ssh;
+    this.#lines = createInterface({ input: ssh.stdout })[Symbol.asyncIterator]();
+    // "close" may never come: a ProxyCommand or a shared connection can keep standard error open.
+    this.#status = new Promise((resolve) => {
+      ssh.on("error", () => resolve(null));
+      ssh.on("close", resolve);
+      ssh.on("exit", (status) => setTimeout(resolve, 1_000, status).unref());
+    });
+    ssh.stderr.setEncoding("utf8").on("data", (text: string) => {
+      this.#stderr = (this.#stderr + text).slice(-stderrMax);
+    });
+    // A write fails when ssh has ended, which the reader of its output reports.
+    ssh.stdin.on("error", () => {});
+  }
+
+  /** The password is sent only after sudo's prompt, so that no shell can take it for a command. */
+  async becomeRoot({ destination, sudoPassword }: ShellRequest): Promise<void> {
+    const mark = this.#mark;
+    const rootShell = `bash -c 'echo "$0" root; cd /; export PATH=$PATH:/usr/local/bin:/usr/sbin:/sbin; exec bash --norc' ${mark}`;
+    const sudo = `sudo -S -p '${mark} password\n'`;
+    this.#ssh.stdin.write(
+      `{ exec 2>&1; echo ${mark} login $SSH_CONNECTION; [ "$(id -u)" != 0 ] || exec ${rootShell}; exec ${sudo} ${rootShell}; }\n`,
+    );
+    const login = await this.#readAnswer();
+    if (login.answer === undefined) throw await this.#explainLogin(destination, login.output);
+    this.address = login.answer.split(" ")[3] ?? "";
+    for (let isRepeated = false; ; isRepeated = true) {
+      const { answer, output } = await this.#readAnswer();
+      if (answer === "root") return;
+      if (answer === undefined) throw await this.#explainSudo(output);
+      this.#ssh.stdin.write(`${await sudoPassword(isRepeated)}\n`);
+    }
+  }
+
+  run(script: string, onLine?: (line: string) => void): Promise<ScriptResult> {
+    return this.#turn.run(() => {
+      this.#ssh.stdin.write(`( eval ${shellWords(script)} ) </dev/null; echo ${this.#mark} $?\n`);
+      return this.#readResult(onLine);
+    });
+  }
+
+  /** The shell must never read the file's bytes as commands: a full disk discards the rest, and any other failure ends it. */
+  send({ path: source, size }: CheckedFile, path: string, onProgress: (bytes: number) => void): Promise<ScriptResult> {
+    return this.#turn.run(async () => {
+      const { stdin } = this.#ssh;
+      const store = `cat >${shellWords(path)} || { cat >/dev/null; false; }`;
+      stdin.write(`{ head -c ${size} || kill -KILL $$; } | { ${store}; }; echo ${this.#mark} $?\n`);
+      let sentBytes = 0;
+      try {
+        for await (const chunk of createReadStream(source, { end: size - 1 })) {
+          if (await new Promise((resolve) => stdin.write(chunk, resolve))) break;
+          sentBytes += chunk.length;
+          onProgress(sentBytes);
+        }
+      } finally {
+        if (sentBytes < size) this.close();
+      }
+      return this.#readResult();
+    });
+  }
+
+  close(): void {
+    this.#ssh.stdin.end();
+    this.#ssh.kill();
+  }
+
+  async #readResult(onLine?: (line: string) => void): Promise<ScriptResult> {
+    const { answer, output } = await this.#readAnswer(onLine);
+    if (answer !== undefined) return { status: Number(answer), output };
+    await this.#status;
+    throw linkFailure(this.#stderr);
+  }
+
+  /** Reads up to the next mark. `answer` is the rest of its line; undefined if the connection has ended. */
+  async #readAnswer(onLine?: (line: string) => void): Promise<{ answer: string | undefined; output: string }> {
+    let output = "";
+    for (let line = await this.#lines.next(); !line.done; line = await this.#lines.next()) {
+      const [before = "", answer] = line.value.split(`${this.#mark} `);
+      if (answer !== undefined) return { answer, output: output + before };
+      if (output.length < outputMax) output += `${before}\n`;
+      onLine?.(before);
+    }
+    return { answer: undefined, output };
+  }
+
+  async #explainLogin(destination: string, output: string): Promise<UsageError> {
+    const status = await this.#status;
+    if (status === null || status === sshFailureStatus) return loginFailure(destination, this.#stderr);
+    const reason = oneLine(`${output} ${this.#stderr}`.trim(), 300);
+    return new UsageError(`its login gives no shell (${reason}): run \`ssh ${destination}\`, and see what it asks for`);
+  }
+
+  async #explainSudo(output: string): Promise<UsageError> {
+    const status = await this.#status;
+    if (status === null || status === sshFailureStatus) return linkFailure(this.#stderr);
+    return new UsageError(
+      `its user cannot become root (${oneLine(output.trim(), 300)}): install sudo and add the user to the group sudo, or log in as root`,
+    );
+  }
+}
