@@ -21,7 +21,7 @@ const ownLabels = new Set([
   "topology.kubernetes.io/zone",
 ]);
 /** The labels that every board reports about itself. */
-export const reportedLabels: ReadonlySet<string> = new Set([
+const reportedLabels: ReadonlySet<string> = new Set([
   "beta.kubernetes.io/arch",
   "beta.kubernetes.io/os",
   "bramble.io/board-model",
@@ -32,9 +32,15 @@ export const reportedLabels: ReadonlySet<string> = new Set([
 const ownDomains = ["kubelet.kubernetes.io", "node.kubernetes.io"];
 const protectedDomains = ["kubernetes.io", "k8s.io"];
 
+/** Whether a board that has joined may give itself this label. It cannot take another board's name. */
+export function isReportedLabel(board: string, label: string, value: string | undefined): boolean {
+  return label === "kubernetes.io/hostname" ? value === board : reportedLabels.has(label);
+}
+
 /** Whether `label` belongs to a Kubernetes domain that other components rely on, and does not describe the board. */
 export function isProtectedLabel(label: string): boolean {
   if (ownLabels.has(label)) return false;
+  if (label === "bramble.io/voter-only") return true;
   const [domain = "", name] = label.split("/");
   if (name === undefined || ownDomains.some((own) => isInDomain(domain, own))) return false;
   return protectedDomains.some((protectedDomain) => isInDomain(domain, protectedDomain));

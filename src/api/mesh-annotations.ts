@@ -10,3 +10,5 @@ export const endpointAnnotation = "bramble.io/wireguard-endpoint";
 export const relaysAnnotation = "bramble.io/wireguard-relays";
 /** On Nodes, by the board: the boards that it reaches only through a relay. */
 export const relayedAnnotation = "bramble.io/wireguard-relayed";
+/** On Nodes, by the board: the last request for a new key that it has accepted. */
+export const rotatedKeyAnnotation = "bramble.io/rotated-wireguard-key";

@@ -10,6 +10,7 @@ import type { BoardStreams } from "../protocol/board-stream.ts";
 import type { MutatingStep, ValidatingStep } from "./admission/admission.ts";
 import type { Feature } from "./admission/release-features.ts";
 import type { HiddenFromBoard } from "./authorization/node/board-objects.ts";
+import type { ShareRoute } from "./operations/namespace-share.ts";
 import type { PluginStream } from "./streams/plugin-stream.ts";
 import type { BoardQuery } from "./streams/proxy/node-proxy.ts";
 
@@ -31,6 +32,8 @@ export interface ApiPlugin {
   readonly boardQueries?: Readonly<Record<string, BoardQuery>>;
   /** Requests that administrators POST, by their path below `/bramble/v1/`. */
   readonly operations?: Readonly<Record<string, PluginOperation>>;
+  /** Requests for things of the whole fleet, which the users of a namespace may make for its share of them. */
+  readonly shareRoutes?: readonly ShareRoute[];
 }
 
 /** Steps for the four places that `admission-steps.ts` leaves to plugins, in the order in which they run. */

@@ -249,11 +249,11 @@ describe("a fleet of three boards", () => {
     expect(late.slice.has("Node /b1")).toBe(true);
 
     fleet.test.store.leader = "none";
-    late.reportNode({ "example.com/shelf": "3" });
+    late.reportNode({ "bramble.io/board-model": "3" });
     await fleet.pass(3000);
     fleet.test.store.leader = "there";
     const label = async () =>
-      (await fleet.client.get(nodeResource, { name: "b2" })).metadata.labels?.["example.com/shelf"];
+      (await fleet.client.get(nodeResource, { name: "b2" })).metadata.labels?.["bramble.io/board-model"];
     await fleet.until("the report is committed", async () => (await label()) === "3");
   });
 

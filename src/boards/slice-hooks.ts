@@ -23,8 +23,8 @@ export interface SliceHooks {
   serviceAnnotations?(service: Service): readonly string[];
   /** Whether the board runs a proxy, which NetworkPolicies can name as a peer. */
   hasProxy?(node: Node): boolean;
-  /** Whether a Node's label decides which Secrets the board gets. A board may not give itself such a label. */
-  selectsSecretsBy?(label: string): boolean;
+  /** The annotations that boards set on their own Nodes. All others are dropped from their reports. */
+  readonly reportedAnnotations?: readonly string[];
   /** Whether boards report this extended resource themselves. Users advertise the others, and reports keep them. */
   isReportedResource?(name: string): boolean;
   /** Conditions of pods that a board removes by not reporting them. */

@@ -29,8 +29,15 @@ import {
 } from "./option-values.ts";
 import { addRunCommand } from "./run-command.ts";
 import { findingText } from "./settle-settings.ts";
-import { type BoardFlags, boardOptions, dataDirOption, startCommandLine, toBoardOptions } from "./shared-options.ts";
-import { type StatusFlags, showStatus } from "./status-command.ts";
+import {
+  administratorOptions,
+  type BoardFlags,
+  boardOptions,
+  dataDirOption,
+  startCommandLine,
+  toBoardOptions,
+} from "./shared-options.ts";
+import { asksForFleet, type StatusFlags, showFleetStatus, showStatus } from "./status-command.ts";
 import { warnOfVoterCount } from "./voter-commands.ts";
 
 interface InitFlags extends BoardFlags {
@@ -111,12 +118,16 @@ export function addBoardCommands(
     .option("--yes", "confirm that the data is deleted, including volumes", false)
     .action((flags: LeaveFlags) => leaveFleet(actions, flags, io));
 
-  program
-    .command("status")
-    .description("show whether this board is Ready, and how the applications are")
-    .addOption(dataDirOption())
+  administratorOptions(
+    program.command("status").description("show whether this board is Ready, and how the applications are"),
+  )
+    .option("-n, --namespace <namespace>", "with a kubeconfig: show only this namespace")
     .option("--wait <duration>", "wait until the board is Ready, at most this long", durationValue("--wait"))
-    .action((flags: StatusFlags) => showStatus(actions, flags, io, extensions));
+    .action(async (flags: StatusFlags, command: Command) => {
+      const isNamed = command.getOptionValueSource("kubeconfig") === "cli" || flags.context !== undefined;
+      const show = (await asksForFleet(actions, flags, isNamed)) ? showFleetStatus : showStatus;
+      await show(actions, flags, io, extensions);
+    });
 
   addUninstallCommand(program, actions, io);
 }

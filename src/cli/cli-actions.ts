@@ -338,7 +338,9 @@ export interface CliContext {
   readonly terminalColumns?: number | undefined;
   /** Asks the user a yes/no question. Resolves with false if there is no terminal. */
   ask?(question: string): Promise<boolean>;
-  /** Writes to standard output. `text` ends with a newline. */
+  /** Writes to standard output, with control characters escaped. `text` ends with a newline. */
   out(text: string): void;
   err(text: string): void;
+  /** Writes without escaping: for logs, for documents that programs read, and for a line that is redrawn. */
+  readonly verbatim: Pick<CliContext, "out" | "err">;
 }

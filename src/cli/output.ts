@@ -1,6 +1,8 @@
 /** The two output formats of commands: text for people, and JSON for programs. */
+
 import { Option } from "commander";
 import { UsageError } from "../lib/errors.ts";
+import { oneLine } from "../lib/one-line.ts";
 
 const outputFormats = ["text", "json"] as const;
 export type OutputFormat = (typeof outputFormats)[number];
@@ -15,8 +17,9 @@ export function formatOption(): Option {
   return new Option("-o, --output <format>", "text or json").argParser(outputValue).default("text");
 }
 
-/** Formats rows as a table. Each column is as wide as its widest cell. */
-export function textTable(rows: readonly (readonly string[])[]): string {
+/** Formats rows as a table. Each column is as wide as its widest cell, and no cell can begin a row of its own. */
+export function textTable(cells: readonly (readonly string[])[]): string {
+  const rows = cells.map((row) => row.map((cell) => oneLine(cell)));
   const widths = (rows[0] ?? []).map((_, column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)));
   const line = (row: readonly string[]) => row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join("   ");
   return rows.map((row) => `${line(row).trimEnd()}\n`).join("");

@@ -1,7 +1,8 @@
 import { CommanderError } from "commander";
 import { messageOf } from "../lib/errors.ts";
-import type { CliActions, CliContext } from "./cli-actions.ts";
+import type { CliActions } from "./cli-actions.ts";
 import type { CommandSet } from "./command-set.ts";
+import { type ProcessContext, withEscapedOutput } from "./escape-output.ts";
 import { ExitCode } from "./objects/exit-code.ts";
 import { buildRunProgram } from "./run-command.ts";
 
@@ -12,9 +13,10 @@ import { buildRunProgram } from "./run-command.ts";
 export async function runCli(
   args: readonly string[],
   actions: CliActions,
-  io: CliContext,
+  context: ProcessContext,
   loadSets: () => Promise<readonly CommandSet[]>,
 ): Promise<number> {
+  const io = withEscapedOutput(context);
   try {
     if (args[0] === "run") await buildRunProgram(actions, io).parseAsync(args, { from: "user" });
     else await (await import("./program.ts")).runProgram(args, actions, io, await loadSets());
@@ -26,7 +28,7 @@ export async function runCli(
       if (error.message !== "") io.err(`${error.message}\n`);
       return error.code;
     }
-    io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}\n`);
+    io.err(`bramble: ${messageOf(error).replaceAll("\n", " ")}${roleAdvice(error)}\n`);
     if (io.debug && error instanceof Error) io.err(`${error.stack ?? ""}${formatCauseChain(error)}\n`);
     return 1;
   }
@@ -34,4 +36,10 @@ export async function runCli(
 
 function formatCauseChain(error: Error): string {
   return error.cause instanceof Error ? `\ncaused by ${error.cause.stack ?? ""}${formatCauseChain(error.cause)}` : "";
+}
+
+/** The API's refusal names the missing right. A user with a role in one namespace must also learn why that is not enough. */
+function roleAdvice(error: unknown): string {
+  const isFleetWide = /User ".*" cannot \w+ resource ".*" at the cluster scope/.test(messageOf(error));
+  return isFleetWide ? "; this needs a ClusterRoleBinding to a role with that right, such as cluster-admin" : "";
 }

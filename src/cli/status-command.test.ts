@@ -1,7 +1,7 @@
-import { describe, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { UsageError } from "../lib/errors.ts";
 import type { OwnNode, UninstallOptions } from "./cli-actions.ts";
-import { brambleCommand } from "./testing/bramble-command.ts";
+import { brambleCommand, connectionTo } from "./testing/bramble-command.ts";
 
 const own: OwnNode = { fleet: "home", node: "b1", voter: true, server: "10.99.0.1:6443", ready: true, reason: "" };
 
@@ -13,6 +13,38 @@ function answering(...answers: (OwnNode | Error)[]) {
     return answer;
   };
 }
+
+describe("bramble status with a kubeconfig", () => {
+  const web = {
+    resource: "deployments",
+    name: "web",
+    verdict: { state: "Down", reason: "shed is offline" },
+    ready: 1,
+    desired: 1,
+    addresses: [],
+  };
+  const body = { applications: ["shop", "team"].map((namespace) => ({ ...web, namespace })), attention: [] };
+  const api = { request: async () => ({ status: 200, body }), watch: () => expect.unreachable() };
+  const status = (line: string, hasFleet: boolean) =>
+    brambleCommand(line, {
+      actions: { connect: async () => connectionTo(api), hasFleet: async () => hasFleet, ownNode: answering(own) },
+    });
+  afterEach(() => vi.unstubAllEnvs());
+
+  it("shows the fleet's applications, or those of one namespace", async () => {
+    const { code, out } = await status("status --kubeconfig home.yaml", true);
+    expect([code, out]).toEqual([0, expect.stringMatching(/^The fleet home answers.*\nshop .*\nteam /s)]);
+    expect((await status("status --kubeconfig home.yaml -n team", true)).out).not.toContain("shop");
+  });
+
+  it("follows KUBECONFIG, except on a board or when it waits for one", async () => {
+    vi.stubEnv("KUBECONFIG", "home.yaml");
+    expect((await status("status", false)).out).toContain("The fleet home answers");
+    expect((await status("status", true)).out).toContain("b1 is a voter");
+    expect((await status("status --wait 5s", false)).out).toContain("b1 is a voter");
+    expect((await status("status --wait 5s --kubeconfig home.yaml", true)).err).toContain("leave out --kubeconfig");
+  });
+});
 
 describe("bramble status", () => {
   it("says that the board is Ready", async () => {

@@ -1,25 +1,56 @@
 /**
  * `bramble status`: whether this board has joined its fleet and is Ready, the faults of its parts, and the verdicts of
- * applications. The exit code reflects only this board, for scripts that wait for it.
+ * applications. The exit code reflects only this board, for scripts that wait for it. With a kubeconfig, it shows
+ * only the applications.
  */
 
+import { successBody } from "../client/reply.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { oneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
-import type { Overview } from "../protocol/telemetry/overview.ts";
+import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
+import type { PlaceFlags } from "./objects/object-options.ts";
+import { withNamespaceShare } from "./objects/with-share.ts";
 import { textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
-export interface StatusFlags {
-  readonly dataDir: string;
+export interface StatusFlags extends PlaceFlags {
   /** How long to wait for Ready, in milliseconds; by default there is only one check. */
   readonly wait?: number;
 }
 
 const askAgainMs = 1_000;
+
+/**
+ * Whether to ask with a kubeconfig instead of the board's certificate. `isNamed` is true if the command line names one. One
+ * from the environment counts only where there is no board, because scripts on boards rely on the exit code.
+ */
+export async function asksForFleet(actions: CliActions, flags: StatusFlags, isNamed: boolean): Promise<boolean> {
+  if (flags.wait !== undefined) {
+    if (isNamed) throw new UsageError("--wait waits for this board: leave out --kubeconfig and --context");
+    return false;
+  }
+  if (isNamed || flags.namespace !== undefined) return true;
+  if ((flags.kubeconfig ?? flags.kubeconfigList) === undefined) return false;
+  // A user who may not read the data directory cannot ask as the board either.
+  return !(await actions.hasFleet(flags.dataDir).catch(() => false));
+}
+
+/** Prints the applications and problems that the user of a kubeconfig may see. */
+export async function showFleetStatus(
+  actions: CliActions,
+  flags: StatusFlags,
+  io: CliContext,
+  extensions: readonly CliExtension[],
+): Promise<void> {
+  const { api, fleet, server } = await withNamespaceShare(actions).connect(flags);
+  const overview = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
+  const shown = flags.namespace === undefined ? overview : overviewOfNamespace(overview, flags.namespace);
+  io.out(`The fleet ${fleet} answers (asked ${server}).\n${overviewText(shown, extensions)}`);
+}
 
 /** Prints the status. Throws `UsageError` if the board is not Ready when the wait ends. */
 export async function showStatus(

@@ -3,7 +3,8 @@
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import type { BoardActions, CliActions, CliContext } from "../cli/cli-actions.ts";
+import type { BoardActions, CliActions } from "../cli/cli-actions.ts";
+import type { ProcessContext } from "../cli/escape-output.ts";
 import { runCli } from "../cli/run-cli.ts";
 import { Interruption } from "../lib/errors.ts";
 import { restrictToLinux } from "../platform/host/board-only.ts";
@@ -79,7 +80,7 @@ const actions: CliActions = {
 
 const stopping = new AbortController();
 
-const context: CliContext = {
+const context: ProcessContext = {
   signal: stopping.signal,
   async interruptible(action) {
     const interrupted = new AbortController();

@@ -2,12 +2,9 @@
  * Replaces the board's WireGuard key when its Node asks for that. The new key is announced first, so that all boards already
  * accept it when this one begins to use it. Each step can be repeated after an interruption.
  */
-import { nextKeyAnnotation, publicKeyAnnotation } from "../api/mesh-annotations.ts";
+import { nextKeyAnnotation, publicKeyAnnotation, rotatedKeyAnnotation } from "../api/mesh-annotations.ts";
 import type { Tunnel } from "./ports.ts";
 import { rotationAnnotation } from "./render/mesh.ts";
-
-/** The last request that the board has accepted. */
-const acceptedAnnotation = "bramble.io/rotated-wireguard-key";
 
 /** How long a new key is announced before it is used. Boards get a changed Node within a second. */
 const announcedMs = 10_000;
@@ -37,7 +34,7 @@ export class KeyRotation {
     if (!this.#hasRead) this.#next = await this.#tunnel.nextKey({ isWanted: false });
     this.#hasRead = true;
     const request = own[rotationAnnotation] ?? "";
-    const isRequested = request !== "" && request !== own[acceptedAnnotation];
+    const isRequested = request !== "" && request !== own[rotatedKeyAnnotation];
     if (this.#next === undefined) {
       if (!isRequested) return { isSettled: true };
       this.#next = await this.#tunnel.nextKey({ isWanted: true });
@@ -45,7 +42,7 @@ export class KeyRotation {
     const next = this.#next ?? "";
     if (own[nextKeyAnnotation] !== next) {
       this.#announcedSinceMs = undefined;
-      return { annotations: { [nextKeyAnnotation]: next, [acceptedAnnotation]: request }, isSettled: false };
+      return { annotations: { [nextKeyAnnotation]: next, [rotatedKeyAnnotation]: request }, isSettled: false };
     }
     this.#announcedSinceMs ??= nowMs;
     if (nowMs - this.#announcedSinceMs < announcedMs) return { isSettled: false };

@@ -31,6 +31,8 @@ export const streamRequestSchema = z.discriminatedUnion("type", [
     namespace: z.string(),
     pod: z.string(),
     run: z.string(),
+    /** The runs of earlier pods are refused; see `isRunOfNamespace`. */
+    namespaceCreatedMs: z.number().optional(),
     timestamps: z.boolean(),
     tailLines: z.int().nonnegative().optional(),
     sinceMs: z.number().optional(),

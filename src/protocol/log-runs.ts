@@ -39,8 +39,18 @@ const boardRunSchema = z.object({
   /** Absent while the container runs. */
   endMs: z.number().optional(),
   exitCode: z.int().optional(),
+  /** By the clock of a voter. Absent for containers that an earlier release has started. */
+  podCreatedMs: z.number().optional(),
 });
 export type BoardRun = z.infer<typeof boardRunSchema>;
+
+/**
+ * Whether a run belongs to the namespace that was created at this time, and not to a deleted one of the same name. A board's
+ * clock may be wrong, so the start of the run counts only if the pod's creation is unknown.
+ */
+export function isRunOfNamespace({ podCreatedMs, startMs }: BoardRun, namespaceCreatedMs = 0): boolean {
+  return (podCreatedMs ?? startMs) >= namespaceCreatedMs;
+}
 
 /** A board's answer, the oldest first. */
 export const boardRunsSchema = z.array(boardRunSchema);

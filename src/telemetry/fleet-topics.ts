@@ -14,6 +14,7 @@ import { objectKey } from "../client/object-cache.ts";
 import type { SharedInformers } from "../client/shared-informers.ts";
 import type { Clock } from "../lib/clock.ts";
 import type { VolumeUse } from "../protocol/telemetry/carriers.ts";
+import { type Attention, withoutLogLines } from "../protocol/telemetry/news.ts";
 import {
   type NodeTopicName,
   nodeTopicNames,
@@ -159,7 +160,7 @@ export class FleetTopics {
           return json(application && applications.telemetry(application, view));
         }
         case "attention":
-          return json(attentions.get(topic.id));
+          return json(publicAttention(attentions.get(topic.id)));
         case "event":
           return undefined;
       }
@@ -212,4 +213,8 @@ export class FleetTopics {
 
 export function nodeTopics(node: string): TelemetryTopic[] {
   return nodeTopicNames.map((what) => ({ about: "node", node, what }));
+}
+
+function publicAttention(attention: Attention | undefined): Attention | undefined {
+  return attention && withoutLogLines(attention);
 }

@@ -3,6 +3,7 @@
 import { parseTime } from "../api/meta/time.ts";
 import { boardLabel } from "../api/volume-names.ts";
 import { objectKey } from "../client/object-cache.ts";
+import { withoutLogLines } from "../protocol/telemetry/news.ts";
 import type { ClaimOverview, Overview } from "../protocol/telemetry/overview.ts";
 import { byVerdict } from "../protocol/telemetry/verdict.ts";
 import type { Attentions } from "./attention/attention-watch.ts";
@@ -32,7 +33,7 @@ export function overviewOf(topics: FleetTopics, known: Attentions, board: string
     });
   const attention = Array.from(planAttention(troubles, topics.additions, known).attentions, ([id, entry]) => ({
     id,
-    ...entry,
+    ...withoutLogLines(entry),
   }));
   const isOwn = ({ node }: { readonly node?: string | undefined }) => seesAll || node === board;
   const { upgrade, paths } = addedFields(topics.additions, (each) => each.overviewFields?.(view));

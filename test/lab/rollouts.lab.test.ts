@@ -89,9 +89,8 @@ it("a crashing version reaches only the first stage, whose board runs the old on
   await isSettled();
   expect(await podsOfOthers()).toEqual(others);
   const told = /failed on b4: the container main crashed 3 times, last with exit code 3.*no sensor at \/dev\/i2c-9/s;
-  expect(await kubectl("get events --field-selector reason=VersionFailed -o jsonpath={.items[*].message}")).toMatch(
-    told,
-  );
+  const event = await kubectl("get events --field-selector reason=VersionFailed -o jsonpath={.items[*].message}");
+  expect(event).toMatch(/failed on b4: the container main crashed 3 times, last with exit code 3$/);
   expect(await bramble("rollout history daemonset/sensor")).toMatch(told);
 }, 300_000);
 

@@ -1,6 +1,8 @@
 /**
  * The logs of removed containers: hard links to the engine's files, so that no line is written twice. The path holds
- * all metadata: `<namespace>/<resource>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
+ * all metadata:
+ * `<namespace>/<resource>_<pod's creation>/<workload>/<pod>/<container>_<run>_<start>_<end>_<exit code>_<part>.log`.
+ * Files of earlier releases lack the pod's creation.
  */
 import { link, readdir, stat } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
@@ -29,7 +31,8 @@ const overheadBytes = 8 * 1024;
 export function keptPath(root: string, logged: LoggedContainer, part: 0 | 1, nowMs: number): string {
   const { namespace, owner, pod, container, run, startMs, endMs = nowMs, exitCode = "" } = logged;
   const name = [container, run, Math.round(startMs), Math.round(endMs), exitCode, part].join("_");
-  return join(root, namespace, owner.resource, owner.name, pod, `${name}.log`);
+  const folder = logged.podCreatedMs === undefined ? owner.resource : `${owner.resource}_${logged.podCreatedMs}`;
+  return join(root, namespace, folder, owner.name, pod, `${name}.log`);
 }
 
 /** Hard-links a log file, and returns the disk space that it uses. Skips an empty or missing file. */
@@ -60,9 +63,10 @@ export async function withSizes(files: readonly KeptFile[]): Promise<SizedFile[]
 }
 
 function parsePath(root: string, path: string): KeptFile | undefined {
-  const [namespace = "", resource = "", name = "", pod = "", file = ""] = relative(root, path).split("/");
+  const [namespace = "", folder = "", name = "", pod = "", file = ""] = relative(root, path).split("/");
   const [, container, run = "", start, end, code] = /^([^_]+)_(\w{12})_(\d+)_(\d+)_(-?\d*)_[01]\.log$/.exec(file) ?? [];
   if (container === undefined) return undefined;
+  const [resource = "", created] = folder.split("_");
   return {
     path,
     namespace,
@@ -72,6 +76,7 @@ function parsePath(root: string, path: string): KeptFile | undefined {
     run,
     startMs: Number(start),
     endMs: Number(end),
+    ...(created !== undefined && { podCreatedMs: Number(created) }),
     ...(code !== "" && { exitCode: Number(code) }),
   };
 }

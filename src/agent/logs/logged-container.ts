@@ -1,4 +1,5 @@
 /** The facts about a container from which its log files and links are named. */
+import { parseTime } from "../../api/meta/time.ts";
 import type { PodOwner } from "../../api/rules/pod-owner.ts";
 import { type BoardRun, unknownOwner } from "../../protocol/log-runs.ts";
 import { label } from "../pod/observed-pod.ts";
@@ -38,6 +39,7 @@ export function loggedContainer(container: RuntimeContainer): LoggedContainer | 
     attempt,
     logFile,
     startMs,
+    podCreatedMs: parseTime(labels[label.created] ?? ""),
     owner: { resource, name: owner },
     ...(state === "exited" && { endMs: finishedAtMs ?? startMs, exitCode }),
   };

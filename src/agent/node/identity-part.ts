@@ -1,15 +1,11 @@
 /** Keeps this board's identity token on its Node, and acts on the result of `judgeIdentityTokens`. */
+
 import { endpointAnnotation } from "../../api/mesh-annotations.ts";
+import { identityTokenAnnotation } from "../../api/rules/board-health.ts";
 import type { Fault } from "../../lib/parts/fault.ts";
 import { PartLoop } from "../../lib/parts/part-loop.ts";
 import type { BoardContext } from "../board-context.ts";
-import {
-  describeOtherAddress,
-  formatTokens,
-  identityTokenAnnotation,
-  judgeIdentityTokens,
-  noTokens,
-} from "./identity-token.ts";
+import { describeOtherAddress, formatTokens, judgeIdentityTokens, noTokens } from "./identity-token.ts";
 
 /** How long the fault is shown. A refused clone never reconnects, so the board cannot detect that it was fixed. */
 const shownMs = 120_000;

@@ -4,8 +4,6 @@
  * running board that finds a later token has a clone, and refuses that token. Pure.
  */
 
-/** The value is `<own token> <refused token>…`. */
-export const identityTokenAnnotation = "bramble.io/claim";
 const refusedMax = 8;
 
 export interface IdentityTokens {

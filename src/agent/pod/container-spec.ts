@@ -175,10 +175,12 @@ export function containerSpec(pod: Pod, start: ContainerStart, context: Containe
 
 function podLabels(pod: Pod, role: ContainerRole): Record<string, string> {
   const workload = workloadOf(pod);
+  const created = pod.metadata.creationTimestamp;
   return {
     [label.uid]: pod.metadata.uid ?? "",
     [label.namespace]: pod.metadata.namespace ?? "",
     [label.pod]: pod.metadata.name,
+    ...(created !== undefined && { [label.created]: created }),
     ...(workload !== undefined && { [label.workload]: workload }),
     [label.role]: role,
     [label.graceSeconds]: `${pod.spec.terminationGracePeriodSeconds}`,

@@ -8,6 +8,8 @@ export const label = {
   uid: "bramble.io/pod-uid",
   namespace: "bramble.io/pod-namespace",
   pod: "bramble.io/pod-name",
+  /** The pod's `creationTimestamp`. */
+  created: "bramble.io/pod-created",
   /** `deployments/web`; absent for a pod without a workload. */
   workload: "bramble.io/workload",
   role: "bramble.io/role",

@@ -2,7 +2,7 @@
 import { messageOf } from "../../lib/errors.ts";
 import type { StreamRequest } from "../../protocol/board-stream.ts";
 import type { StreamEndpoint } from "../../protocol/board-streams/stream-endpoint.ts";
-import { type BoardRun, isOfWorkload, runsMax } from "../../protocol/log-runs.ts";
+import { type BoardRun, isOfWorkload, isRunOfNamespace, runsMax } from "../../protocol/log-runs.ts";
 import { isEngineAway } from "../engine/engine-away.ts";
 import { listKeptFiles } from "../logs/kept-files.ts";
 import { readLogFiles } from "../logs/log-file.ts";
@@ -27,7 +27,15 @@ export async function listRuns(context: StreamContext, { namespace, filter }: Re
   return Array.from(new Map(wanted.map((each) => [each.run, each])).values())
     .sort((one, other) => one.startMs - other.startMs)
     .slice(-runsMax - 1)
-    .map(({ run, pod, container, startMs, endMs, exitCode }) => ({ run, pod, container, startMs, endMs, exitCode }));
+    .map(({ run, pod, container, startMs, endMs, exitCode, podCreatedMs }) => ({
+      run,
+      pod,
+      container,
+      startMs,
+      endMs,
+      exitCode,
+      podCreatedMs,
+    }));
 }
 
 export async function serveRun(
@@ -50,10 +58,11 @@ export async function serveRun(
 /** Reads a run's log from the engine, or else from the kept files: a container being removed has no log in the engine. */
 async function* readRun(
   context: StreamContext,
-  { namespace, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
+  { namespace, namespaceCreatedMs, pod, run, timestamps, tailLines, sinceMs }: Request<"logRun">,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const isMeant = (each: BoardRun) => each.run === run && each.pod === pod;
+  const isMeant = (each: BoardRun) =>
+    each.run === run && each.pod === pod && isRunOfNamespace(each, namespaceCreatedMs);
   const options = { follow: false, timestamps, tailLines, sinceMs };
   const container = (await listRunsInEngine(context, `${label.pod}=${pod}`, namespace)).find(isMeant);
   let hasLines = false;

@@ -9,6 +9,7 @@ import type { AnyResource } from "../resource.ts";
 import { type Cause, invalid, markAsWarnings } from "../validation/cause.ts";
 import { validateChoice, validateEach, validateText } from "../validation/checks.ts";
 import { labelKey } from "../validation/names.ts";
+import { validateAnnotationBytes } from "../validation/object-meta.ts";
 import type { Container } from "./container.ts";
 import type { PodSpec } from "./pod-spec.ts";
 import type { LifecycleHandler, Probe } from "./probe.ts";
@@ -29,10 +30,19 @@ const specPaths = ["spec", "spec.template.spec", "spec.jobTemplate.spec.template
 export function validateSubmittedPod(resource: AnyResource, object: ApiObject): Cause[] {
   if (resource.isCustom === true) return [];
   return specPaths.flatMap((steps) => {
-    const spec = steps.reduce<unknown>((value, step) => (isPlainObject(value) ? value[step] : undefined), object);
+    const spec = valueAt(object, steps);
     if (!isPodSpec(spec)) return [];
-    return validateSpec(spec, steps.join("."));
+    const metaSteps = steps.with(-1, "metadata");
+    const templateMeta = steps.length > 1 ? valueAt(object, metaSteps) : undefined;
+    return [
+      ...(isPlainObject(templateMeta) ? validateAnnotationBytes(templateMeta, metaSteps.join(".")) : []),
+      ...validateSpec(spec, steps.join(".")),
+    ];
   });
+}
+
+function valueAt(object: ApiObject, steps: readonly string[]): unknown {
+  return steps.reduce<unknown>((value, step) => (isPlainObject(value) ? value[step] : undefined), object);
 }
 
 /** Recognizes a pod spec by `containers`, which no other spec of a built-in kind has. */

@@ -10,6 +10,8 @@ import { healthRowSchema } from "./health-row.ts";
 
 /** The rows as JSON. Absent or empty while there are none. */
 export const healthAnnotation = "bramble.io/health";
+/** On Nodes, by the board, to detect a cloned card: `<own token> <refused token>…`. */
+export const identityTokenAnnotation = "bramble.io/claim";
 const healthReport = defineBoardReport(healthAnnotation, z.array(z.unknown()).readonly());
 
 /** Reads the health table from a Node's annotation, and skips unreadable rows. */

@@ -1,4 +1,5 @@
 /** Validates the content of ConfigMaps and Secrets. */
+import { utf8Length } from "../../lib/utf8-length.ts";
 import { base64ByteLength, isBase64 } from "../meta/base64.ts";
 import { type Cause, forbidden, invalid, tooLong } from "./cause.ts";
 import { configKey } from "./names.ts";
@@ -31,7 +32,7 @@ export function validateBase64(content: Content, path: string): Cause[] {
 /** Checks the combined size of the text and binary values against the limit. */
 export function validateSize(texts: Content, bytes: Content, path: string): Cause[] {
   let size = 0;
-  for (const value of Object.values(texts ?? {})) size += value.length;
+  for (const value of Object.values(texts ?? {})) size += utf8Length(value);
   for (const value of Object.values(bytes ?? {})) size += base64ByteLength(value);
   return size > contentBytesMax ? [tooLong(path, contentBytesMax)] : [];
 }

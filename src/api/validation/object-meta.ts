@@ -1,6 +1,7 @@
 /** Validates an object's metadata, and changes of it. */
 
 import { sameJson } from "../../lib/same-json.ts";
+import { utf8Length } from "../../lib/utf8-length.ts";
 import type { ObjectMeta, TemplateMeta } from "../meta/object-meta.ts";
 import { type Cause, forbidden, invalid, markAsWarnings, required, tooLong } from "./cause.ts";
 import { validateEach } from "./checks.ts";
@@ -29,7 +30,22 @@ export function validateObjectMeta(meta: ObjectMeta, namespaced: boolean, nameRu
 
 const standardFinalizers = ["kubernetes", "orphan", "foregroundDeletion"];
 
-export function validateSubmittedMeta({ finalizers }: ObjectMeta): Cause[] {
+export function validateSubmittedMeta(meta: ObjectMeta): Cause[] {
+  return [...validateAnnotationBytes(meta, "metadata"), ...validateFinalizers(meta)];
+}
+
+/**
+ * Checks submitted annotations by their size in UTF-8. Earlier releases counted characters, and controllers must still
+ * be able to copy what those have stored. So `validateLabelsAndAnnotations`, which applies to all writes, counts characters.
+ */
+export function validateAnnotationBytes({ annotations }: TemplateMeta, path: string): Cause[] {
+  if (annotations === undefined) return [];
+  const text = Object.entries(annotations).flat().join("");
+  const isOverOnlyInBytes = text.length <= annotationsBytesMax && utf8Length(text) > annotationsBytesMax;
+  return isOverOnlyInBytes ? [tooLong(`${path}.annotations`, annotationsBytesMax)] : [];
+}
+
+function validateFinalizers({ finalizers }: ObjectMeta): Cause[] {
   if (finalizers === undefined) return [];
   const causes = markAsWarnings(validateEach(finalizers, "metadata.finalizers", validateFinalizer));
   if (!finalizers.includes("orphan") || !finalizers.includes("foregroundDeletion")) return causes;
@@ -50,12 +66,12 @@ function appendRuleError(field: string, value: string, rule: TextRule, causes: C
 /** Labels and annotations of an object or a template; `path` is the field path of the metadata. */
 export function validateLabelsAndAnnotations(meta: TemplateMeta, path: string): Cause[] {
   const causes = validateLabels(meta.labels, `${path}.labels`);
-  let bytes = 0;
+  let characters = 0;
   for (const [key, value] of Object.entries(meta.annotations ?? {})) {
     appendRuleError(`${path}.annotations`, key.toLowerCase(), labelKey, causes);
-    bytes += key.length + value.length;
+    characters += key.length + value.length;
   }
-  if (bytes > annotationsBytesMax) causes.push(tooLong(`${path}.annotations`, annotationsBytesMax));
+  if (characters > annotationsBytesMax) causes.push(tooLong(`${path}.annotations`, annotationsBytesMax));
   return causes;
 }
 

@@ -2,6 +2,7 @@
  * The table of paths that the HTTPS listener serves, each with its access, its limit and its handler. The first route
  * that matches a request serves it.
  */
+
 import { ApiError } from "../../api/api-error.ts";
 import type { MetricRegistry } from "../../lib/metrics.ts";
 import { metricsContentType, renderMetrics } from "../../lib/render-metrics.ts";
@@ -9,6 +10,7 @@ import { redeemPath } from "../../protocol/dashboard-sign-in.ts";
 import { firstSignInPath } from "../../protocol/first-sign-in.ts";
 import { joinPath } from "../../protocol/join-exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
+import { parseSharePath } from "../../protocol/namespace-share.ts";
 import { renewPath } from "../../protocol/operations-exchange.ts";
 import {
   type Dashboard,
@@ -24,7 +26,7 @@ import { readBody } from "./read-body.ts";
 import type { Callers } from "./request-access.ts";
 import { apiReply, type HttpReply, textReply } from "./send-reply.ts";
 import { serveApi } from "./serve-api.ts";
-import { renewCertificate, serveOperations } from "./serve-operations.ts";
+import { renewCertificate, serveOperations, serveShare } from "./serve-operations.ts";
 
 /** A reply to send, a function that streams one and counts as a stream, or undefined where the reply has been sent. */
 export type Answer = HttpReply | (() => Promise<void>) | undefined;
@@ -93,6 +95,12 @@ export function httpRoutes(services: HttpServices): readonly Route[] {
       limit: "requests",
       serve: (exchange) =>
         streams.logRuns(namespaceOfLogRuns(exchange.target.path) ?? "", exchange.target.query, exchange),
+    },
+    {
+      match: ({ target }) => parseSharePath(target.path) !== undefined,
+      access: "authorized",
+      limit: "requests",
+      serve: (exchange) => serveShare(exchange, operations),
     },
     {
       match: ({ target }) => target.path.startsWith(operationsPrefix),

@@ -1,9 +1,11 @@
 /** Authenticates, impersonates and authorizes requests, both plain ones and upgrades. */
+
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
+import { parseSharePath } from "../../protocol/namespace-share.ts";
 import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
 import { readImpersonatedUser, requireImpersonation } from "../authentication/impersonate.ts";
 import { anonymous } from "../authentication/well-known-groups.ts";
@@ -12,6 +14,7 @@ import type { Access } from "../authorization/create-access.ts";
 import { forbidden } from "../authorization/forbidden.ts";
 import { attributesOf, type RequestAttributes, type Rights } from "../authorization/request-attributes.ts";
 import type { BoardCaller } from "../joining/rejoin-service.ts";
+import { shareRights } from "../operations/namespace-share.ts";
 import { rewriteLegacyWatch } from "../routing/watch-path.ts";
 import { parseRequestTarget, type RequestTarget } from "./request-target.ts";
 
@@ -37,7 +40,7 @@ export interface OperationsCaller {
 export interface Callers {
   /** No credentials are read. */
   readonly anybody: undefined;
-  /** Boards and administrators, by certificate or token; others get 404. */
+  /** Boards and administrators, by certificate or token; others get 403. */
   readonly boardOrAdministrator: OperationsCaller;
   /** Any user whose roles allow the request. */
   readonly authorized: AdmittedRequest;
@@ -102,6 +105,8 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
 
 function rightsNeeded(line: RequestLine, { streams }: Access): Rights {
   const { target, method } = line;
+  const share = parseSharePath(target.path);
+  if (share !== undefined) return shareRights(share.namespace, method === "GET" ? "read" : "change");
   const asked = logRunsRight(line) ?? attributesOf({ method, path: target.path, query: target.query });
   return streams.find(({ prefix }) => target.path.startsWith(prefix))?.rights(asked, target) ?? withCreateRight(asked);
 }
@@ -135,7 +140,12 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
   const decision = await access.authorizer.authorize(identity, attributes);
   trail?.decided(decision, false);
   const isAdministrator = decision.type === "allowed";
-  if (board === undefined && !isAdministrator) throw ApiError.noSuchPath();
+  if (board === undefined && !isAdministrator)
+    throw forbidden(
+      identity,
+      attributes,
+      "only the administrator may ask for this, with the ClusterRole cluster-admin",
+    );
   return { isAdministrator, ...(board !== undefined && { board }) };
 }
 

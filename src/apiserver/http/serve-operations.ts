@@ -1,7 +1,9 @@
 /** `/bramble/v1/…` over HTTP: renewal of certificates, and operations with answers that may be long. */
+
 import type { IncomingMessage } from "node:http";
 import { TLSSocket } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
+import { parseSharePath } from "../../protocol/namespace-share.ts";
 import type { Operations } from "../operations/operations.ts";
 import type { HttpExchange } from "./http-exchange.ts";
 import { readBody } from "./read-body.ts";
@@ -31,4 +33,15 @@ export async function serveOperations(
   for (const part of reply.parts) response.write(part);
   response.end();
   return undefined;
+}
+
+/** Serves an authorized request for a namespace's share of the fleet. Throws `ApiError`. */
+export async function serveShare(
+  { request, target, method }: HttpExchange,
+  operations: Operations,
+): Promise<HttpReply> {
+  const share = parseSharePath(target.path);
+  if (share === undefined) throw ApiError.noSuchPath();
+  const body = method === "GET" ? undefined : await readBody(request, bodyBytesMax);
+  return apiReply(200, await operations.share({ ...share, method, query: target.query, body }));
 }

@@ -1,4 +1,5 @@
 /** Implements the requests under `/bramble/v1/`, such as voter management; the HTTP handling is elsewhere. */
+
 import { ApiError } from "../../api/api-error.ts";
 import {
   encryptionKeysPath,
@@ -19,7 +20,7 @@ import {
   transferPath,
   votersPath,
 } from "../../protocol/operations-exchange.ts";
-import { type Overview, overviewPath } from "../../protocol/telemetry/overview.ts";
+import { type Overview, overviewOfNamespace, overviewPath } from "../../protocol/telemetry/overview.ts";
 import type { ApiPlugin, OperationSources } from "../api-plugin.ts";
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
@@ -28,6 +29,7 @@ import { certifiedBoard } from "../joining/certified-board.ts";
 import { type BoardCaller, type RejoinOptions, rejoin, reportMembership } from "../joining/rejoin-service.ts";
 import { leave, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
 import { renew } from "../joining/renew-service.ts";
+import { answerShare, type ShareRequest, type ShareRoute } from "./namespace-share.ts";
 import {
   inviteVoter,
   listVoters,
@@ -67,6 +69,8 @@ export interface Operations {
   renew(certificate: Uint8Array, body: () => Promise<unknown>): Promise<RenewAnswer>;
   /** Throws `ApiError`. */
   answer(request: OperationsRequest): Promise<OperationsReply>;
+  /** Answers an authorized request for a namespace's share of the fleet. Throws `ApiError`. */
+  share(request: ShareRequest): Promise<unknown>;
 }
 
 export function createOperations(options: OperationsOptions): Operations {
@@ -94,7 +98,16 @@ export function createOperations(options: OperationsOptions): Operations {
     [`POST ${standingPath}`]: (board, body) => reportMembership(options, board, body),
     [`POST ${leavePath}`]: (board) => leave(options, board),
   };
+  const shareRoutes: readonly ShareRoute[] = [
+    {
+      method: "GET",
+      path: overviewPath,
+      answer: async (_, { namespace }) => overviewOfNamespace(await options.overview(undefined), namespace),
+    },
+    ...options.plugins.flatMap(({ shareRoutes = [] }) => shareRoutes),
+  ];
   return {
+    share: async (request) => answerShare(shareRoutes, options.pluginSources, request),
     async renew(certificate, body) {
       const board = certifiedBoard(certificate, options.caPem);
       if (board === undefined) throw ApiError.unauthorized("only a board of the fleet may renew its certificate");

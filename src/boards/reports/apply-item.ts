@@ -204,16 +204,26 @@ async function applyVolumeGone(
   return undefined;
 }
 
-async function applyEvent({ client, board, signal }: ItemContext, reported: unknown): Promise<Refusal | undefined> {
+async function applyEvent(
+  { client, board, cachedPod, signal }: ItemContext,
+  reported: unknown,
+): Promise<Refusal | undefined> {
   const decision = planEventReport(board, reported);
   if (decision.kind === "refused") return decision;
   const { event } = decision;
+  const { kind, namespace = "", name = "", uid } = event.involvedObject;
+  const pod = kind === "Pod" ? cachedPod(namespace, name) : undefined;
+  // A pod that is gone, or that the cache lacks so far, may have been this board's.
+  if (pod !== undefined && pod.metadata.uid === uid && (pod.spec.nodeName ?? board) !== board)
+    return { kind: "refused", why: `pod "${name}" is not on this board` };
   try {
     await client.create(eventResource, event, signal);
   } catch (error) {
     // The namespace is being deleted, or gone, so the event is dropped.
     if (isNotFound(error)) return undefined;
     if (!isAlreadyExists(error)) throw error;
+    const earlier = await client.find(eventResource, event.metadata, signal);
+    if (earlier?.source.host !== board) return earlier && { kind: "refused", why: "another source has made the event" };
     const { count, lastTimestamp, message } = event;
     await ignoreNotFound(client.mergePatch(eventResource, event.metadata, { count, lastTimestamp, message }, signal));
   }

@@ -3,6 +3,7 @@ import { nodeSchema } from "../../api/kinds/node.ts";
 import { isDeviceResource } from "../../capabilities/devices/contract/pod-devices.ts";
 import { makeNode, makePod, makeVolume } from "../../client/testing/objects.ts";
 import {
+  byPublicKey,
   planEventReport,
   planNodeReport,
   planPodGoneReport,
@@ -161,6 +162,32 @@ describe("what a board may say", () => {
       reported: claiming("b2"),
       owner: undefined,
     });
+  });
+
+  it.each([
+    ["as its next one", "bramble.io/wireguard-next-public-key", "bramble.io/wireguard-public-key"],
+    ["that the other has announced", "bramble.io/wireguard-public-key", "bramble.io/wireguard-next-public-key"],
+  ])("takes no other board's key %s", (_, taken, owned) => {
+    const other = makeNode("b2", { metadata: { annotations: { [owned]: "k2" } } });
+    const reported = makeNode("b1", { metadata: { annotations: { [taken]: "k2" } } });
+    const decision = withoutForeignKey("b1", reported, (key) => (byPublicKey(other).includes(key) ? [other] : []));
+    expect([decision.owner, JSON.stringify(decision.reported).includes("k2")]).toEqual(["b2", false]);
+  });
+
+  it.each([undefined, makeNode("b1")])("gives itself no orders in annotations", (current) => {
+    const own = { "bramble.io/wireguard-endpoint": "10.0.0.1:51820", "bramble.io/volumes": "{}" };
+    const orders = { "bramble.io/voter": "invited", "bramble.io/share-images": "true" };
+    const reported = makeNode("b1", { metadata: { annotations: { ...own, ...orders } } });
+    const decision = planNodeReport("b1", reported, current, {}, [{ reportedAnnotations: ["bramble.io/volumes"] }]);
+    expect(decision).toHaveProperty(current ? "metadata.annotations" : "node.metadata.annotations", own);
+  });
+
+  it.each([
+    { kind: "Node", name: "b2" },
+    { kind: "Deployment", name: "web" },
+  ])("reports no event of $kind $name", (involvedObject) => {
+    const event = { apiVersion: "v1", kind: "Event", metadata: { name: "e" }, involvedObject };
+    expect(planEventReport("b1", event)).toMatchObject({ why: expect.stringContaining("cannot report events") });
   });
 
   it("keeps conditions and classes that the board does not speak of", () => {

@@ -1,18 +1,19 @@
 /** Decides what to write for each item of a board's report, and which items the board may not report. */
 
-import { isProtectedLabel, reportedLabels } from "../../api/board-labels.ts";
+import { isProtectedLabel } from "../../api/board-labels.ts";
 import { type Event, eventSchema } from "../../api/kinds/event.ts";
 import { boardUidOf, isMirrorPod, mirrorAnnotation } from "../../api/kinds/mirror-pod.ts";
 import { type Node, nodeSchema } from "../../api/kinds/node.ts";
 import type { PersistentVolume } from "../../api/kinds/persistent-volume.ts";
 import { type Pod, podSchema } from "../../api/kinds/pod.ts";
 import { type PodStatus, podStatusSchema, resizeConditions } from "../../api/kinds/pod-status.ts";
-import { publicKeyAnnotation } from "../../api/mesh-annotations.ts";
+import { nextKeyAnnotation, publicKeyAnnotation } from "../../api/mesh-annotations.ts";
 import { referencesOf } from "../../api/pod-references.ts";
 import { boardsToReclaim } from "../../api/rules/volumes/reclaiming.ts";
 import { boardLabel, localVolumeFinalizer } from "../../api/volume-names.ts";
 import { sameJson } from "../../lib/same-json.ts";
 import type { SliceHooks } from "../slice-hooks.ts";
+import { keepReportedMetadata } from "./node-metadata.ts";
 
 export type Refusal = { readonly kind: "refused"; readonly why: string };
 export type Unchanged = { readonly kind: "unchanged" };
@@ -32,8 +33,7 @@ export type NodeDecision =
     };
 
 /**
- * Decides how a board's report changes its Node. `firstLabels`, from the board's join, apply only at creation. Reported
- * labels that would attract pods or Secrets are dropped.
+ * Decides how a board's report changes its Node. `firstLabels`, from the board's join, apply only at creation.
  */
 export function planNodeReport(
   board: string,
@@ -46,18 +46,14 @@ export function planNodeReport(
   if (!parsed.success) return refused(`invalid node: ${parsed.error.message}`);
   const { metadata, status } = parsed.data;
   if (metadata.name !== board) return refused(`a board cannot report for node "${metadata.name}"`);
-  const mayReport = (label: string) =>
-    reportedLabels.has(label) || !(isProtectedLabel(label) || hooks.some((each) => each.selectsSecretsBy?.(label)));
-  const ownLabels = Object.fromEntries(Object.entries(metadata.labels ?? {}).filter(([label]) => mayReport(label)));
+  const own = keepReportedMetadata(metadata, hooks);
   if (current === undefined) {
-    const { name, annotations } = metadata;
     const allowed = Object.entries(firstLabels ?? {}).filter(([key]) => !isProtectedLabel(key));
-    const labels = { ...Object.fromEntries(allowed), ...ownLabels };
-    const own = { name, ...(Object.keys(labels).length > 0 && { labels }), ...(annotations && { annotations }) };
-    return { kind: "create", node: { apiVersion: "v1", kind: "Node", metadata: own, spec: {}, status } };
+    const first = { ...own, name: board, labels: { ...Object.fromEntries(allowed), ...own.labels } };
+    return { kind: "create", node: { apiVersion: "v1", kind: "Node", metadata: first, spec: {}, status } };
   }
-  const labels = { ...current.metadata.labels, ...ownLabels };
-  const annotations = { ...current.metadata.annotations, ...metadata.annotations };
+  const labels = { ...current.metadata.labels, ...own.labels };
+  const annotations = { ...current.metadata.annotations, ...own.annotations };
   const nextMetadata = { ...current.metadata, labels, annotations };
   // Many scripts assume that the last condition is Ready.
   const conditions = mergeConditions(current.status.conditions, status.conditions)?.toSorted(
@@ -102,18 +98,21 @@ export function withoutForeignKey(
   nodesWithKey: (key: string) => readonly Node[],
 ): { readonly reported: unknown; readonly owner: string | undefined } {
   const node = nodeSchema.safeParse(reported).data;
-  const key = node?.metadata.annotations?.[publicKeyAnnotation];
-  if (node === undefined || key === undefined) return { reported, owner: undefined };
-  const owner = nodesWithKey(key).find(({ metadata }) => metadata.name !== board)?.metadata.name;
+  if (node === undefined) return { reported, owner: undefined };
+  const ownerOf = (key: string) => nodesWithKey(key).find(({ metadata }) => metadata.name !== board)?.metadata.name;
+  const [owner] = byPublicKey(node).flatMap((key) => ownerOf(key) ?? []);
   if (owner === undefined) return { reported, owner };
-  const { [publicKeyAnnotation]: _, ...annotations } = node.metadata.annotations ?? {};
-  return { reported: { ...node, metadata: { ...node.metadata, annotations } }, owner };
+  const kept = Object.entries(node.metadata.annotations ?? {}).filter(
+    ([name, key]) => !keyAnnotations.includes(name) || ownerOf(key) === undefined,
+  );
+  return { reported: { ...node, metadata: { ...node.metadata, annotations: Object.fromEntries(kept) } }, owner };
 }
 
-/** Returns the keys for indexing a Node by its WireGuard public key. */
+const keyAnnotations = [publicKeyAnnotation, nextKeyAnnotation];
+
+/** Returns the WireGuard keys that peers accept from the Node: its current one, and the one that it has announced. */
 export function byPublicKey({ metadata }: Node): readonly string[] {
-  const key = metadata.annotations?.[publicKeyAnnotation];
-  return key === undefined ? [] : [key];
+  return [...new Set(keyAnnotations.flatMap((name) => metadata.annotations?.[name] || []))];
 }
 
 export type MirrorDecision =
@@ -216,6 +215,9 @@ export function planVolumeGoneReport(
   return { kind: "release", finalizers: finalizers.filter((finalizer) => finalizer !== localVolumeFinalizer) };
 }
 
+/** The kinds of objects that a board works with. */
+const eventKinds = new Set(["Node", "Pod", "Service", "Ingress", "PersistentVolume", "PersistentVolumeClaim"]);
+
 export type EventDecision = Refusal | { readonly kind: "record"; readonly event: Event };
 
 /** Validates a reported event. Its source is always set to the board, whatever the report contains. */
@@ -224,6 +226,9 @@ export function planEventReport(board: string, reported: unknown): EventDecision
   if (!parsed.success) return refused(`invalid event: ${parsed.error.message}`);
   const event = parsed.data;
   const { name, namespace = "default" } = event.metadata;
+  const { kind = "", name: subject } = event.involvedObject;
+  if (!eventKinds.has(kind) || (kind === "Node" && subject !== board))
+    return refused(`a board cannot report events of ${kind} "${subject}"`);
   return {
     kind: "record",
     event: { ...event, metadata: { name, namespace }, source: { ...event.source, host: board } },

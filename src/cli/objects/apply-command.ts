@@ -43,7 +43,7 @@ export async function applyObjects(
     tell(each.shown, describeOutcome(each, flags.dryRun));
   }
   const objects = applied.map(({ after }) => after);
-  if (isDocument) session.io.out(printObjects(objects, flags.output, objects.length === 1));
+  if (isDocument) session.io.verbatim.out(printObjects(objects, flags.output, objects.length === 1));
   for (const { kind, shown, live } of await findPruned(session, objects, flags)) {
     const { name, namespace, uid } = live.metadata;
     const options = {

@@ -23,9 +23,8 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
   addManifestOptions(program.command("apply").description(`create or update objects from ${input.files}`), input)
     .addOption(dryRunOption())
     .addOption(outputOption())
-    .action(async (given: Flags & FileFlags & Parameters<typeof applyObjects>[2]) => {
-      const session = await open(given);
-      const flags = normalizeDryRun(given);
+    .action(async (flags: Flags & FileFlags & Parameters<typeof applyObjects>[2]) => {
+      const session = await open(flags);
       for (const { objects, pruning } of await input.batches(session, { ...flags, isPreview: flags.dryRun }))
         await applyObjects(session, objects, { ...flags, ...pruning });
     });
@@ -73,7 +72,7 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       const { objects, ignoreNotFound } =
         filename === undefined ? { objects: [], ignoreNotFound: false } : await input.toDelete({ ...flags, filename });
       await deleteObjects(await open(flags), words, objects, {
-        ...normalizeDryRun(flags),
+        ...flags,
         ...(ignoreNotFound && { ignoreNotFound }),
       });
     });
@@ -88,7 +87,7 @@ export function addChangingCommands(program: Command, open: Open, input: InputFo
       .option("--all", "all objects of the kind", false)
       .addOption(dryRunOption())
       .action(async (words: string[], flags: Flags & Parameters<typeof markObjects>[3]) =>
-        markObjects(await open(flags), mark, words, normalizeDryRun(flags)),
+        markObjects(await open(flags), mark, words, flags),
       );
   }
 }
@@ -109,9 +108,4 @@ function addManifestOptions(command: Command, input: InputFormat): Command {
       false,
     )
     .option("--all", "with --prune: whatever their labels, in the namespaces of the manifests", false);
-}
-
-/** Converts `--dry-run` to a boolean. Commander passes the option's argument, or true if it has none. */
-function normalizeDryRun<T extends { readonly dryRun: unknown }>(flags: T): T & { readonly dryRun: boolean } {
-  return { ...flags, dryRun: flags.dryRun !== false && flags.dryRun !== "none" };
 }

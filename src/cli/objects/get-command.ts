@@ -31,7 +31,7 @@ export async function getObjects(session: ObjectSession, words: readonly string[
   if (output === "json" || output === "yaml") {
     const objects = (await Promise.all(targets.map((target) => fetchObjects(session, target, flags)))).flat();
     const single = targets.length === 1 && targets[0]?.name !== undefined;
-    if (objects.length > 0 || !single) session.io.out(printObjects(objects, output, single));
+    if (objects.length > 0 || !single) session.io.verbatim.out(printObjects(objects, output, single));
     return;
   }
   const tables = await Promise.all(

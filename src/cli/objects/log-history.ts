@@ -64,7 +64,7 @@ export async function printRuns(session: ObjectSession, runs: readonly LogRun[],
   let left = flags.limitBytes ?? Number.POSITIVE_INFINITY;
   const flush = () => {
     const bytes = Buffer.from(out).subarray(0, left);
-    session.io.out(bytes.toString());
+    session.io.verbatim.out(bytes.toString());
     [out, left] = ["", left - bytes.length];
   };
   try {

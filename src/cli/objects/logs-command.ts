@@ -123,12 +123,12 @@ async function printLog(chunks: AsyncIterable<Uint8Array>, prefix: string, io: C
   let line = "";
   for await (const chunk of chunks) {
     const text = decoder.decode(chunk, { stream: true });
-    if (prefix === "") io.out(text);
+    if (prefix === "") io.verbatim.out(text);
     else {
       const lines = (line + text).split("\n");
       line = lines.pop() ?? "";
-      for (const whole of lines) io.out(`${prefix}${whole}\n`);
+      for (const whole of lines) io.verbatim.out(`${prefix}${whole}\n`);
     }
   }
-  if (line !== "") io.out(`${prefix}${line}\n`);
+  if (line !== "") io.verbatim.out(`${prefix}${line}\n`);
 }

@@ -37,8 +37,9 @@ export const dryRunOption = () =>
   new Option("--dry-run [server]", "only show what would change").default(false).argParser(dryRunValue);
 
 /** The option consumes the next argument, which the user may have meant as an object's name. */
-function dryRunValue(text: string): string {
-  if (["server", "client", "none", "true", "false"].includes(text)) return text;
+function dryRunValue(text: string): boolean {
+  if (["server", "client", "true"].includes(text)) return true;
+  if (["none", "false"].includes(text)) return false;
   throw new InvalidArgumentError("write --dry-run=server, or put --dry-run last");
 }
 export const graceOption = () =>

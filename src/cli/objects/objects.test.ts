@@ -1,10 +1,12 @@
 /** The commands on objects, against an API server in this process. */
+
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { administrator, TestApi } from "../../apiserver/testing/test-api.ts";
+import { textTable } from "../output.ts";
 import { brambleCommand, connectionTo } from "../testing/bramble-command.ts";
 
 const home = mkdtempSync(join(tmpdir(), "bramble-cli-"));
@@ -470,5 +472,53 @@ describe("bramble completion", () => {
     expect(code).toBe(0);
     for (const word of ["rollout", "cordon", "force-conflicts"]) expect(out).toContain(word);
     expect(out).toContain("bash zsh fish");
+  });
+});
+
+describe("--dry-run", () => {
+  it.each([
+    ["false", 200],
+    ["none", 200],
+    ["true", 404],
+    ["client", 404],
+  ])("=%s", async (value, status) => {
+    const path = "/api/v1/namespaces/default/configmaps/settings";
+    await bramble("apply", `--dry-run=${value}`, "-f", settings("red"));
+    expect((await fleet.get(path)).status).toBe(status);
+    await bramble("apply", "-f", settings("red"));
+    await bramble("label", "configmap", "settings", "a=b", `--dry-run=${value}`);
+    expect((await fleet.get(path)).body.metadata.labels?.a).toBe(status === 200 ? "b" : undefined);
+    await bramble("delete", "configmap", "settings", `--dry-run=${value}`);
+    expect((await fleet.get(path)).status).toBe(status === 200 ? 404 : 200);
+  });
+});
+
+describe("control characters in users' text", () => {
+  const text = "a\u001b[2J\u001b]0;TITLE\u0007\u009b1m\u202eb\rc";
+
+  beforeEach(async () => {
+    const place = "/api/v1/namespaces/default";
+    const metadata = { name: "settings", annotations: { note: text } };
+    await fleet.send("POST", `${place}/configmaps`, { metadata, data: { colour: text } });
+    const involvedObject = { kind: "ConfigMap", namespace: "default", name: "settings" };
+    await fleet.send("POST", `${place}/events`, { metadata: { name: "e" }, involvedObject, message: text });
+  });
+
+  it.each([["events"], ["describe", "configmap", "settings"], ["get", text], ["diff", "-f", "FILE"]])(
+    "do not reach the terminal from %s",
+    async (...words) => {
+      const { out, err } = await bramble(...words.map((word) => (word === "FILE" ? settings("red") : word)));
+      expect(out + err).toContain("TITLE");
+      expect((out + err).replaceAll("\n", "")).not.toMatch(/[\p{Cc}\u202e]/u);
+    },
+  );
+
+  it.each(["json", "yaml"])("stay what they are in -o %s", async (form) => {
+    const { out } = await bramble("get", "configmap", "settings", "-o", form);
+    expect(out).toContain("\u202e");
+  });
+
+  it("begin no row of a table", () => {
+    expect(textTable([["a\nforged", "b"]])).toBe("a forged   b\n");
   });
 });

@@ -4,7 +4,8 @@ import type { Command } from "commander";
 import type { ApiTransport } from "../../api/exchange.ts";
 import { commandSets } from "../../daemon/lists/commands.ts";
 import { seededRandom } from "../../lib/random.ts";
-import type { CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
+import type { CliActions, FleetConnection } from "../cli-actions.ts";
+import { type ProcessContext, withEscapedOutput } from "../escape-output.ts";
 import { buildProgram } from "../program.ts";
 import { runCli } from "../run-cli.ts";
 
@@ -59,7 +60,7 @@ const noActions: CliActions = {
   restoreSnapshot: unexpected,
 };
 
-const idleContext: CliContext = {
+const idleContext: ProcessContext = {
   version: "1.2.3",
   debug: false,
   random: seededRandom(3),
@@ -74,7 +75,7 @@ const idleContext: CliContext = {
 
 /** The command itself, to look at its words; what they do cannot be done. */
 export function programOfBramble(): Command {
-  return buildProgram(noActions, idleContext, commandSets);
+  return buildProgram(noActions, withEscapedOutput(idleContext), commandSets);
 }
 
 /** `words` are the arguments, or a line of them without quotes. */

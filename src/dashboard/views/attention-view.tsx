@@ -53,7 +53,7 @@ function TroubledPods() {
 }
 
 function Item({ item }: { readonly item: AttentionState }) {
-  const { severity, title, advice, impact, command, log, since } = item;
+  const { severity, title, advice, impact, command, since } = item;
   const place = linkToCause(item, useAddedPages());
   const words = command === undefined ? advice : advice.slice(0, advice.lastIndexOf(command));
   return (
@@ -68,7 +68,6 @@ function Item({ item }: { readonly item: AttentionState }) {
       {impact !== undefined && <p class="is-toned">{impact}</p>}
       <p>{words}</p>
       {command !== undefined && <Command text={command} />}
-      {log !== undefined && <pre class="last-lines">{log}</pre>}
       {place !== undefined && (
         <p>
           <a href={hrefOf(place.to)}>{place.words}</a>

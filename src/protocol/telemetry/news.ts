@@ -20,7 +20,10 @@ export const attentionSchema = z.object({
   title: z.string().meta({ description: "The problem, in a few words." }),
   advice: z.string().meta({ description: "How to solve it." }),
   command: z.string().optional().meta({ description: "The command to run, if `advice` ends with one." }),
-  log: z.string().optional().meta({ description: "The last lines of the log of a version that has failed." }),
+  log: z
+    .string()
+    .optional()
+    .meta({ description: "Only from earlier releases: the last log lines of a version that has failed." }),
   node: z.string().optional(),
   namespace: z.string().optional().meta({ description: "With `kind` and `name`, the object concerned." }),
   kind: z.string().optional(),
@@ -35,3 +38,8 @@ export const attentionSchema = z.object({
   since: z.iso.datetime(),
 });
 export type Attention = z.infer<typeof attentionSchema>;
+
+/** A problem's log lines are only for the receivers that ask for them. */
+export function withoutLogLines<T extends Pick<Attention, "log">>({ log: _, ...attention }: T): Omit<T, "log"> {
+  return attention;
+}

@@ -53,3 +53,15 @@ export const overviewSchema = z.object({
   upgrade: upgradeSummarySchema.optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;
+
+export function overviewOfNamespace({ applications, attention, claims, paths }: Overview, namespace: string): Overview {
+  const isOwn = (entry: { readonly namespace?: string | undefined }) => entry.namespace === namespace;
+  return {
+    applications: applications.filter(isOwn),
+    attention: attention.filter(isOwn),
+    claims: claims?.filter(isOwn),
+    paths: paths
+      ?.filter((path) => path.namespaces.includes(namespace))
+      .map((path) => ({ ...path, namespaces: [namespace] })),
+  };
+}

@@ -1,5 +1,6 @@
 import { type Pod, podStatusText, readyCount, restartCount } from "../../api/kinds/pod.ts";
 import { formatTime } from "../../api/meta/time.ts";
+import { firstLine, publicStateMessage } from "../../api/rules/pod-output.ts";
 import { podOwner } from "../../api/rules/pod-owner.ts";
 import type { PodDownload } from "../../protocol/telemetry/carriers.ts";
 import type { PodTelemetry } from "../../protocol/telemetry/workload-telemetry.ts";
@@ -37,9 +38,9 @@ function downloadOf({ metadata, status }: Pod, downloads: readonly PodDownload[]
 
 /** Returns the first error message of the pod, its containers or the scheduler. */
 function findErrorMessage({ status }: Pod): string | undefined {
-  if (status.message !== undefined && status.message !== "") return status.message;
+  if (status.message !== undefined && status.message !== "") return firstLine(status.message);
   for (const { state } of [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])]) {
-    const message = state.waiting?.message ?? state.terminated?.message;
+    const message = publicStateMessage(state);
     if (message !== undefined && message !== "") return message;
   }
   const unscheduled = status.conditions?.find(({ type, status }) => type === "PodScheduled" && status === "False");

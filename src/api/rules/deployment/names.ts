@@ -9,5 +9,5 @@ export const revisionKey = "deployment.kubernetes.io/revision";
 /** The description of a change, shown by `kubectl rollout history`. */
 export const changeCauseKey = "kubernetes.io/change-cause";
 
-/** On the ControllerRevision or ReplicaSet of a version that was undone: where and why it failed, then its log. */
+/** On the ControllerRevision or ReplicaSet of a version that was undone: where and why it failed. */
 export const failureAnnotation = "bramble.io/failure";

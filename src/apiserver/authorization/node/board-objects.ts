@@ -13,7 +13,12 @@ import { type ObjectStore, readCollection } from "../../storage/object-store.ts"
 type Objects = Pick<ObjectStore, "get" | "reader" | "shared">;
 
 /** Whether a board may not read this ConfigMap or Secret, although one of its pods refers to it. */
-export type HiddenFromBoard = (object: ApiObject, board: Pick<ObjectMeta, "name" | "labels">) => boolean;
+export type HiddenFromBoard = (
+  object: ApiObject,
+  board: Pick<ObjectMeta, "name" | "labels">,
+  /** All objects of the same kind and namespace. */
+  siblings: readonly ApiObject[],
+) => boolean;
 
 export class BoardObjects {
   readonly #objects: Objects;
@@ -47,10 +52,11 @@ export class BoardObjects {
   async #isHidden(node: string, kind: ReferencedKind, namespace: string, name: string): Promise<boolean> {
     if (kind === "PersistentVolumeClaim") return false;
     const resource = kind === "Secret" ? secretResource : configMapResource;
-    const found = await this.#objects.get(objectKey(resource, { namespace, name }));
+    const siblings = (await readCollection(this.#objects, resource, namespace)).map(({ object }) => object);
+    const found = siblings.find(({ metadata }) => metadata.name === name);
     if (found === undefined) return false;
     const own = await this.#objects.get(objectKey(nodeResource, { name: node }));
-    return this.#hiding.some((hides) => hides(found.object, { name: node, labels: own?.object.metadata.labels }));
+    return this.#hiding.some((hides) => hides(found, { name: node, labels: own?.object.metadata.labels }, siblings));
   }
 
   /** Whether a pod on the board runs as the ServiceAccount. */

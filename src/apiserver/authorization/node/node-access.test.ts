@@ -89,6 +89,21 @@ describe("a board's credential", () => {
     expect(reply.json.message).toContain("cannot update labels through pod status");
   });
 
+  it("gets no Secret by announcing a next version in its pod's annotations", async () => {
+    const annotations = { "bramble.io/next-version": JSON.stringify({ pullSecrets: ["nobodys"] }) };
+    await patchAsBoard(`${home}/pods/mine/status`, { metadata: { annotations } });
+    expect((await asBoard(`${home}/secrets/nobodys`)).status).toBe(403);
+  });
+
+  it.each([
+    ["POST", `${home}/events`],
+    ["POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews"],
+    ["POST", "/apis/authentication.k8s.io/v1/tokenreviews"],
+    ["GET", "/apis/certificates.k8s.io/v1/certificatesigningrequests"],
+  ])("may not %s %s", async (method, path) => {
+    expect((await asBoard(path, method)).status).toBe(403);
+  });
+
   it("makes no pods, and removes only its own", async () => {
     const containers = [{ name: "main", image: "hello" }];
     const body = { metadata: { name: "new" }, spec: { nodeName: "b1", containers } };
@@ -99,6 +114,14 @@ describe("a board's credential", () => {
   it.each([
     ["a role", { metadata: { labels: { "node-role.kubernetes.io/voter": "" } } }],
     ["a label that keeps pods apart", { metadata: { labels: { "example.node-restriction.kubernetes.io/zone": "a" } } }],
+    ["a label that an IngressClass or a variant may select", { metadata: { labels: { edge: "yes" } } }],
+    ["a site", { metadata: { labels: { "bramble.io/site": "shop" } } }],
+    ["the mark of a machine that only votes", { metadata: { labels: { "bramble.io/voter-only": "b1" } } }],
+    ["another board's name", { metadata: { labels: { "kubernetes.io/hostname": "b2" } } }],
+    ["a token of its identity", { metadata: { annotations: { "bramble.io/claim": "x" } } }],
+    ["a WireGuard key", { metadata: { annotations: { "bramble.io/wireguard-public-key": "k2" } } }],
+    ["a finalizer", { metadata: { finalizers: ["example.com/stay"] } }],
+    ["a range of pod addresses", { spec: { podCIDR: "10.42.9.0/24" } }],
     ["taints", { spec: { taints: [{ key: "a", effect: "NoSchedule" }] } }],
   ])("does not give its own Node %s", async (_, patch) => {
     expect(await patchAsBoard("/api/v1/nodes/b1", patch)).toMatchObject({ status: 403, json: { reason: "Forbidden" } });

@@ -14,6 +14,9 @@ const leaseNamespace = "kube-node-lease";
 const readVerbs = new Set(["get", "list", "watch"]);
 const noOpinion: Decision = { type: "noOpinion", reason: "" };
 
+/** Kubelets have these rights, too. They would let a board forge events, and learn who the users are and what they may do. */
+const withheldGroups = new Set(["authentication.k8s.io", "authorization.k8s.io", "certificates.k8s.io"]);
+
 const referencedKinds: ReadonlyMap<string, ReferencedKind> = new Map([
   ["secrets", "Secret"],
   ["configmaps", "ConfigMap"],
@@ -40,6 +43,7 @@ async function findRefusalReason(
   asked: ResourceAttributes,
 ): Promise<string | undefined> {
   const { group, resource } = asked;
+  if (withheldGroups.has(group) || resource === "events") return `node '${node}' has no use for ${resource}`;
   if (group === "coordination.k8s.io" && resource === "leases") return checkLeaseAccess(node, asked);
   if (group !== "") return undefined;
   switch (resource) {

@@ -1,9 +1,13 @@
-/** Labels and taints that a board may not set on its own Node, because they would attract pods. */
+/**
+ * Limits a board's writes over HTTPS to statuses. Labels attract pods and Secrets, and annotations name Secrets and keys, so
+ * a board may change neither, apart from the labels that describe it.
+ */
 
 import { ApiError } from "../../../api/api-error.ts";
-import { isProtectedLabel } from "../../../api/board-labels.ts";
+import { isReportedLabel } from "../../../api/board-labels.ts";
 import { isNode } from "../../../api/kinds/kind-guards.ts";
 import type { Node } from "../../../api/kinds/node.ts";
+import type { ObjectMeta } from "../../../api/meta/object-meta.ts";
 import { sameJson } from "../../../lib/same-json.ts";
 import type { AdmissionRequest, Submitted, ValidatingStep } from "../../admission/admission.ts";
 import { nodeOf } from "../../authentication/well-known-groups.ts";
@@ -21,39 +25,43 @@ export const restrictNode: ValidatingStep = (_, request) => {
   return undefined;
 };
 
-/** Labels select pods for Services and policies: a status report must not change them. */
 function checkPod(request: Submitted, node: string): void {
   const { operation, object, oldObject } = request;
   if (operation === "CREATE") throw refusal(request, "may not create pods", node);
   if (object === undefined || oldObject === undefined) return;
-  if (!sameJson(object.metadata.labels ?? {}, oldObject.metadata.labels ?? {})) {
-    throw refusal(request, "cannot update labels through pod status", node);
-  }
+  const field = findChangedField(object.metadata, oldObject.metadata, ["labels", ...fixedFields]);
+  if (field !== undefined) throw refusal(request, `cannot update ${field} through pod status`, node);
 }
 
-function checkOwnNode(request: Submitted, node: string, next: Node): void {
+function checkOwnNode(request: Submitted, node: string, { metadata, spec }: Node): void {
   const { oldObject } = request;
   const current = oldObject !== undefined && isNode(oldObject) ? oldObject : undefined;
-  const changed = changedLabels(next.metadata.labels ?? {}, current?.metadata.labels ?? {}).filter(isProtectedLabel);
-  if (changed.length > 0) {
-    const verb = current === undefined ? "set" : "modify";
+  const verb = current === undefined ? "set" : "modify";
+  const { labels = {} } = metadata;
+  const changed = changedKeys(labels, current?.metadata.labels ?? {}).filter(
+    (label) => !isReportedLabel(node, label, labels[label]),
+  );
+  if (changed.length > 0)
     throw refusal(request, `is not allowed to ${verb} the following labels: ${changed.join(", ")}`, node);
-  }
-  if (current === undefined) return;
-  if (!sameJson(next.spec.taints ?? [], current.spec.taints ?? [])) {
-    throw refusal(request, "is not allowed to modify taints", node);
-  }
-  if (!sameJson(next.metadata.ownerReferences ?? [], current.metadata.ownerReferences ?? [])) {
-    throw refusal(request, "is not allowed to modify ownerReferences", node);
-  }
+  const field = findChangedField(metadata, current?.metadata, fixedFields) ?? changedKeys(spec, current?.spec ?? {})[0];
+  if (field !== undefined) throw refusal(request, `is not allowed to ${verb} ${field}`, node);
 }
 
-export function changedLabels(
-  next: Readonly<Record<string, string>>,
-  current: Readonly<Record<string, string>>,
-): string[] {
-  const keys = new Set([...Object.keys(next), ...Object.keys(current)]);
-  return [...keys].filter((key) => next[key] !== current[key]).sort();
+const fixedFields = ["annotations", "finalizers", "ownerReferences"] as const;
+
+function findChangedField(
+  next: ObjectMeta,
+  current: ObjectMeta | undefined,
+  fields: readonly ("labels" | (typeof fixedFields)[number])[],
+): string | undefined {
+  return fields.find((field) => changedKeys(next[field] ?? {}, current?.[field] ?? {}).length > 0);
+}
+
+function changedKeys(next: object, current: object): string[] {
+  const after = new Map(Object.entries(next));
+  const before = new Map(Object.entries(current));
+  const keys = new Set([...after.keys(), ...before.keys()]);
+  return [...keys].filter((key) => !sameJson(after.get(key), before.get(key))).sort();
 }
 
 function refusal({ resource, name }: AdmissionRequest, why: string, node?: string): ApiError {

@@ -1,11 +1,15 @@
 /** `/bramble/v1/namespaces/<namespace>/logs`: lists the logs on the boards, including deleted pods', or reads one. */
+
 import type { ServerResponse } from "node:http";
 import { z } from "zod";
 import { ApiError } from "../../../api/api-error.ts";
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { nodeResource } from "../../../api/kinds/node.ts";
+import { parseTime } from "../../../api/meta/time.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
 import {
   boardRunsSchema,
+  isRunOfNamespace,
   type LogRun,
   type LogRuns,
   type RunFilter,
@@ -39,16 +43,28 @@ export async function serveLogRuns(
   query: Readonly<Record<string, string | undefined>>,
   { response, signal }: { readonly response: ServerResponse; readonly signal: AbortSignal },
 ): Promise<HttpReply | (() => Promise<void>)> {
+  const place = { namespace, namespaceCreatedMs: await readCreationMs(sources, namespace, signal) };
   if (query["run"] === undefined)
-    return apiReply(200, await listRuns(sources, namespace, parseQuery(runFilterSchema, query), signal));
+    return apiReply(200, await listRuns(sources, place, parseQuery(runFilterSchema, query), signal));
   const { node, ...asked } = parseQuery(readSchema, query);
-  const write = await openBoardLog(sources.boards, node, { type: "logRun", namespace, ...asked }, signal);
+  const write = await openBoardLog(sources.boards, node, { type: "logRun", ...place, ...asked }, signal);
   return () => write(httpLogClient(response));
+}
+
+/** Returns 0 for a deleted namespace. Its bindings are gone, so only users with rights in the whole fleet get here. */
+async function readCreationMs({ objects }: LogSources, name: string, signal: AbortSignal): Promise<number> {
+  try {
+    const { metadata } = await objects.get(namespaceResource, { namespace: "", name }, signal);
+    return parseTime(metadata.creationTimestamp ?? "") ?? 0;
+  } catch (thrown) {
+    if (thrown instanceof ApiError && thrown.reason === "NotFound") return 0;
+    throw thrown;
+  }
 }
 
 async function listRuns(
   { objects, boards }: LogSources,
-  namespace: string,
+  { namespace, namespaceCreatedMs }: { readonly namespace: string; readonly namespaceCreatedMs: number },
   filter: RunFilter,
   signal: AbortSignal,
 ): Promise<LogRuns> {
@@ -64,7 +80,10 @@ async function listRuns(
         { type: "logRuns", namespace, filter },
         { signal, answerMsMax: listMsMax },
       );
-      const found = boardRunsSchema.parse(JSON.parse(answer.toString())).map((run) => ({ ...run, node }));
+      const found = boardRunsSchema
+        .parse(JSON.parse(answer.toString()))
+        .filter((run) => isRunOfNamespace(run, namespaceCreatedMs))
+        .map((run) => ({ ...run, node }));
       runs = [...runs, ...found].sort((one, other) => one.startMs - other.startMs).slice(-runsMax - 1);
     } catch {
       missing.push(node);

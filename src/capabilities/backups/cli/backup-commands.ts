@@ -4,6 +4,7 @@ import { type Command, Option } from "commander";
 import type { CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { namespacedCommand, type PlaceFlags } from "../../../cli/objects/object-options.ts";
 import { ObjectSession } from "../../../cli/objects/object-session.ts";
+import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
 import { nameValue } from "../../../cli/option-values.ts";
 import { formatOption, type OutputFormat } from "../../../cli/output.ts";
 import {
@@ -33,15 +34,17 @@ export function addBackupCommands(
   io: CliContext,
   claimsOf: (session: ObjectSession) => ClaimOperations,
 ): void {
-  const open = async (flags: PlaceFlags): Promise<RestoreSession> => {
-    const session = await ObjectSession.open(await actions.connect(flags), io, flags);
+  const open = async (flags: PlaceFlags, connector = actions): Promise<RestoreSession> => {
+    const session = await ObjectSession.open(await connector.connect(flags), io, flags);
     return Object.assign(session, { claims: claimsOf(session) });
   };
+  const openShare = (flags: PlaceFlags) => open(flags, withNamespaceShare(actions));
   const backup = program.command("backup").description("make, list and restore the backups of a BackupSchedule");
   administratorOptions(backup.command("now").description("make a backup, and wait until it is finished"))
     .addOption(scheduleOption())
     .action(async (flags: ScheduleFlags) => backUpNow(await open(flags), flags.schedule));
   const list = administratorOptions(backup.command("list").description("show the backups in a repository"))
+    .option("-n, --namespace <namespace>", "for a user of one namespace: that namespace; by default the kubeconfig's")
     .addOption(scheduleOption())
     .addOption(repositoryOption("read this repository from here, without a fleet").conflicts("schedule"));
   addCredentialOptions(list)
@@ -51,7 +54,7 @@ export function addBackupCommands(
       const listScheduleBackups = async (session: ObjectSession) =>
         listBackups(session, await findSchedule(session, flags.schedule));
       const backups = await (repository === undefined
-        ? listScheduleBackups(await open(flags))
+        ? listScheduleBackups(await openShare(flags))
         : io
             .interruptible((signal) => actions.listRepository({ ...flags, repository }, signal))
             .then((list) => warnOfUnreadableSnapshots(io, list)));
@@ -74,7 +77,9 @@ export function addBackupCommands(
     .argument("<claim>")
     .option("--to <board>", "the board that gets the data, if the claim has no board, or a lost one")
     .addOption(onlyOption())
-    .action(async (claim: string, flags: PlaceFlags & ClaimFlags) => restoreClaim(await open(flags), claim, flags));
+    .action(async (claim: string, flags: PlaceFlags & ClaimFlags) =>
+      restoreClaim(await openShare(flags), claim, flags),
+    );
   addRestoreOptions(
     administratorOptions(
       restore.command("path").description("restore a path of a board; its current data is kept separately"),

@@ -19,9 +19,11 @@ import { collectionPath } from "../../../client/resource-path.ts";
 import { messageOf, UsageError } from "../../../lib/errors.ts";
 import { claimGroupOf, splitIntoClaimGroups } from "../../volumes/contract/claim-groups.ts";
 import { backupObjectsPath, chooseBackup, findLastGroupBackup, listBackupsUpTo } from "../contract/backup-catalogue.ts";
+import { backupsSinceMs } from "../contract/backups-since.ts";
 import { findManualVolumePaths, normalizeAbsolutePath, parsePathKey, pathKey } from "../contract/host-paths.ts";
 import { type RestoreRequest, restoreAnnotations } from "../contract/restoring.ts";
 import { describeClaimOrPath, statusEntriesByKey } from "../contract/source-entries.ts";
+import { openEarlierBackups } from "./open-earlier-backups.ts";
 import {
   type ClaimRequest,
   isConnected,
@@ -44,7 +46,7 @@ export interface ClaimFlags extends ReplaceFlags {
 export async function restoreClaim(session: RestoreSession, name: string, flags: ClaimFlags): Promise<void> {
   const key = `${session.namespace}/${name}`;
   const present = await findClaim(session, name);
-  const pods = await list(session, podResource, { fieldSelector: `metadata.namespace=${session.namespace}` });
+  const pods = (await new ApiClient(session.api).list(podResource, { namespace: session.namespace ?? "" })).items;
   const volume = present?.spec.volumeName === undefined ? undefined : await findVolume(session, present);
   const [place] = volume === undefined ? [] : findManualVolumePaths(volume, pods);
   if (place !== undefined)
@@ -98,6 +100,8 @@ async function restoreGroup(
     io.err(
       `Warning: ${key} started again without its earlier data. To get that data, run this again with --backup ${former}\n`,
     );
+  for (const member of [key, ...others].filter((each) => parsePathKey(each) === undefined))
+    await openEarlierBackups(session, parseObjectKey(member).namespace ?? "", backup.timeMs);
   await restoreClaimsAndPaths(session, [key, ...others], { ...request, backup: backup.id }, flags);
 }
 
@@ -163,6 +167,7 @@ export async function restoreNamespace(session: RestoreSession, flags: ClaimFlag
       `the backup ${request.backup} has no namespace ${namespace}: choose another with --backup, from \`bramble backup list\``,
     );
   await createIfMissing(session, itself);
+  await openEarlierBackups(session, namespace ?? "", backupsSinceMs({ annotations: itself.metadata.annotations }));
   // Claims are created first and must succeed, or a StatefulSet would create empty claims instead.
   const created: PersistentVolumeClaim[] = [];
   const existing: ClaimRequest[] = [];

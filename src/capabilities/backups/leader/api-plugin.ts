@@ -5,8 +5,11 @@ import type { ApiPlugin } from "../../../apiserver/api-plugin.ts";
 import { backupListPath, backupObjectsPath } from "../contract/backup-catalogue.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
 import { restorePathsAnnotation } from "../contract/path-restore.ts";
+import { backupShareRoutes } from "./backup-share.ts";
+import { guardBackupsSince } from "./guard-backups-since.ts";
 
 export const backupsApiPlugin: ApiPlugin = {
+  admission: { authorize: [guardBackupsSince] },
   features: [
     {
       name: "backups on a schedule",
@@ -24,6 +27,7 @@ export const backupsApiPlugin: ApiPlugin = {
           object.metadata.annotations?.[restorePathsAnnotation] !== undefined),
     },
   ],
+  shareRoutes: backupShareRoutes,
   operations: {
     [backupListPath]: async (sources, body) => (await import("./read-backups.ts")).listBackups(sources, body),
     [backupObjectsPath]: async (sources, body) => (await import("./read-backups.ts")).readBackupObjects(sources, body),

@@ -1,6 +1,8 @@
 /** Both controllers with a real API server, in virtual time. The claim `a` is on b2, `b` on b3, and the disk on b1. */
+
 import { setImmediate as turn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { formatTime } from "../../../api/meta/time.ts";
 import { runtimeTimeZone } from "../../../api/rules/cron-job/time-zone.ts";
 import { administrator, type Loose, TestApi } from "../../../apiserver/testing/test-api.ts";
 import { ApiClient } from "../../../client/api-client.ts";
@@ -286,6 +288,22 @@ it("holds a claim until its data is back, and saves nothing of it meanwhile", as
   const [, aside] =
     /its former data is in the claim (\S+)$/.exec((await annotationsOf("a"))["bramble.io/restored"]) ?? [];
   expect(await annotationsOf(aside ?? "")).toEqual({ "bramble.io/aside-of": "a" });
+});
+
+it("gives a namespace no backup that is older than itself, until an administrator allows it", async () => {
+  await createSchedule();
+  const since = (timeMs: number) =>
+    send("PATCH", "/api/v1/namespaces/default", {
+      metadata: { annotations: { "bramble.io/backups-since": formatTime(timeMs) } },
+    });
+  await since(api.clock.nowMs() + 1_000);
+  await annotate("a", { "bramble.io/copying": `restoring from backup nightly/${(await status()).lastBackup}` });
+  await pass();
+  expect((await annotationsOf("a"))["bramble.io/restore-failure"]).toContain("is older than the namespace default");
+  expect(jobsOf("restoreClaim")).toEqual([]);
+  await since(0);
+  await pass(10 * minuteMs);
+  expect(jobsOf("restoreClaim")).toHaveLength(1);
 });
 
 it("keeps a claim waiting that no backup has", async () => {

@@ -1,10 +1,13 @@
 /** Chooses the objects of a backup that restore a namespace, as manifests that can be created. Pure. */
+
 import { isClaim, isNamespace, isPod, isSecret, isService } from "../../../api/kinds/kind-guards.ts";
 import { isPodFinished } from "../../../api/kinds/pod-state.ts";
 import type { ApiObject } from "../../../api/meta/object-meta.ts";
 import { controllerOf } from "../../../api/meta/owner.ts";
+import { formatTime } from "../../../api/meta/time.ts";
 import { applyOrderOf } from "../../../api/rules/manifests/plan-prune.ts";
 import { managedByLabel, managedByThis } from "../../../controllers/endpoints/plan.ts";
+import { backupsSinceAnnotation, backupsSinceMs } from "../contract/backups-since.ts";
 import { isTemporaryClaim } from "../contract/claim-backup.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import { toClaimAwaitingRestore } from "../contract/waiting-claim.ts";
@@ -40,6 +43,10 @@ function toManifest(stored: ApiObject, request: RestoreRequest): ApiObject {
   const { name, namespace, labels, annotations } = object.metadata;
   const manifest = { ...object, metadata: { name, namespace, labels, annotations }, status: undefined };
   const withSpec = (spec: object) => ({ ...manifest, spec });
+  if (isNamespace(object)) {
+    const since = { [backupsSinceAnnotation]: formatTime(backupsSinceMs(object.metadata)) };
+    return { ...manifest, metadata: { ...manifest.metadata, annotations: { ...annotations, ...since } } };
+  }
   if (isPod(object)) return withSpec({ ...object.spec, nodeName: undefined });
   // Another Service may have this cluster IP by now.
   if (isService(object) && object.spec.clusterIP !== "None")

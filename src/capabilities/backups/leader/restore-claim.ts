@@ -1,13 +1,16 @@
 /** Restores the data of one claim from a backup, onto the board that has its volume. */
 
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import type { PersistentVolume } from "../../../api/kinds/persistent-volume.ts";
 import { formatTime } from "../../../api/meta/time.ts";
 import { boardLabel, copyingAnnotation } from "../../../api/volume-names.ts";
 import type { ApiClient } from "../../../client/api-client.ts";
+import { parseObjectKey } from "../../../client/object-cache.ts";
 import { createClaimForAsideData } from "../../volumes/contract/keep-aside.ts";
 import { describeUnreadableSnapshots, findLastClaimBackup, parseBackups } from "../contract/backup-catalogue.ts";
 import { BackupError } from "../contract/backup-jobs.ts";
 import { backupScheduleResource } from "../contract/backup-schedule.ts";
+import { backupsSinceMs } from "../contract/backups-since.ts";
 import type { RestoreRequest } from "../contract/restoring.ts";
 import type { JobPorts } from "./ports.ts";
 import { RepositorySession } from "./repository-session.ts";
@@ -67,6 +70,11 @@ async function runClaimRestore(
   if (unreadable !== undefined) throw new BackupError("SnapshotUnreadable", unreadable);
   if (found === undefined)
     throw backupMissingError(`neither the backup ${order.backup} nor an earlier one has ${claim}`);
+  const { namespace = "" } = parseObjectKey(claim);
+  if (found.backup.timeMs < backupsSinceMs((await client.get(namespaceResource, { name: namespace }, signal)).metadata))
+    throw backupMissingError(
+      `the backup ${found.backup.id} is older than the namespace ${namespace}, so only an administrator can restore it, with \`bramble backup restore claim\``,
+    );
   const { snapshot, bytes } = found.saved;
   const aside = timestampNumber(order.nowMs);
   const { hadData } = await session.use(board, {

@@ -31,7 +31,7 @@ export function addConvertCommand(program: Command, actions: CliActions, io: Cli
         printNotes(converted, io);
         texts.push(...converted.objects.map(({ object }) => yamlText(object)));
       }
-      io.out(texts.join("---\n"));
+      io.verbatim.out(texts.join("---\n"));
     },
   );
 }

@@ -13,7 +13,7 @@ import { imageQuestionSchema, type SliceObject } from "../../../protocol/board-l
 import { withNextPod } from "../../rollouts/contract/next-version.ts";
 import { type ImagePin, imagePinResource } from "../contract/image-pin.ts";
 import { pinKeysOf } from "../contract/image-pins.ts";
-import { imageSettingsMap } from "../contract/image-settings.ts";
+import { imageSettingsMap, keptAnnotation, meteredAnnotation } from "../contract/image-settings.ts";
 import { type LoadedImage, loadedImageResource } from "../contract/loaded-image.ts";
 import { toSliceObject } from "../contract/loaded-image-slice.ts";
 import { answerImageQuestion } from "./answer-image-question.ts";
@@ -80,6 +80,7 @@ export function imageSlices(context: SliceContext, lookUpImage: LookUpImage): Sl
   const answering = { ...context, pinner, pods: allPods };
   return {
     objectsFor,
+    reportedAnnotations: [keptAnnotation, meteredAnnotation],
     answers: {
       image: (board, body, signal) =>
         void answerImageQuestion(answering, board, imageQuestionSchema.parse(body), signal),

@@ -34,6 +34,7 @@ interface AddFlags extends AdministratorFiles, CredentialFlags {
   readonly about?: string[];
   readonly namespace?: string[];
   readonly board?: string[];
+  readonly logLines?: boolean;
 }
 
 export function addAlertCommands(program: Command, actions: CliActions, io: CliContext): void {
@@ -57,6 +58,7 @@ export function addAlertCommands(program: Command, actions: CliActions, io: CliC
     .addOption(new Option("--about <subjects...>", "only these kinds of problems").choices(alertSubjects))
     .option("--namespace <names...>", "only problems in these namespaces")
     .option("--board <names...>", "only problems on these boards")
+    .option("--log-lines", "include the last log lines of a failed version; they may contain secrets")
     .action(async (type: ReceiverType, url: string, flags: AddFlags) =>
       addReceiver(await connectClient(flags), type, url, flags, io),
     );
@@ -103,6 +105,7 @@ async function addReceiver(
   const spec = {
     type,
     topic,
+    logLines: flags.logLines,
     intervalSeconds: interval && interval / 1000,
     ...(Object.values(match).some((value) => value !== undefined) && { match }),
   };

@@ -10,6 +10,7 @@ import { podResource } from "../../../api/kinds/pod.ts";
 import { secretResource } from "../../../api/kinds/secret.ts";
 import { isConditionTrue } from "../../../api/meta/condition.ts";
 import { formatTime } from "../../../api/meta/time.ts";
+import { publicEventMessage, publicStateMessage } from "../../../api/rules/pod-output.ts";
 import {
   type AdministratorFiles,
   type CliActions,
@@ -24,7 +25,8 @@ import { messageOf } from "../../../lib/errors.ts";
 import { inParallel } from "../../../lib/in-parallel.ts";
 import type { BoardHardware } from "../../../protocol/board-hardware.ts";
 import { votersPath } from "../../../protocol/operations-exchange.ts";
-import { overviewPath } from "../../../protocol/telemetry/overview.ts";
+import { withoutLogLines } from "../../../protocol/telemetry/news.ts";
+import { overviewPath, overviewSchema } from "../../../protocol/telemetry/overview.ts";
 import { fetchBoardHardware } from "./hardware-command.ts";
 import type { MonitoringActions } from "./monitoring-actions.ts";
 import { createSecretRedactor } from "./without-secrets.ts";
@@ -110,7 +112,11 @@ async function fleetReportParts(
   const parts: Parts = {
     "fleet/version.json": () => get("/version"),
     "fleet/voters.json": () => get(votersPath),
-    "fleet/applications-and-problems.json": () => get(overviewPath),
+    "fleet/applications-and-problems.json": async () => {
+      // A voter of an earlier release includes log lines.
+      const overview = overviewSchema.parse(await get(overviewPath));
+      return { ...overview, attention: overview.attention.map(withoutLogLines) };
+    },
     "fleet/boards.json": () =>
       nodes.map(({ metadata: { name, labels }, spec, status: { images: _, ...status } }) => ({
         name,
@@ -121,10 +127,10 @@ async function fleetReportParts(
     "fleet/pods.json": async () =>
       (await client.list(podResource, own)).items.map(({ metadata: { namespace, name }, spec, status }) => {
         const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
-        // Leave out a container's termination message, which may contain the end of its log.
         const states = containers.map(({ name, image, restartCount, state, lastState }) => {
           const { reason, exitCode } = state.terminated ?? lastState.terminated ?? {};
-          return { name, image, restartCount, waiting: state.waiting, lastEnd: reason && { reason, exitCode } };
+          const waiting = state.waiting && { reason: state.waiting.reason, message: publicStateMessage(state) };
+          return { name, image, restartCount, waiting, lastEnd: reason && { reason, exitCode } };
         });
         return {
           namespace,
@@ -137,7 +143,8 @@ async function fleetReportParts(
       }),
     "fleet/events.json": async () =>
       (await client.list(eventResource, own)).items.map(({ involvedObject: { kind, namespace, name }, ...event }) => {
-        const { lastTimestamp, eventTime, type, reason, count, message } = event;
+        const { lastTimestamp, eventTime, type, reason, count } = event;
+        const message = publicEventMessage(event);
         return { time: lastTimestamp ?? eventTime, type, reason, count, kind, namespace, name, message };
       }),
     ...Object.fromEntries(

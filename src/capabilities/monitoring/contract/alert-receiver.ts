@@ -63,6 +63,7 @@ const specSchema = define(
       },
     ).optional(),
     silencedUntil: time,
+    logLines: flag,
   },
   {
     type: "ntfy, webhook, alertmanager or mqtt; or heartbeat, which gets a request at intervals and no alerts.",
@@ -72,6 +73,7 @@ const specSchema = define(
     intervalSeconds: `For \`heartbeat\`: the time between two requests; ${defaultHeartbeatSeconds} by default.`,
     match: "Which problems are sent; all by default.",
     silencedUntil: "No alert begins before this time. Problems that still last then are sent.",
+    logLines: "Whether the alert of a failed version includes its last log lines, which may contain secrets.",
   },
 );
 

@@ -258,7 +258,7 @@ export class LocalRollback {
       const { namespace = "default", name } = pod.metadata;
       const status = rolledBackPodStatus(verdict, clock.nowMs());
       report({ type: "podStatus", namespace, name, uid, status });
-      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${status.message}`);
+      events.record(pod, "Warning", reason, `The board went back to the last good pod by itself: ${verdict.cause}`);
     }
     this.#reported = reported;
   }

@@ -4,6 +4,7 @@ import { type Command, Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
 import { type Flags, namespacedCommand, type Open, sessionOpener } from "../../../cli/objects/object-options.ts";
 import { naturalValue, optionalDuration } from "../../../cli/objects/object-values.ts";
+import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
 import { showRolloutStatus } from "./rollout-status.ts";
 import { approveStage, restartRollout, setPaused, showRolloutHistory, undoRollout } from "./steer-rollout.ts";
 import { addValuesCommands } from "./values/values-commands.ts";
@@ -12,7 +13,7 @@ export const rolloutCommands: CommandSet = {
   extend: (actions, io) => ({
     commands: {
       afterAnnotate: (program) => addRolloutCommands(program, sessionOpener(actions, io)),
-      afterResume: (program) => addValuesCommands(program, sessionOpener(actions, io)),
+      afterResume: (program) => addValuesCommands(program, sessionOpener(withNamespaceShare(actions), io)),
     },
   }),
 };

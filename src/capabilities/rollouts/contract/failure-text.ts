@@ -8,10 +8,6 @@ export function describeFailure({ version, revision, node, cause }: RolloutFailu
   return `${which} failed${where}: ${cause}`;
 }
 
-export function appendLogLines(text: string, log: string | undefined): string {
-  return log ? `${text}\nIts last log lines:\n${log}` : text;
-}
-
 /** The failure behind the message of a Stopped or Undone rollout; otherwise the current version's first failure. */
 export function findMainFailure({
   phase,

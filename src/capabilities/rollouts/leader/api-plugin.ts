@@ -8,7 +8,7 @@ import { clusterRole, readVerbs, rule } from "../../../apiserver/authorization/b
 import { invalidBooleanWarnings, needsRolloutState, rollbackWarnings } from "../contract/annotations.ts";
 import { rolloutPolicyResource } from "../contract/rollout-policy.ts";
 import { restartAnnotation, variantBaseName } from "../contract/values/variant.ts";
-import { isVariantForOthers, protectSecretSelectorLabels } from "./values/board-access.ts";
+import { hasValuesOfOtherBoards } from "./values/board-access.ts";
 import { authorizeVariantWrite, validateVariantMetadata } from "./values/check-variants.ts";
 
 export const rolloutsApiPlugin: ApiPlugin = {
@@ -19,7 +19,7 @@ export const rolloutsApiPlugin: ApiPlugin = {
   })),
   admission: {
     afterDefaults: [validateVariantMetadata],
-    authorize: [authorizeVariantWrite, protectSecretSelectorLabels],
+    authorize: [authorizeVariantWrite],
   },
   features: [
     {
@@ -38,6 +38,8 @@ export const rolloutsApiPlugin: ApiPlugin = {
   ],
   clusterRoles: [
     clusterRole("bramble:rollout-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies rolloutstates")], ["view"]),
+    // Policies belong to no namespace, so the users of a namespace need a ClusterRoleBinding to this role.
+    clusterRole("bramble:rollout-policy-reader", [rule(readVerbs, "bramble.io", "rolloutpolicies")]),
   ],
-  isHiddenFromBoard: isVariantForOthers,
+  isHiddenFromBoard: hasValuesOfOtherBoards,
 };

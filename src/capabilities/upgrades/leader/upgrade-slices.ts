@@ -5,6 +5,7 @@ import { loadedImageName } from "../../../api/rules/images/pod-images.ts";
 import type { SliceExtension } from "../../../boards/slice-extension.ts";
 import { loadedImageResource } from "../../images/contract/loaded-image.ts";
 import { toSliceObject } from "../../images/contract/loaded-image-slice.ts";
+import { upgradeReport } from "../contract/board-report.ts";
 import { isReleaseImage, releaseImageName } from "../contract/orders.ts";
 import { rebootResource } from "../contract/reboot.ts";
 import { releaseTrustResource } from "../contract/release-trust.ts";
@@ -35,5 +36,5 @@ export const upgradeSlices: SliceExtension = ({ informers, touchAll }) => {
       .flatMap((file) => images.cache.get(loadedImageName(releaseImageName(file))) ?? []);
     return [...buildBoardOrders(node, sources), ...kept.map((image) => toSliceObject(image, [board]))];
   };
-  return { objectsFor };
+  return { objectsFor, reportedAnnotations: [upgradeReport.key] };
 };

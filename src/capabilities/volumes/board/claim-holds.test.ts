@@ -108,7 +108,7 @@ it("resumes the writers when the last pass fails, takes too long, or the agent s
 it("makes no pass after a hook that fails, and still runs the other hook", async () => {
   await start({ ...hooks, "bramble.io/before-copy": "fail" });
   await expect(bench.board.agent.claims.holdStill([claim], () => expect.unreachable())).rejects.toThrow(
-    "the hook bramble.io/before-copy of pod db failed: database is locked",
+    "the hook bramble.io/before-copy of pod db failed: command ended with 1; the pod's events have its output",
   );
   expect(commands.at(-1)).toBe("go on");
 });

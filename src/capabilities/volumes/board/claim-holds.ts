@@ -136,7 +136,11 @@ export class ClaimHolds {
       if (command === undefined || target === undefined) return;
       const signal = when === "before" ? this.#ending.signal : undefined;
       const { exitCode, output } = await this.#context.runtime.exec(target.id, command, timeoutMs, signal);
-      if (exitCode !== 0) throw new Error(oneLine(output, 200) || `command ended with ${exitCode}`);
+      if (exitCode === 0) return;
+      // The error reaches topics and alerts, so only the event has the output.
+      const reason = when === "before" ? "FailedBeforeCopyHook" : "FailedAfterCopyHook";
+      if (output.trim() !== "") this.#context.events.record(pod, "Warning", reason, oneLine(output, 200));
+      throw new Error(`command ended with ${exitCode}; the pod's events have its output`);
     } catch (cause) {
       throw new Error(`the hook ${key} of pod ${pod.metadata.name} failed: ${messageOf(cause)}`, { cause });
     }

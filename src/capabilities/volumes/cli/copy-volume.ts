@@ -1,5 +1,6 @@
 /** `bramble volume`: transfers the data of claims as archives between boards and files, while the pods are stopped. */
 
+import { ApiError } from "../../../api/api-error.ts";
 import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
 import {
@@ -91,9 +92,14 @@ export async function saveVolume(
   const { volume, board: from } = await readVolumeAndBoard(session, claim);
   await requireReady(session, from);
   const request = { volume: volume.metadata.name, from, file, partial: flags.partial || flags.live, live: flags.live };
+  const save = (signal: AbortSignal) =>
+    transfer(request, signal).catch((thrown: unknown) => {
+      if (!(thrown instanceof ApiError && thrown.reason === "Forbidden")) throw thrown;
+      return transfer({ ...request, namespace: claim.metadata.namespace ?? "" }, signal);
+    });
   const problems = flags.live
-    ? await session.io.interruptible((signal) => transfer(request, signal))
-    : await withPodsStopped(session, claim, { why: `saving to a file` }, flags, (signal) => transfer(request, signal));
+    ? await session.io.interruptible(save)
+    : await withPodsStopped(session, claim, { why: `saving to a file` }, flags, save);
   for (const problem of problems) session.io.err(`Warning: not saved completely: ${problem}\n`);
   session.io.out(`${file} holds the volume of ${claimName}. Keep ${file}.sha256 with it.\n`);
 }

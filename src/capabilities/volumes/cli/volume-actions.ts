@@ -8,6 +8,8 @@ export interface ArchiveRequest {
   readonly to?: string;
   /** The source or the target, if only one board is given. */
   readonly file?: string;
+  /** Asks with the rights in this namespace, which allow only saving the volume of one of its claims. */
+  readonly namespace?: string;
   /** Skips unreadable files. */
   readonly partial?: boolean;
   /** Reads while pods use the volume. */

@@ -1,10 +1,11 @@
 /** Registers `bramble volume`. */
 
 import type { Command } from "commander";
-import type { AdministratorFiles, CliContext } from "../../../cli/cli-actions.ts";
-import { type Flags, namespacedCommand, type Open } from "../../../cli/objects/object-options.ts";
-import { administratorOptions } from "../../../cli/shared-options.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
+import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
+import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
+import { overviewOfNamespace } from "../../../protocol/telemetry/overview.ts";
 import { formatDataLossTable, readOverview } from "./claim-losses.ts";
 import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
@@ -16,20 +17,25 @@ import { forceText } from "./without-pods.ts";
 
 const progressEveryMs = 5_000;
 
-export function addVolumeCommands(program: Command, actions: VolumeActions, io: CliContext, open: Open): void {
+export function addVolumeCommands(program: Command, actions: CliActions & VolumeActions, io: CliContext): void {
+  const open = sessionOpener(actions, io);
+  // Archives are unpacked as root, and the trash outlives namespaces, so the commands for those do not use the share.
+  const openShare = sessionOpener(withNamespaceShare(actions), io);
   const volume = program
     .command("volume")
     .description("move, save and restore the data of PersistentVolumeClaims, and use their copies");
-  administratorOptions(
+  namespacedCommand(
     volume
       .command("status")
       .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
   ).action(async (flags: Flags) => {
-    io.out(formatDataLossTable(await readOverview(await open(flags))) ?? "No claim has a volume on a board.\n");
+    const overview = await readOverview(await openShare(flags));
+    const shown = flags.namespace === undefined ? overview : overviewOfNamespace(overview, flags.namespace);
+    io.out(formatDataLossTable(shown) ?? "No claim has a volume on a board.\n");
   });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
     .argument("<claim>")
-    .action(async (claim: string, flags: Flags) => verifyCopies(await open(flags), claim));
+    .action(async (claim: string, flags: Flags) => verifyCopies(await openShare(flags), claim));
   namespacedCommand(
     volume.command("promote").description("make a claim's copy its volume, after the loss of its board"),
   )
@@ -41,7 +47,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
       "promote even if the copy is damaged or the claim's board is online; the claim goes back to the state of the copy",
       false,
     )
-    .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await open(flags), claim, flags));
+    .action(async (claim: string, flags: Flags & PromoteFlags) => promoteCopy(await openShare(flags), claim, flags));
   namespacedCommand(volume.command("move").description("move a claim's data to another board, and its pods with it"))
     .argument("<claim>")
     .requiredOption("--to <board>", "the board that gets the data")
@@ -52,7 +58,12 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
     )
     .option("--force", forceText, false)
     .action(async (claim: string, flags: Flags & Pick<Move, "to" | "archive" | "force">) =>
-      moveVolume(await open(flags), claim, flags, createArchiveTransfer(actions, flags, io)),
+      moveVolume(
+        await (flags.archive ? open : openShare)(flags),
+        claim,
+        flags,
+        createArchiveTransfer(actions, flags, io),
+      ),
     );
   namespacedCommand(volume.command("save").description("write a claim's data to a tar file; its pods stop meanwhile"))
     .argument("<claim>")
@@ -67,7 +78,7 @@ export function addVolumeCommands(program: Command, actions: VolumeActions, io: 
         flags: Flags & { readonly live: boolean; readonly partial: boolean; readonly force: boolean },
       ) => {
         await actions.checkVolumeFile(file, "save");
-        await saveVolume(await open(flags), claim, file, flags, createArchiveTransfer(actions, flags, io));
+        await saveVolume(await openShare(flags), claim, file, flags, createArchiveTransfer(actions, flags, io));
       },
     );
   namespacedCommand(volume.command("restore").description("replace a claim's data with the content of a tar file"))

@@ -3,6 +3,7 @@
  *
  * A client opens a WebSocket at `volumesPath` and the volume's name. `from` and `to` in the query name boards; the
  * client takes the place of the one that is missing. Binary messages carry the archive, and text messages are notes.
+ * With `namespace` in the query, the rights of that namespace's users are enough to read the volume of one of its claims.
  */
 import { z } from "zod";
 import { encodeJsonLine, readJsonLines } from "../../../protocol/json-lines.ts";

@@ -9,7 +9,8 @@ import type { ApiPlugin, FirstObject } from "../../../apiserver/api-plugin.ts";
 import { copiedClassName, copiesAnnotation, validateCopySettings } from "../contract/copy-settings.ts";
 import { readTrashTimeAnnotation, trashTimeWarnings, validateTrashTime } from "../contract/trash-time.ts";
 import { volumesPath } from "../contract/volume-copy.ts";
-import { openArchiveTransfer } from "./archives/serve-volume-copy.ts";
+import { openArchiveTransfer, transferRights } from "./archives/serve-volume-copy.ts";
+import { volumeShareRoutes } from "./volume-share.ts";
 
 export const volumesApiPlugin: ApiPlugin = {
   kindRules: [
@@ -41,8 +42,8 @@ export const volumesApiPlugin: ApiPlugin = {
     buildLocalStorageClass(localClassName, { "storageclass.kubernetes.io/is-default-class": "true" }),
     buildLocalStorageClass(copiedClassName, { [copiesAnnotation]: "1" }),
   ],
-  // A transfer replaces data although its WebSocket is a GET, so it needs the right to POST, too.
-  streams: [{ prefix: volumesPath, rights: (asked) => [asked, { ...asked, verb: "post" }], open: openArchiveTransfer }],
+  streams: [{ prefix: volumesPath, rights: transferRights, open: openArchiveTransfer }],
+  shareRoutes: volumeShareRoutes,
 };
 
 function buildLocalStorageClass(name: string, annotations: Record<string, string>): FirstObject {

@@ -1,7 +1,6 @@
 /** The commands of volumes, and their steps in `drain`, `boards remove` and `status`. */
 import { Option } from "commander";
 import type { CommandSet } from "../../../cli/command-set.ts";
-import { sessionOpener } from "../../../cli/objects/object-options.ts";
 import type { ObjectSession } from "../../../cli/objects/object-session.ts";
 import { formatDataLossTable } from "../cli/claim-losses.ts";
 import { assignVolume, readVolumeOf } from "../cli/copy-volume.ts";
@@ -20,7 +19,7 @@ export const volumeCommands: CommandSet<VolumeActions> = {
       (await import("./copy-volume.ts")).transferArchive(files, request, progress, signal),
   },
   extend: (actions, io) => ({
-    commands: { afterExec: (program) => addVolumeCommands(program, actions, io, sessionOpener(actions, io)) },
+    commands: { afterExec: (program) => addVolumeCommands(program, actions, io) },
     beforeDrain: {
       option: leaveClaims("do not move claims to other boards: their pods wait for this one"),
       async run(drain, flags) {

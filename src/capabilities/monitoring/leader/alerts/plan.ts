@@ -72,7 +72,7 @@ export function planAlerts(receiver: AlertReceiver, view: AlertView): AlertPlan 
   return {
     alerts: [
       ...dropOldestUnsentAlerts(after),
-      ...[...taken, ...more].map(([key, problem]) => startAlert(key, problem, view)),
+      ...[...taken, ...more].map(([key, problem]) => startAlert(key, withRequestedLog(problem, receiver), view)),
     ],
     againMs: delays.filter((ms) => ms > 0).reduce((one, other) => Math.min(one, other), Number.POSITIVE_INFINITY),
   };
@@ -136,6 +136,13 @@ function problemAbsentForMs(
   const isToldByBoard = /^(node|claim)\./.test(key) && !key.endsWith(".offline");
   if (isToldByBoard && node !== undefined && !isReporting(node)) return undefined;
   return monotonicMs - (problem?.goneMs ?? beganMs);
+}
+
+/** A log may contain secrets, and a receiver may be public, so only a receiver that asks for log lines gets them. */
+function withRequestedLog(problem: Problem, { spec }: AlertReceiver): Problem {
+  const { advice, logLines = [] } = problem;
+  if (spec.logLines !== true || logLines.length === 0) return problem;
+  return { ...problem, advice: [advice, "Its last log lines:", ...logLines].join("\n") };
 }
 
 function startAlert(key: string, problem: Problem, { nowMs, monotonicMs }: AlertView): Alert {

@@ -7,11 +7,12 @@ import { oneLine } from "../../../../lib/one-line.ts";
 import type { Attention } from "../../../../protocol/telemetry/news.ts";
 import type { Attentions } from "../../../../telemetry/attention/attention-watch.ts";
 import type { Application } from "../../../../telemetry/verdicts/application.ts";
-import { appendLogLines } from "../../../rollouts/contract/failure-text.ts";
 import type { Alert, AlertSubject } from "../../contract/alert-receiver.ts";
 
 export interface Problem extends Pick<Alert, "severity" | "title" | "advice" | "impact" | "node" | "namespace"> {
   readonly about: readonly AlertSubject[];
+  /** The end of the log of a version that has failed. */
+  readonly logLines?: readonly string[];
   /** The namespaces of the affected objects. */
   readonly namespaces: readonly string[];
   /** The affected boards; empty if the problem belongs to no board. */
@@ -73,14 +74,13 @@ export function trackProblems(
       namespaces: [first, ...concerned].flatMap(({ namespace }) => namespace ?? []),
       severity: all.some(({ severity }) => severity === "critical") ? "critical" : "warning",
       title: oneLine(first.title, 300) + (all.length > 1 ? ` (and ${all.length - 1} more of this application)` : ""),
-      advice: appendLogLines(
-        oneLine(first.advice, 600),
-        first.log
-          ?.split("\n")
-          .slice(-10)
-          .map((line) => oneLine(line, 200))
-          .join("\n"),
-      ),
+      advice: oneLine(first.advice, 600),
+      logLines: first.log
+        ? first.log
+            .split("\n")
+            .slice(-10)
+            .map((line) => oneLine(line, 200))
+        : [],
       ...(first.impact !== undefined && { impact: oneLine(first.impact, 600) }),
       ...(first.namespace !== undefined && { namespace: first.namespace }),
       ...(nodes.length === 1 && { node: nodes[0] }),

@@ -160,8 +160,11 @@ async function open(spec: object = {}) {
 const titles = (messages: readonly { readonly title: string }[]) => messages.map(({ title }) => title);
 
 describe("an alert", () => {
-  it("tells of a version that was undone, with its log, also after one about its crashes", async () => {
-    const { set, pass, messages } = await open();
+  it.each([
+    [{}, "Look at it."],
+    [{ logLines: true }, "Look at it.\nIts last log lines:\nstarting\nno  [31mprinter"],
+  ])("tells of an undone version after one about its crashes, with its log on request: %j", async (spec, advice) => {
+    const { set, pass, messages } = await open(spec);
     set(crash("web-1"));
     await pass(40);
     const undone = {
@@ -172,9 +175,7 @@ describe("an alert", () => {
     set(["version.shop.deployments.web", undone]);
     await pass(40);
     const alerts = messages().flatMap(({ alerts }) => alerts);
-    expect(alerts.filter(({ title }) => title === undone.title)).toMatchObject([
-      { advice: "Look at it.\nIts last log lines:\nstarting\nno  [31mprinter" },
-    ]);
+    expect(alerts.filter(({ title }) => title === undone.title)).toMatchObject([{ advice }]);
   });
 
   it("is sent once when a problem has lasted, and once when it has ended; in between nothing is written", async () => {

@@ -1,8 +1,10 @@
 /** A member is one unit of a rollout: a DaemonSet's board, a StatefulSet's pod, or a Deployment's replica. Pure. */
+
 import type { Node } from "../../../../api/kinds/node.ts";
 import type { Pod } from "../../../../api/kinds/pod.ts";
 import { isPodFinished, isPodReady } from "../../../../api/kinds/pod-state.ts";
 import { findCondition, isConditionTrue } from "../../../../api/meta/condition.ts";
+import { firstLine, publicStateMessage } from "../../../../api/rules/pod-output.ts";
 import { readNextVersionReadiness } from "../next-version.ts";
 import { crashesMax, findCrashedContainer, wentBackReason } from "../trial.ts";
 
@@ -52,7 +54,7 @@ export function findNotReadyCause({ pod, old, isAway, isMissing }: Member, versi
 
 function explainUnreadyPod(pod: Pod): Cause | undefined {
   const { conditions, message, initContainerStatuses = [], containerStatuses = [] } = pod.status;
-  if (isPodFinished(pod)) return { words: message ?? "its pod has failed" };
+  if (isPodFinished(pod)) return { words: firstLine(message ?? "its pod has failed") };
   if (pod.spec.nodeName === undefined)
     return { words: findCondition(conditions, "PodScheduled")?.message ?? "no board can take its pod" };
   const containers = [...initContainerStatuses, ...containerStatuses];
@@ -62,8 +64,9 @@ function explainUnreadyPod(pod: Pod): Cause | undefined {
   if (next === undefined) return containers.length === 0 ? undefined : { words: "its readiness gates are not met" };
   const { waiting } = next.state;
   if (waiting === undefined) return { words: `the container ${next.name} does not become ready`, container: next.name };
-  if (waiting.message === undefined) return undefined;
-  return { words: waiting.message, container: next.restartCount > 0 ? next.name : undefined };
+  const words = publicStateMessage(next.state);
+  if (words === undefined) return undefined;
+  return { words, container: next.restartCount > 0 ? next.name : undefined };
 }
 
 export function countRestarts({ status }: Pod): number {

@@ -79,11 +79,6 @@ export function selectsBoard(variant: Pick<Values, "metadata">, { name, labels }
   return selection !== undefined && matchesRequirements(selection.requirements, { ...labels, [hostnameLabel]: name });
 }
 
-/** The labels that decide which boards get the variant. */
-export function selectedLabels(variant: Pick<Values, "metadata">): readonly string[] {
-  return variantSelection(variant)?.requirements.map(({ key }) => key) ?? [];
-}
-
 export function toBoard({ metadata: { name, labels } }: Pick<Values, "metadata">): Board {
   return { name, labels };
 }

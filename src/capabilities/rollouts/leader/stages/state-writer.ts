@@ -6,7 +6,7 @@ import { objectKey } from "../../../../client/object-cache.ts";
 import { controllerReference } from "../../../../controllers/pod-from-template.ts";
 import { canonicalJson } from "../../../../lib/canonical-json.ts";
 import { messageOf } from "../../../../lib/errors.ts";
-import { appendLogLines, describeFailure } from "../../contract/failure-text.ts";
+import { describeFailure } from "../../contract/failure-text.ts";
 import {
   type RolloutState,
   type RolloutStatus,
@@ -80,7 +80,7 @@ export class StateWriter {
     const same = before?.attempt === status.attempt ? before : undefined;
     const known = new Set(before?.failures?.map(({ member, version }) => `${member} ${version}`));
     for (const failure of failures.filter(({ member, version }) => !known.has(`${member} ${version}`)))
-      this.record(workload, "Warning", "VersionFailed", appendLogLines(describeFailure(failure), failure.log));
+      this.record(workload, "Warning", "VersionFailed", describeFailure(failure));
     const stage = stages.at(-1)?.name;
     if (stage !== undefined && stage !== oneStage[0]?.name && stage !== same?.stages?.at(-1)?.name)
       this.record(workload, "Normal", "StageBegun", `the stage ${stage} has begun`);

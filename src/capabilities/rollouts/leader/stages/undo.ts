@@ -2,7 +2,7 @@
 
 import { changeCauseKey, failureAnnotation } from "../../../../api/rules/deployment/names.ts";
 import { undoneAnnotation } from "../../contract/annotations.ts";
-import { appendLogLines, findMainFailure } from "../../contract/failure-text.ts";
+import { findMainFailure } from "../../contract/failure-text.ts";
 import type { RolloutStatus } from "../../contract/rollout-state.ts";
 import type { Revision, Workload } from "./workload.ts";
 
@@ -40,7 +40,7 @@ export function revisionAnnotationChanges(
   if (version === status.good)
     return marked === undefined ? undefined : { [failureAnnotation]: null, [changeCauseKey]: own || null };
   const failure = status.phase === "Undone" ? findMainFailure(status) : undefined;
-  const text = appendLogLines(status.message ?? "", failure?.log);
+  const text = status.message ?? "";
   if (failure?.version !== version || marked === text) return undefined;
   return { [failureAnnotation]: text, [changeCauseKey]: `${own && `${own}; `}${causeMark}${status.message}` };
 }

@@ -1,50 +1,48 @@
-/** A board must not get another board's Secrets by labelling its own Node, neither through the API nor in a report. */
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+/** A board must not get another board's values: neither by labelling its own Node in a report, nor by asking the API. */
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { SmallFleet } from "../../../../boards/testing/small-fleet.ts";
 
 const node = "/api/v1/nodes/b1";
-const contentType = "application/merge-patch+json";
+const home = "/api/v1/namespaces/default";
 let fleet: SmallFleet;
 
 const labels = async () => (await fleet.test.get(node)).body.metadata?.labels;
 
-function labelAsBoard(path: string, changed: object) {
-  const board = fleet.test.api.asTransport({ user: "system:node:b1", groups: ["system:nodes"] });
-  return board.request({ method: "PATCH", path, contentType, body: { metadata: { labels: changed } } });
-}
-
 async function addVariant(resource: string, name: string, nodes: string): Promise<void> {
   const metadata = { name, labels: { "bramble.io/variant-of": "db" }, annotations: { "bramble.io/nodes": nodes } };
-  expect((await fleet.test.send("POST", `/api/v1/namespaces/default/${resource}`, { metadata })).status).toBe(201);
+  expect((await fleet.test.send("POST", `${home}/${resource}`, { metadata })).status).toBe(201);
 }
 
 beforeEach(async () => {
   fleet = await SmallFleet.start(["b1"]);
   await fleet.until("b1 has a Node", async () => (await labels()) !== undefined);
-  await addVariant("secrets", "db-hall", "room=hall");
-  await addVariant("secrets", "db-safe", "safe");
-  await addVariant("configmaps", "db-shelf", "shelf=3");
-  await fleet.test.send("PATCH", node, { metadata: { labels: { room: "attic" } } }, contentType);
-  await fleet.pass(100);
+  await fleet.test.send("PATCH", node, { metadata: { labels: { room: "attic" } } }, "application/merge-patch+json");
 });
 afterEach(() => fleet.stop());
 
-describe("a label that selects a variant of a Secret", () => {
-  it.each([node, `${node}/status`])("is neither added, changed nor removed by its board at %s", async (path) => {
-    for (const changed of [{ safe: "yes" }, { room: "hall" }, { room: null }]) {
-      const why = `node "b1" is not allowed to modify labels that select variants of Secrets: ${Object.keys(changed)}`;
-      const refusal = { status: 403, body: { message: expect.stringContaining(why) } };
-      expect(await labelAsBoard(path, changed)).toMatchObject(refusal);
-    }
-    // Labels that select only ConfigMaps are the board's own choice.
-    expect((await labelAsBoard(path, { room: "attic", shelf: "3" })).status).toBe(200);
-    expect(await labels()).toMatchObject({ room: "attic", shelf: "3" });
-  });
+it("keeps only the labels of a report that describe the board", async () => {
+  const chosen = { room: "hall", edge: "yes", "bramble.io/site": "shop", "kubernetes.io/hostname": "b2" };
+  fleet.boards.get("b1")?.reportNode({ ...chosen, "bramble.io/board-model": "pi" });
+  await fleet.until("the report is committed", async () => (await labels())["bramble.io/board-model"] === "pi");
+  expect(await labels()).toMatchObject({ room: "attic", "kubernetes.io/hostname": "b1" });
+  expect(Object.keys(await labels()).filter((key) => ["edge", "bramble.io/site"].includes(key))).toEqual([]);
+});
 
-  it("is left out of its board's report", async () => {
-    fleet.boards.get("b1")?.reportNode({ safe: "yes", room: "hall", shelf: "3" });
-    await fleet.until("the report is committed", async () => (await labels()).shelf === "3");
-    expect(await labels()).toMatchObject({ room: "attic" });
-    expect(await labels()).not.toHaveProperty("safe");
-  });
+it.each([
+  ["secrets", { secret: { secretName: "db" } }],
+  ["configmaps", { configMap: { name: "db" } }],
+])("refuses a board the base of %s once it has a variant of its own", async (resource, source) => {
+  await fleet.test.send("POST", `${home}/${resource}`, { metadata: { name: "db" } });
+  const spec = { nodeName: "b1", containers: [{ name: "app", image: "app" }], volumes: [{ name: "v", ...source }] };
+  expect((await fleet.test.send("POST", `${home}/pods`, { metadata: { name: "app" }, spec })).status).toBe(201);
+  const read = async () => {
+    const asked = { type: "resource", verb: "get", group: "", version: "v1", resource, subresource: "" } as const;
+    const board = { user: "system:node:b1", groups: ["system:nodes"] };
+    const place = { namespace: "default", name: "db", fields: new Map() };
+    return (await fleet.test.api.access.authorizer.authorize(board, { ...asked, ...place })).type;
+  };
+  await addVariant(resource, "db-hall", "room=hall");
+  expect(await read()).toBe("allowed");
+  await addVariant(resource, "db-attic", "room=attic");
+  expect(await read()).toBe("noOpinion");
 });

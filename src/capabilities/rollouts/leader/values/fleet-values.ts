@@ -7,7 +7,6 @@ import type { SharedInformers } from "../../../../client/shared-informers.ts";
 import { type Resolved, resolveValues } from "../../contract/values/resolve.ts";
 import {
   type Board,
-  selectedLabels,
   selectsBoard,
   toBoard,
   type Values,
@@ -93,11 +92,6 @@ export class FleetValues {
     const { cache } = this.#nodes;
     const nodes = selection.names?.flatMap((name) => cache.get(name) ?? []) ?? cache.values();
     return Array.from(nodes, toBoard).filter((board) => selectsBoard(variant, board));
-  }
-
-  /** Whether a Node's label decides which Secrets the board gets. */
-  selectsSecretsBy(label: string): boolean {
-    return this.#kinds.Secret.informer.cache.indexBy(selectedLabels).get(label).length > 0;
   }
 
   board(name: string): Board {

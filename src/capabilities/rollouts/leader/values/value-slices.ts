@@ -3,7 +3,7 @@
 import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { contentVersion } from "../../../../lib/content-version.ts";
 import type { SliceObject } from "../../../../protocol/board-link.ts";
-import { nextVersionCondition } from "../../contract/next-version.ts";
+import { nextVersionCondition, timeZoneAnnotation } from "../../contract/next-version.ts";
 import { resolvedDataFields } from "../../contract/values/resolve.ts";
 import { variantBaseName } from "../../contract/values/variant.ts";
 import { FleetValues } from "./fleet-values.ts";
@@ -29,7 +29,7 @@ export const valueSlices: SliceExtension = ({ informers, touch }) => {
   };
   return {
     adapt,
-    selectsSecretsBy: (label) => values.selectsSecretsBy(label),
+    reportedAnnotations: [timeZoneAnnotation],
     passingConditions: [nextVersionCondition],
   };
 };

@@ -1,15 +1,25 @@
 /** Transfers a volume's archive between boards, or between a board and the client (`contract/volume-copy.ts`). */
+
 import { ApiError } from "../../../../api/api-error.ts";
-import { persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
+import { persistentVolumeClaimResource } from "../../../../api/kinds/persistent-volume-claim.ts";
+import { boardLabel } from "../../../../api/volume-names.ts";
+import { shareRights } from "../../../../apiserver/operations/namespace-share.ts";
 import { asRefusal } from "../../../../apiserver/streams/board-refusal.ts";
+import type { PluginStream } from "../../../../apiserver/streams/plugin-stream.ts";
 import type { StreamSources, Upgrade } from "../../../../apiserver/streams/upgrade.ts";
 import { acceptWebSocket } from "../../../../apiserver/streams/websocket/accept-websocket.ts";
 import type { Clock } from "../../../../lib/clock.ts";
 import { messageOf } from "../../../../lib/errors.ts";
+import { foreignVolumeError, servesAnyClaim } from "../volume-share.ts";
 import { type ArchiveSink, type ArchiveSource, openBoardSink, openBoardSource } from "./archive-ends.ts";
 import { ArchiveClient } from "./copy-client.ts";
 
 const progressMs = 1_000;
+
+/** A transfer replaces data although its WebSocket is a GET, so it needs the right to POST, too. */
+export const transferRights: PluginStream["rights"] = (asked, { query: { namespace } }) =>
+  namespace ? shareRights(namespace, "change") : [asked, { ...asked, verb: "post" }];
 
 /** Opens the streams to the boards, and returns a function that accepts the WebSocket. Throws `ApiError`. */
 export async function openArchiveTransfer(
@@ -18,7 +28,9 @@ export async function openArchiveTransfer(
   { request, socket, head, query, protocol, signal }: Upgrade,
 ): Promise<() => Promise<void>> {
   if (protocol !== "websocket") throw ApiError.badRequest("volumes are copied over a WebSocket");
-  const { spec } = await objects.get(persistentVolumeResource, { namespace: "", name }, signal);
+  const stored = await objects.get(persistentVolumeResource, { namespace: "", name }, signal);
+  await requireOwnSave(objects, stored, query, signal);
+  const { spec } = stored;
   if (spec.local === undefined) {
     throw ApiError.badRequest(`persistentvolume "${name}" is not a directory of one board: copy its data yourself`);
   }
@@ -44,6 +56,27 @@ export async function openArchiveTransfer(
     source?.close();
     sink?.close();
   };
+}
+
+/**
+ * Limits the user of a namespace to reading the volume of one of its claims, on the board that has it. Such a user cannot
+ * write archives, because boards unpack them as root, with all owners, device files and attributes.
+ */
+async function requireOwnSave(
+  objects: StreamSources["objects"],
+  volume: PersistentVolume,
+  query: URLSearchParams,
+  signal: AbortSignal,
+): Promise<void> {
+  const namespace = query.get("namespace");
+  if (!namespace) return;
+  const { name, labels } = volume.metadata;
+  const { claimRef } = volume.spec;
+  if (claimRef?.namespace !== namespace) throw foreignVolumeError(name, namespace);
+  const claim = await objects.get(persistentVolumeClaimResource, { namespace, name: claimRef.name ?? "" }, signal);
+  if (!servesAnyClaim(volume, [claim])) throw foreignVolumeError(name, namespace);
+  if (query.get("from") === labels?.[boardLabel] && !query.has("to") && !query.has("remove")) return;
+  throw ApiError.forbidden(persistentVolumeResource, name, "writing an archive needs the ClusterRole cluster-admin");
 }
 
 async function serveTransfer(

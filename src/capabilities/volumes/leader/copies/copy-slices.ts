@@ -1,4 +1,5 @@
 /** Adds to each board's slice the volumes of which the board has a copy. */
+
 import { nodeResource } from "../../../../api/kinds/node.ts";
 import { type PersistentVolume, persistentVolumeResource } from "../../../../api/kinds/persistent-volume.ts";
 import { volumeForBoard } from "../../../../boards/slice/reductions.ts";
@@ -6,6 +7,7 @@ import type { SliceExtension } from "../../../../boards/slice-extension.ts";
 import { oldAndNewObjects } from "../../../../client/define-controller.ts";
 import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "../../contract/copy-plan.ts";
 import { copyReportsOf } from "../../contract/copy-report.ts";
+import { copyReportsAnnotation, volumeReportAnnotation } from "../../contract/volume-names.ts";
 
 const byPlannedBoard = (volume: PersistentVolume) => listOtherBoardsInPlan(copyPlanOf(volume));
 
@@ -19,6 +21,7 @@ export const copySlices: SliceExtension = ({ informers, touch, touchAll }) => {
     else touch(oldAndNewObjects(change).flatMap(byPlannedBoard));
   });
   return {
+    reportedAnnotations: [copyReportsAnnotation, volumeReportAnnotation],
     objectsFor(board) {
       const node = nodes.cache.get(board);
       // A plan that cannot be read names no boards, so the boards that report on the volume keep it.

@@ -1,0 +1,71 @@
+/** A namespace's share of the backups: what `bramble backup list` and `restore claim` need for its own claims. */
+import { namespaceResource } from "../../../api/kinds/namespace.ts";
+import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import type { OperationSources } from "../../../apiserver/api-plugin.ts";
+import { outsideShare, type ShareRoute } from "../../../apiserver/operations/namespace-share.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { collectionPath } from "../../../client/resource-path.ts";
+import {
+  type Backup,
+  backupListPath,
+  backupObjectsPath,
+  backupObjectsRequestSchema,
+} from "../contract/backup-catalogue.ts";
+import { type BackupSchedule, backupScheduleResource } from "../contract/backup-schedule.ts";
+import { backupsSinceMs } from "../contract/backups-since.ts";
+
+const schedulesPath = collectionPath(backupScheduleResource, undefined);
+
+export const backupShareRoutes: readonly ShareRoute[] = [
+  {
+    method: "GET",
+    path: schedulesPath,
+    async answer({ api }, { namespace }) {
+      const { items } = await new ApiClient(api).list(backupScheduleResource);
+      return { metadata: {}, items: items.map((schedule) => reduceSchedule(schedule, namespace)) };
+    },
+  },
+  {
+    method: "GET",
+    path: schedulesPath,
+    isNamed: true,
+    answer: async ({ api }, { namespace, name }) =>
+      reduceSchedule(await new ApiClient(api).get(backupScheduleResource, { name }), namespace),
+  },
+  {
+    method: "POST",
+    path: backupListPath,
+    answer: (sources, { namespace, body }) => listOwnBackups(sources, namespace, body),
+  },
+  {
+    method: "POST",
+    path: backupObjectsPath,
+    async answer(sources, { namespace, body }) {
+      const request = backupObjectsRequestSchema.safeParse(body).data;
+      if (request?.namespace !== namespace) throw outsideShare();
+      const { backups } = await listOwnBackups(sources, namespace, request);
+      if (!backups.some(({ id }) => id === request.backup)) throw outsideShare();
+      const { items } = await (await import("./read-backups.ts")).readBackupObjects(sources, request);
+      // Other objects, such as Secrets, need rights of their own.
+      return { metadata: {}, items: items.filter(({ kind }) => kind === persistentVolumeClaimResource.kind) };
+    },
+  },
+];
+
+/** A schedule's name and its entries for the namespace, without the repository's address. */
+function reduceSchedule({ apiVersion, kind, metadata: { name }, status }: BackupSchedule, namespace: string) {
+  const claims = status.claims?.filter((claim) => claim.namespace === namespace);
+  return { apiVersion, kind, metadata: { name }, spec: { repository: "-", secretName: "-" }, status: { claims } };
+}
+
+async function listOwnBackups(sources: OperationSources, namespace: string, body: unknown) {
+  const { metadata } = await new ApiClient(sources.api).get(namespaceResource, { name: namespace });
+  const { backups, unreadable } = await (await import("./read-backups.ts")).listBackups(sources, body);
+  const isOwn = (key: string) => key.startsWith(`${namespace}/`);
+  const reduceBackup = (backup: Backup): Backup => ({
+    ...backup,
+    claims: backup.claims.filter(({ claim }) => isOwn(claim)),
+    groups: backup.groups?.map((group) => group.filter(isOwn)).filter((group) => group.length > 0),
+  });
+  return { backups: backups.filter(({ timeMs }) => timeMs >= backupsSinceMs(metadata)).map(reduceBackup), unreadable };
+}

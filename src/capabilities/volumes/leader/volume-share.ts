@@ -1,0 +1,132 @@
+/** A namespace's share of volumes and boards: what `bramble volume` needs to move, promote, verify and save its claims. */
+import { z } from "zod";
+import { ApiError } from "../../../api/api-error.ts";
+import { type Node, nodeResource } from "../../../api/kinds/node.ts";
+import { type PersistentVolume, persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import {
+  type PersistentVolumeClaim,
+  persistentVolumeClaimResource,
+} from "../../../api/kinds/persistent-volume-claim.ts";
+import { volumeOfClaim } from "../../../api/rules/volumes/volume-of-claim.ts";
+import { outsideShare, type ShareRoute } from "../../../apiserver/operations/namespace-share.ts";
+import { ApiClient } from "../../../client/api-client.ts";
+import { collectionPath } from "../../../client/resource-path.ts";
+import { copyReportsOf, hasUnreadableReport, serializeCopyReports } from "../contract/copy-report.ts";
+import {
+  copyReportsAnnotation,
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteDamagedAnnotation,
+  promoteToAnnotation,
+  verifyAnnotation,
+} from "../contract/volume-names.ts";
+
+/** Requests that the leader checks and carries out. Any other change could point a volume at another directory. */
+const requests = [
+  moveToAnnotation,
+  moveWithAnnotation,
+  promoteDamagedAnnotation,
+  promoteToAnnotation,
+  verifyAnnotation,
+];
+const requestPatchSchema = z.strictObject({
+  metadata: z.strictObject({ annotations: z.partialRecord(z.enum(requests), z.string().nullable()) }),
+});
+
+const volumesPath = collectionPath(persistentVolumeResource, undefined);
+const nodesPath = collectionPath(nodeResource, undefined);
+
+export const volumeShareRoutes: readonly ShareRoute[] = [
+  {
+    method: "GET",
+    path: volumesPath,
+    answer: async ({ api }, { namespace }) => ({
+      metadata: {},
+      items: await listVolumes(new ApiClient(api), namespace),
+    }),
+  },
+  {
+    method: "GET",
+    path: volumesPath,
+    isNamed: true,
+    answer: ({ api }, { namespace, name }) => readVolume(new ApiClient(api), namespace, name),
+  },
+  {
+    method: "PATCH",
+    path: volumesPath,
+    isNamed: true,
+    async answer({ api }, { namespace, name, body }) {
+      const annotations = requestPatchSchema.safeParse(body).data?.metadata.annotations;
+      if (annotations === undefined) throw outsideShare();
+      const client = new ApiClient(api);
+      const { uid } = (await readVolume(client, namespace, name)).metadata;
+      return client.mergePatch(persistentVolumeResource, { name }, { metadata: { uid, annotations } });
+    },
+  },
+  {
+    method: "GET",
+    path: nodesPath,
+    async answer({ api }, { namespace, query: { fieldSelector = "" } }) {
+      const client = new ApiClient(api);
+      const volumes = await listVolumes(client, namespace);
+      const { items } = await client.list(nodeResource, { fieldSelector });
+      return { metadata: {}, items: items.map((node) => reduceNode(node, volumes)) };
+    },
+  },
+  {
+    method: "GET",
+    path: nodesPath,
+    isNamed: true,
+    async answer({ api }, { namespace, name }) {
+      const client = new ApiClient(api);
+      return reduceNode(await client.get(nodeResource, { name }), await listVolumes(client, namespace));
+    },
+  },
+];
+
+/** The volumes that serve the namespace's claims. */
+async function listVolumes(client: ApiClient, namespace: string): Promise<PersistentVolume[]> {
+  const { items: claims } = await client.list(persistentVolumeClaimResource, { namespace });
+  const { items: volumes } = await client.list(persistentVolumeResource);
+  return volumes.filter((volume) => servesAnyClaim(volume, claims));
+}
+
+async function readVolume(client: ApiClient, namespace: string, name: string): Promise<PersistentVolume> {
+  const volume = (await listVolumes(client, namespace)).find(({ metadata }) => metadata.name === name);
+  if (volume === undefined) throw foreignVolumeError(name, namespace);
+  return volume;
+}
+
+export function servesAnyClaim(volume: PersistentVolume, claims: readonly PersistentVolumeClaim[]): boolean {
+  const findVolume = (name: string) => (name === volume.metadata.name ? volume : undefined);
+  return claims.some((claim) => volumeOfClaim(claim, findVolume) !== undefined);
+}
+
+export function foreignVolumeError(name: string, namespace: string): ApiError {
+  return ApiError.forbidden(persistentVolumeResource, name, `it serves no claim of the namespace ${namespace}`);
+}
+
+/** A board's name, labels, version and readiness, and its reports on these volumes. */
+function reduceNode(node: Node, volumes: readonly PersistentVolume[]) {
+  const { apiVersion, kind, metadata, status } = node;
+  const names = volumes.map((volume) => volume.metadata.name);
+  const reports = new Map(
+    copyReportsOf(node)
+      .entries()
+      .filter(([name]) => names.includes(name)),
+  );
+  // An unreadable report must not appear as a missing one.
+  const text = names.some((name) => hasUnreadableReport(node, name)) ? "unreadable" : serializeCopyReports(reports);
+  return {
+    apiVersion,
+    kind,
+    metadata: { name: metadata.name, labels: metadata.labels, annotations: { [copyReportsAnnotation]: text } },
+    spec: {},
+    status: {
+      conditions: status.conditions
+        ?.filter(({ type }) => type === "Ready")
+        .map(({ type, status }) => ({ type, status })),
+      nodeInfo: { kubeletVersion: status.nodeInfo.kubeletVersion },
+    },
+  };
+}

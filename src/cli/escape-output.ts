@@ -1,0 +1,28 @@
+/** Keeps control characters in users' text away from the terminal. All output of commands passes through here. */
+import type { CliContext } from "./cli-actions.ts";
+
+/** The process's own context, whose output is not escaped. */
+export type ProcessContext = Omit<CliContext, "verbatim">;
+
+/** Control characters except tabs and line ends, and the marks that change the direction of text. */
+const unsafe = /(?![\t\n]|\r\n)[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu;
+
+/** Uses the escapes of JSON, so that JSON output keeps its meaning. */
+function escapeControls(text: string): string {
+  return text.replace(unsafe, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
+}
+
+export function withEscapedOutput(io: ProcessContext): CliContext {
+  const { ask } = io;
+  return {
+    ...io,
+    // The user may resize the terminal while a command runs.
+    get terminalColumns() {
+      return io.terminalColumns;
+    },
+    ...(ask && { ask: (question: string) => ask(escapeControls(question)) }),
+    out: (text) => io.out(escapeControls(text)),
+    err: (text) => io.err(escapeControls(text)),
+    verbatim: io,
+  };
+}
