@@ -30,9 +30,15 @@ export interface CliExtension {
   readonly inputFormat?: InputFormat;
   /** Runs after the board is cordoned, and before its pods are evicted. */
   readonly beforeDrain?: CommandStep<Drain>;
-  readonly beforeBoardRemoval?: CommandStep<{ readonly fleet: FleetConnection; readonly board: string }>;
+  readonly beforeBoardRemoval?: CommandStep<BoardRemoval>;
+  readonly afterBoardRemoval?: CommandStep<BoardRemoval>["run"];
   /** A section of `bramble status`, below the applications. */
   readonly statusSection?: (overview: Overview) => string | undefined;
+}
+
+interface BoardRemoval {
+  readonly fleet: FleetConnection;
+  readonly board: string;
 }
 
 export interface CommandStep<Subject> {

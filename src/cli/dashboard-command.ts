@@ -20,6 +20,8 @@ import type { CliContext, FleetConnection } from "./cli-actions.ts";
 import { textTable } from "./output.ts";
 
 const name = "dashboard-administrator";
+/** The ServiceAccount of the tokens that `bramble dashboard` prints. */
+export const dashboardAccount = { namespace, name };
 const alreadyExists = 409;
 const linkMinutes = 15;
 const codeLetters = "abcdefghijklmnopqrstuvwxyz234567";
@@ -79,7 +81,7 @@ export async function listDevices({ api }: FleetConnection, io: CliContext): Pro
     );
 }
 
-/** The token is revoked at once; an open page is signed out within 30 s. Throws `UsageError`. */
+/** The token is revoked at once; an open page is signed out within 5 s. Throws `UsageError`. */
 export async function revokeDevice({ api }: FleetConnection, id: string, io: CliContext): Promise<void> {
   const device = (await listSignInRecords(api, deviceSecretType, io.nowMs())).find((each) => each.id === id);
   if (device === undefined)
@@ -104,7 +106,7 @@ async function createLink(api: ApiTransport, token: string, nowMs: number, io: C
 }
 
 /** Lists the valid sign-in records of one type, and deletes the expired ones. */
-async function listSignInRecords(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
+export async function listSignInRecords(api: ApiTransport, type: string, nowMs: number): Promise<SignInRecord[]> {
   const query = { fieldSelector: `type=${type}` };
   const all = signInRecords(successBody(await api.request({ method: "GET", path: collectionPath(secrets), query })));
   const expired = all.filter(({ expires }) => Date.parse(expires) < nowMs);

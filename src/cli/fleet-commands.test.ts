@@ -130,6 +130,7 @@ describe("bramble voters", () => {
       'b2 POST /bramble/v1/boards/remove {"node":"b1"}',
     ]);
     expect(err).toContain("b1 is no longer a voter\n");
+    expect(err).toMatch(/warning: b1 was a voter.*--stolen.*bramble rekey/);
     expect(out).toBe("b1 is removed from the fleet, which refuses its certificate from now on\n");
   });
 

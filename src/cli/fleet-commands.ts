@@ -89,7 +89,14 @@ export function addBoardsCommands(
   remove.addOption(formatOption()).action(async (node: string, flags: OutputFlags & Flags) => {
     const fleet = await actions.connect(flags);
     for (const step of steps) await step.run({ fleet, board: node }, flags);
-    await removeBoard(fleet, node, flags.output, io);
+    const remaining = await removeBoard(fleet, node, flags.output, io);
+    if (remaining.wasVoter && !flags["stolen"]) {
+      io.err(
+        `warning: ${node} was a voter, so its disk has the fleet's keys and all Secrets. Erase it with \`bramble reset --yes\`; if it is out of your hands, run \`bramble boards remove ${node} --stolen\`, then \`bramble rekey\`\n`,
+      );
+    }
+    for (const { afterBoardRemoval } of extensions)
+      await afterBoardRemoval?.({ fleet: remaining.fleet, board: node }, flags);
   });
 }
 
@@ -148,7 +155,7 @@ export function addSnapshotCommands(program: Command, actions: CliActions, io: C
 }
 
 /** Registers `bramble kubeconfig` and `bramble dashboard`. */
-export function addAccessCommands(program: Command, actions: CliActions, io: CliContext): void {
+export function addAdministratorCommands(program: Command, actions: CliActions, io: CliContext): void {
   administratorOptions(program.command("kubeconfig").description("print the administrator's kubeconfig"))
     .option("--path", "print the path of the file instead")
     .action(async (flags: AdministratorFiles & { path?: boolean }) => {

@@ -1,13 +1,14 @@
 /** The `bramble` command: registers all commands with their options. */
 
 import type { Command } from "commander";
+import { addAccessCommands } from "./access/access-commands.ts";
 import { addBoardCommands } from "./board-commands.ts";
 import type { CliActions, CliContext } from "./cli-actions.ts";
 import type { CommandSet, HelpPlace } from "./command-set.ts";
 import { addConfigCommand } from "./config-command.ts";
 import { addDoctorCommand } from "./doctor-command.ts";
 import {
-  addAccessCommands,
+  addAdministratorCommands,
   addBoardsCommands,
   addEncryptionCommands,
   addSignInCommand,
@@ -70,6 +71,7 @@ export function buildProgram(actions: CliActions, io: CliContext, sets: readonly
   addSnapshotCommands(program, actions, io);
   addExtensions("afterSnapshot");
   addAccessCommands(program, actions, io);
+  addAdministratorCommands(program, actions, io);
   program.commandsGroup("Applications and other objects, as with kubectl:");
   addReadingCommands(program, open, fallBack);
   addChangingCommands(program, open, inputFormat);

@@ -65,14 +65,19 @@ export async function listTokens({ api }: FleetConnection, io: CliContext): Prom
 export async function deleteToken({ api }: FleetConnection, reference: string, io: CliContext): Promise<void> {
   const id = /^(?:BR1[0-9a-f]{64}::)?([a-z0-9]{6})(?:\.[a-z0-9]{16})?$/.exec(reference)?.[1];
   if (id === undefined) throw new UsageError("give the 6 letters of a token's ID, as `bramble token list` shows them");
+  await removeToken(api, id);
+  io.out(`token ${id} deleted\n`);
+}
+
+/** Throws `UsageError` if there is no such token. */
+export async function removeToken(api: ApiTransport, id: string): Promise<void> {
   const path = objectPath(secrets, { namespace: tokenNamespace, name: tokenSecretName(id) });
   const reply = await api.request({ method: "DELETE", path });
   if (reply.status === 404) throw new UsageError(`there is no token ${id}: see \`bramble token list\``);
   successBody(reply);
-  io.out(`token ${id} deleted\n`);
 }
 
-async function fetchTokens(api: ApiTransport): Promise<readonly KeptToken[]> {
+export async function fetchTokens(api: ApiTransport): Promise<readonly KeptToken[]> {
   const query = { fieldSelector: `type=${tokenSecretType}` };
   const body = successBody(await api.request({ method: "GET", path: collectionPath(secrets, tokenNamespace), query }));
   const items = typeof body === "object" && body !== null && "items" in body ? body.items : undefined;

@@ -104,22 +104,29 @@ export function warnOfVoterCount(count: number, io: CliContext): void {
   io.err(`warning: ${why}. Add one more with \`bramble voters add\`, or remove one with \`bramble voters remove\`\n`);
 }
 
-/** Removes the board from the voters, if it is one. */
-export async function leaveVoters(fleet: FleetConnection, node: string, io: CliContext): Promise<void> {
+/** Removes the board from the voters, if it is one. Resolves with whether it was. */
+export async function leaveVoters(fleet: FleetConnection, node: string, io: CliContext): Promise<boolean> {
   const { voters } = await fetchVotersFromLeader(fleet);
-  if (voters.some((voter) => voter.node === node)) await removeVoter(fleet, node, "text", io);
+  const isVoter = voters.some((voter) => voter.node === node);
+  if (isVoter) await removeVoter(fleet, node, "text", io);
+  return isVoter;
 }
 
-/** Removes a board from the fleet for good, and first from the voters if it is one. */
+/**
+ * Removes a board from the fleet for good, and first from the voters if it is one. Resolves with a connection to the
+ * leader, because `fleet` may lead to the removed board.
+ */
 export async function removeBoard(
   fleet: FleetConnection,
   node: string,
   output: OutputFormat,
   io: CliContext,
-): Promise<void> {
-  await leaveVoters(fleet, node, { ...io, out: io.err });
-  const removed = await post(leaderApi(fleet, await fetchVotersFromLeader(fleet)), removeBoardPath, { node });
+): Promise<{ readonly fleet: FleetConnection; readonly wasVoter: boolean }> {
+  const wasVoter = await leaveVoters(fleet, node, { ...io, out: io.err });
+  const api = leaderApi(fleet, await fetchVotersFromLeader(fleet));
+  const removed = await post(api, removeBoardPath, { node });
   printResult(output, io, removed, `${node} is removed from the fleet, which refuses its certificate from now on`);
+  return { fleet: { ...fleet, api }, wasVoter };
 }
 
 export async function transferLeadership(

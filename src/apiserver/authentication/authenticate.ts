@@ -28,7 +28,7 @@ export async function authenticate(request: IncomingMessage, readToken: TokenRea
   return anonymous;
 }
 
-function bearerToken(request: IncomingMessage): string | undefined {
+export function bearerToken(request: IncomingMessage): string | undefined {
   const [scheme = "", token = ""] = (request.headers.authorization ?? "").trim().split(/ +/u);
   return scheme.toLowerCase() === "bearer" && token !== "" ? token : webSocketToken(request);
 }

@@ -53,6 +53,12 @@ export class ServiceAccountTokens {
     return identity === undefined ? undefined : { identity, audiences: accepted };
   }
 
+  /** Whether a token that was accepted earlier has lost its account, its bound object or its key. Expiry is ignored. */
+  async isRevoked(token: string): Promise<boolean> {
+    const claims = await this.#verified.read(token, await this.#keys.current(), 0);
+    return claims === undefined || (await resolveTokenUser(claims, this.#objects, this.#clock.nowMs())) === undefined;
+  }
+
   /** Finds the token's user. This voter may lag, so a missing object is read again after a barrier, if possible. */
   async #findTokenUser(token: string, claims: TokenClaims): Promise<Identity | undefined> {
     const known = await resolveTokenUser(claims, this.#objects, this.#clock.nowMs());

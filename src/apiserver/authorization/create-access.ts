@@ -1,4 +1,5 @@
 /** Puts authentication, authorization and the audit log together. */
+
 import type { Clock } from "../../lib/clock.ts";
 import type { Logger } from "../../lib/logger.ts";
 import type { ReplicatedStore } from "../../replication/ports.ts";
@@ -13,6 +14,7 @@ import type { PluginStream } from "../streams/plugin-stream.ts";
 import { type Authorizer, mastersAuthorizer, unionAuthorizer } from "./authorizer.ts";
 import { BoardObjects, type HiddenFromBoard } from "./node/board-objects.ts";
 import { nodeAuthorizer } from "./node/node-authorizer.ts";
+import { OpenRequests } from "./open-requests.ts";
 import type { Policy } from "./rbac/policy.ts";
 import { PolicyCache } from "./rbac/policy-cache.ts";
 import { rbacAuthorizer } from "./rbac/rbac-authorizer.ts";
@@ -26,6 +28,7 @@ export interface Access {
   /** Tokens that people get from an OpenID Connect provider. */
   readonly providerTokens: ProviderTokens;
   readonly keys: ServiceAccountKeys;
+  readonly openRequests: OpenRequests;
   /** Each stream declares the rights that its paths need. */
   readonly streams: readonly PluginStream[];
   /** Absent if auditing is off. */
@@ -68,6 +71,7 @@ export function createAccess({
     policy,
     tokens,
     keys,
+    openRequests: new OpenRequests(store.reader, clock, log),
     streams,
     ...(audit !== undefined && { audit: new AuditLog(audit, clock) }),
   };

@@ -12,7 +12,7 @@ import type { Clock } from "../../lib/clock.ts";
 import { UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { distrust } from "../authentication/authenticate.ts";
-import { type RemovedBoards, removedReason } from "../joining/removed-boards.ts";
+import { isOfBoard, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
 import { upgradeProtocol } from "../streams/upgrade.ts";
 import { limitHeaders } from "./header-limit.ts";
 import { apiReply, sendReply } from "./send-reply.ts";
@@ -33,8 +33,8 @@ export interface HttpListenerOptions {
   readonly port: number;
   /** The clock for certificate expiry, which may be more accurate than the system clock. */
   readonly clock?: Clock;
-  /** The removed boards, whose certificates are refused. */
-  readonly removed?: RemovedBoards;
+  /** Refuses revoked certificates, and those of removed boards. */
+  readonly removed?: Pick<RemovedBoards, "admits">;
   readonly log: Logger;
 }
 
@@ -68,6 +68,8 @@ const keepAliveProbeMs = 30_000;
 
 /** The delay before a removed board's open connections are closed. */
 const leavingMs = 3_000;
+/** The same for a revoked certificate. */
+const revokingMs = 1_000;
 
 const retrySeconds = 1;
 /** Answers until the voter is ready: clients repeat requests that get a 503. */
@@ -92,11 +94,11 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
   server.on("secureConnection", (socket) => {
     const end = socket.getPeerX509Certificate()?.validTo;
     if (clock !== undefined && end !== undefined && Date.parse(end) < clock.nowMs()) distrust(socket);
-    const refuse = () => distrust(socket, removedReason);
+    const refuse = () => distrust(socket, isOfBoard(socket) ? removedReason : revokedReason);
     const onRemoved = () => {
       refuse();
-      // Close after a delay, because the board may be waiting for the reply to its own request to leave.
-      clock?.after(leavingMs, () => socket.destroy());
+      // Close after a delay, because the client may be waiting for the reply to the very request that ended its access.
+      clock?.after(isOfBoard(socket) ? leavingMs : revokingMs, () => socket.destroy());
     };
     if (removed?.admits(socket, onRemoved) === false) refuse();
   });

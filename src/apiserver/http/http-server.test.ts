@@ -306,7 +306,8 @@ describe("watches", () => {
     const data = { text: "x".repeat(900_000) };
     for (let count = 0; count < 30; count += 1)
       await own.fleet.send("POST", maps, { metadata: { name: `m${count}` }, data });
-    await expect.poll(() => own.fleet.clock.pending).toBe(1);
+    // One timer waits for the client, the other checks its rights again.
+    await expect.poll(() => own.fleet.clock.pending).toBe(2);
     own.fleet.clock.advance(30_000);
     response.resume();
     await expect.poll(() => response.destroyed).toBe(true);

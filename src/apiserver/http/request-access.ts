@@ -6,7 +6,7 @@ import { ApiError } from "../../api/api-error.ts";
 import type { ApiRequest, Identity } from "../../api/exchange.ts";
 import { namespaceOfLogRuns } from "../../protocol/log-runs.ts";
 import { parseSharePath } from "../../protocol/namespace-share.ts";
-import { authenticate, clientIdentity } from "../authentication/authenticate.ts";
+import { authenticate, bearerToken, clientIdentity } from "../authentication/authenticate.ts";
 import { readImpersonatedUser, requireImpersonation } from "../authentication/impersonate.ts";
 import { anonymous } from "../authentication/well-known-groups.ts";
 import type { Authorizer } from "../authorization/authorizer.ts";
@@ -28,12 +28,16 @@ export interface AdmittedRequest extends RequestLine {
   /** The user that the request runs as, after impersonation. */
   readonly identity: Identity;
   readonly attributes: RequestAttributes;
+  /** Checks the token and the rights again, for a request that stays open. */
+  isStillAllowed(): Promise<boolean>;
 }
 
 /** A caller of `/bramble/v1/…`: a board, an administrator, or both. */
 export interface OperationsCaller {
   readonly isAdministrator: boolean;
   readonly board?: BoardCaller;
+  /** The certificate of the connection, in DER. */
+  readonly certificate?: Uint8Array | undefined;
 }
 
 /** The kinds of access that a route may demand, with the caller that each of them finds. */
@@ -46,6 +50,13 @@ export interface Callers {
   readonly authorized: AdmittedRequest;
 }
 
+interface RequestUsers {
+  readonly asker: Identity;
+  /** The impersonated user, or else `asker`. */
+  readonly identity: Identity;
+}
+
+const accountUserPrefix = "system:serviceaccount:";
 const boardUserPrefix = "system:node:";
 const switchingProtocols = 101;
 const methods: ReadonlyMap<string | undefined, ApiRequest["method"]> = new Map([
@@ -67,14 +78,33 @@ export function requestLine(request: IncomingMessage): RequestLine {
   return { target: watch === undefined ? target : { ...watch, sentPath: target.path }, method };
 }
 
-/** Returns the user that the request runs as. Throws `ApiError`: 400, 401, or 403 for forbidden impersonation. */
-async function resolveIdentity(request: IncomingMessage, access: Access): Promise<Identity> {
+/** Returns who asks, and the user that the request runs as. Throws `ApiError`: 400, 401, or 403 for forbidden impersonation. */
+async function resolveIdentity(request: IncomingMessage, access: Access): Promise<RequestUsers> {
   const asker = await authenticate(request, access.readToken);
   const target = readImpersonatedUser(request);
   access.audit?.trailOf(request).identified(asker, target ?? asker);
-  if (target === undefined) return asker;
+  if (target === undefined) return { asker, identity: asker };
   await requireImpersonation(asker, target, request.headersDistinct, access.authorizer);
-  return target;
+  return { asker, identity: target };
+}
+
+/** Revoked certificates need no check here, because the listener closes their connections. */
+async function isStillAllowed(
+  request: IncomingMessage,
+  { asker, identity }: RequestUsers,
+  rights: Rights,
+  { tokens, authorizer }: Access,
+): Promise<boolean> {
+  // Of all credentials, only the token of a ServiceAccount gives both such a name and a uid.
+  const token = asker.uid !== undefined && asker.user.startsWith(accountUserPrefix) ? bearerToken(request) : undefined;
+  if (token !== undefined && (await tokens.isRevoked(token))) return false;
+  try {
+    if (identity !== asker) await requireImpersonation(asker, identity, request.headersDistinct, authorizer);
+  } catch (thrown) {
+    if (thrown instanceof ApiError && thrown.code === 403) return false;
+    throw thrown;
+  }
+  return (await authorizeAll(identity, rights, authorizer)).decision.type === "allowed";
 }
 
 /**
@@ -90,13 +120,20 @@ export async function admitRequest(request: IncomingMessage, access: Access): Pr
   trail?.asked(attributes);
   const isUpgrade = request.headers.upgrade !== undefined;
   try {
-    const identity = await resolveIdentity(request, access);
+    const users = await resolveIdentity(request, access);
+    const { identity } = users;
     const { needed, decision } = await authorizeAll(identity, rights, access.authorizer);
     trail?.decided(decision, isUpgrade || attributes.verb === "watch");
     if (decision.type !== "allowed") throw forbidden(identity, needed, decision.reason);
     // A plain answer has completed its audit entry before the connection closes.
     if (isUpgrade) request.socket.once("close", () => trail?.complete(switchingProtocols));
-    return { target, method, identity, attributes };
+    return {
+      target,
+      method,
+      identity,
+      attributes,
+      isStillAllowed: () => isStillAllowed(request, users, rights, access),
+    };
   } catch (thrown) {
     if (isUpgrade && thrown instanceof ApiError) trail?.complete(thrown.code);
     throw thrown;
@@ -135,7 +172,7 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
   const attributes = attributesOfRequest(request);
   const trail = access.audit?.trailOf(request);
   trail?.asked(attributes);
-  const identity = await resolveIdentity(request, access);
+  const { identity } = await resolveIdentity(request, access);
   const board = request.socket instanceof TLSSocket ? boardCaller(request.socket) : undefined;
   const decision = await access.authorizer.authorize(identity, attributes);
   trail?.decided(decision, false);
@@ -146,7 +183,8 @@ async function admitOperations(request: IncomingMessage, access: Access): Promis
       attributes,
       "only the administrator may ask for this, with the ClusterRole cluster-admin",
     );
-  return { isAdministrator, ...(board !== undefined && { board }) };
+  const certificate = request.socket instanceof TLSSocket ? request.socket.getPeerCertificate()?.raw : undefined;
+  return { isAdministrator, certificate, ...(board !== undefined && { board }) };
 }
 
 /** A board is named by its connection's certificate, also where the request impersonates somebody. */

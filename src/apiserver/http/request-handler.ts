@@ -99,6 +99,8 @@ async function serveRoute(
   const caller = await admissions[route.access](request, apiServer.access);
   const given = await route.serve(exchange, caller);
   if (typeof given === "object") await sendReply(request, response, given);
+  if (typeof given === "function" && caller !== undefined && "isStillAllowed" in caller)
+    apiServer.access.openRequests.add(response, caller.isStillAllowed);
   return given;
 }
 

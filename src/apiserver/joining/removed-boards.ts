@@ -1,20 +1,27 @@
 /**
  * Boards that were removed from the fleet for good. The store has the key of each, and every voter refuses certificates
- * for these keys. A board that joins again has a new key.
+ * for these keys. A board that joins again has a new key. The keys of revoked certificates are in the same list.
  */
+
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
-import { type Clock, delay } from "../../lib/clock.ts";
-import { messageOf } from "../../lib/errors.ts";
-import type { Logger } from "../../lib/logger.ts";
 import type { StoreKey, StoreReader } from "../../store/types.ts";
+import { type Following, followPrefix } from "../storage/follow-prefix.ts";
 import { publicKeySha256 } from "./board-record.ts";
 
 const removedPrefix: StoreKey = "/bramble/removed-boards/";
-const retryMs = 1_000;
 
 export const removedReason =
   "this board was removed from the fleet: to use it again, run `bramble reset --yes` on it, then join with a new token";
+
+export const revokedReason =
+  "this certificate was revoked: as root on a voter, make a new kubeconfig with `bramble access grant`";
+
+/** Whether the connection's certificate is a board's. */
+export function isOfBoard(socket: TLSSocket): boolean {
+  // Contrary to its type, the certificate is null once the socket is destroyed.
+  return [socket.getPeerCertificate()?.subject?.O].flat().includes("system:nodes");
+}
 
 /** The store key that marks a board as removed, by the hash in its board record. */
 export function removedBoardKey(publicKeySha256: string): StoreKey {
@@ -22,6 +29,8 @@ export function removedBoardKey(publicKeySha256: string): StoreKey {
 }
 
 export class RemovedBoards {
+  /** Called when a key is added. */
+  onAdded = () => {};
   readonly #keys = new Set<string>();
   readonly #connections = new Map<string, Map<TLSSocket, () => void>>();
 
@@ -50,6 +59,16 @@ export class RemovedBoards {
   add(key: string): void {
     if (this.#keys.has(key)) return;
     this.#keys.add(key);
+    this.disconnect(key);
+    this.onAdded();
+  }
+
+  has(key: string): boolean {
+    return this.#keys.has(key);
+  }
+
+  /** Ends the open connections that use the key. */
+  disconnect(key: string): void {
     for (const onRemoved of this.#connections.get(key)?.values() ?? []) onRemoved();
   }
 
@@ -59,23 +78,8 @@ export class RemovedBoards {
   }
 
   /** Adds boards as they are removed, until the signal aborts. Never rejects. */
-  async follow(
-    { reader, clock, log }: { readonly reader: StoreReader; readonly clock: Clock; readonly log: Logger },
-    signal: AbortSignal,
-  ): Promise<void> {
-    while (!signal.aborted) {
-      try {
-        const after = reader.revision;
-        await this.read(reader);
-        for await (const { events } of reader.watch({ prefix: removedPrefix, after, signal })) {
-          for (const { key } of events) this.add(keyIn(key));
-        }
-      } catch (error) {
-        if (signal.aborted) return;
-        log.warn("cannot watch the list of removed boards, retrying", { reason: messageOf(error) });
-        await delay(clock, retryMs, signal).catch(() => {});
-      }
-    }
+  follow(following: Following, signal: AbortSignal): Promise<void> {
+    return followPrefix(following, removedPrefix, () => this.read(following.reader), signal);
   }
 }
 

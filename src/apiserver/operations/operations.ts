@@ -1,6 +1,7 @@
 /** Implements the requests under `/bramble/v1/`, such as voter management; the HTTP handling is elsewhere. */
 
 import { ApiError } from "../../api/api-error.ts";
+import { certificatesPath, revokeCertificatesPath } from "../../protocol/certificates-exchange.ts";
 import {
   encryptionKeysPath,
   encryptionPath,
@@ -22,6 +23,7 @@ import {
 } from "../../protocol/operations-exchange.ts";
 import { type Overview, overviewOfNamespace, overviewPath } from "../../protocol/telemetry/overview.ts";
 import type { ApiPlugin, OperationSources } from "../api-plugin.ts";
+import { listCertificates, revokeCertificates } from "../authentication/certificate-records.ts";
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
@@ -58,6 +60,8 @@ export interface OperationsRequest {
   readonly isAdministrator: boolean;
   /** Set if the client is a board. */
   readonly board?: BoardCaller;
+  /** The certificate of the connection, in DER. */
+  readonly certificate?: Uint8Array | undefined;
 }
 
 export type OperationsReply =
@@ -75,7 +79,7 @@ export interface Operations {
 
 export function createOperations(options: OperationsOptions): Operations {
   const json = (body: unknown): OperationsReply => ({ type: "json", body });
-  const administrators: Record<string, (body: unknown) => Promise<OperationsReply>> = {
+  const administrators: Record<string, (body: unknown, certificate?: Uint8Array) => Promise<OperationsReply>> = {
     [`GET ${votersPath}`]: async () => json(await listVoters(options)),
     [`POST ${inviteVoterPath}`]: async (body) => json(await inviteVoter(options, body)),
     [`POST ${removeVoterPath}`]: async (body) => json(await removeVoter(options, body)),
@@ -84,6 +88,8 @@ export function createOperations(options: OperationsOptions): Operations {
     [`POST ${rotateKeyPath}`]: async () => json(await rotateKey(options)),
     [`GET ${encryptionPath}`]: async () => json(await encryptionStatus(options.store)),
     [`GET ${encryptionKeysPath}`]: async () => json({ keys: options.keyring.text }),
+    [`GET ${certificatesPath}`]: async (_, certificate) => json(await listCertificates(options, certificate)),
+    [`POST ${revokeCertificatesPath}`]: async (body) => json(await revokeCertificates(options, body)),
     [`POST ${signInPath}`]: async (body) => json(await reportSignIn(options.providerTokens, body)),
     [`GET ${snapshotPath}`]: async () => ({
       type: "bytes",
@@ -113,7 +119,7 @@ export function createOperations(options: OperationsOptions): Operations {
       if (board === undefined) throw ApiError.unauthorized("only a board of the fleet may renew its certificate");
       return renew(options, board, await body());
     },
-    async answer({ method, path, body, isAdministrator, board }) {
+    async answer({ method, path, body, isAdministrator, board, certificate }) {
       const asked = `${method} ${path}`;
       if (asked === `GET ${overviewPath}`)
         return json(await options.overview(isAdministrator ? undefined : board?.node));
@@ -125,7 +131,7 @@ export function createOperations(options: OperationsOptions): Operations {
       const action = Object.hasOwn(administrators, asked) ? administrators[asked] : undefined;
       if (action === undefined) throw ApiError.noSuchPath();
       if (!isAdministrator) throw forbidden(path, "only the administrator may ask for this");
-      return action(body);
+      return action(body, certificate);
     },
   };
 }

@@ -114,7 +114,8 @@ export class StreamServer {
   async #open(request: IncomingMessage, socket: Socket, head: Buffer, signal: AbortSignal) {
     adoptBearerProtocol(request);
     const { access, aggregator } = this.#options.apiServer;
-    const { attributes, identity, target } = await admitRequest(request, access);
+    const { attributes, identity, target, isStillAllowed } = await admitRequest(request, access);
+    access.openRequests.add(socket, isStillAllowed);
     const place = streamPlace(attributes, request.url ?? "");
     const protocol = upgradeProtocol(request);
     if (protocol === undefined) throw ApiError.noSuchPath();

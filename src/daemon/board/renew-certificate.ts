@@ -13,7 +13,8 @@ import { askVoters } from "./ask-voters.ts";
 
 export interface CertificateOptions {
   readonly board: Pick<Board, "credentials" | "directory" | "environment">;
-  readonly membership: Pick<VoterMembership, "identity" | "authority" | "members">;
+  readonly membership: Pick<VoterMembership, "identity" | "authority" | "members"> &
+    Partial<Pick<VoterMembership, "certificates">>;
   /** Control brokers of the voters. */
   readonly voters: () => readonly string[];
 }
@@ -51,15 +52,16 @@ async function findLocalAuthority({ board, membership }: Pick<CertificateOptions
 }
 
 /**
- * Writes the administrator's kubeconfig on a voter if it is missing, about to expire, or lists outdated voters. Returns
- * whether it is now up to date.
+ * Writes the administrator's kubeconfig on a voter if it is missing, revoked, about to expire, or lists outdated voters.
+ * Returns whether it is now up to date and recorded.
  */
 export async function keepAdministrator(
   { board, membership }: CertificateOptions,
   isDue: (certificatePem: string) => boolean,
 ): Promise<boolean> {
   const { directory } = board;
-  const { fleet, address, ports } = membership.identity;
+  const { certificates } = membership;
+  const { fleet, node, address, ports } = membership.identity;
   const text = await directory.readAdminKubeconfig();
   const path = directory.adminKubeconfigPath;
   const present = text === undefined ? undefined : readKubeconfig(text, path);
@@ -72,8 +74,13 @@ export async function keepAdministrator(
     }))
     .sort((one, other) => (one.node < other.node ? -1 : 1));
   const { certificatePem, keyPem } = present ?? {};
-  const isGood = certificatePem !== undefined && keyPem !== undefined && !isDue(certificatePem);
-  if (isGood && text !== undefined && sameJson(votersOfKubeconfig(text, path), voters)) return true;
+  const isGood =
+    certificatePem !== undefined &&
+    keyPem !== undefined &&
+    !isDue(certificatePem) &&
+    !certificates?.isRevoked(certificatePem);
+  const record = async (pem: string) => (await certificates?.recordOwn(pem, node)) ?? true;
+  if (isGood && text !== undefined && sameJson(votersOfKubeconfig(text, path), voters)) return record(certificatePem);
   const place = {
     fleet: present?.fleet ?? fleet,
     server: present?.server ?? `https://${address}:${ports.api}`,
@@ -84,6 +91,7 @@ export async function keepAdministrator(
     ? { certificatePem, keyPem }
     : await (await findLocalAuthority({ board, membership }))?.signAdmin();
   if (credentials === undefined) return false;
+  if (!isGood) certificates?.trustOwn(credentials.certificatePem);
   await directory.replaceAdminKubeconfig(writeKubeconfig({ ...place, ...credentials }));
-  return true;
+  return record(credentials.certificatePem);
 }

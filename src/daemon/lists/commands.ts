@@ -1,4 +1,5 @@
 /** The commands of capabilities. Their order here is their order in `bramble --help`, and that of their steps in `drain`. */
+
 import { backupCommands } from "../../capabilities/backups/linux/commands.ts";
 import { composeCommands } from "../../capabilities/compose/linux/commands.ts";
 import { deviceCommands } from "../../capabilities/devices/cli/device-commands.ts";
@@ -7,8 +8,10 @@ import { boardsAddCommands } from "../../capabilities/install/linux/boards-add-c
 import { cardCommands } from "../../capabilities/install/linux/card-commands.ts";
 import { monitoringCommands } from "../../capabilities/monitoring/linux/commands.ts";
 import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
+import { theftCommands } from "../../capabilities/theft/cli/theft-commands.ts";
 import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
 import { claimOperations, volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
+import { holdingFinders } from "./holdings.ts";
 
 export const commandSets = [
   cardCommands,
@@ -21,4 +24,5 @@ export const commandSets = [
   composeCommands(loadBuiltImage),
   rolloutCommands,
   volumeCommands,
+  theftCommands(holdingFinders),
 ] as const;

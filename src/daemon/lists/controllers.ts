@@ -8,6 +8,7 @@ import { acmeIngressLeader } from "../../capabilities/ingress/linux/acme-leader.
 import { namesLeader } from "../../capabilities/names/leader/names-leader.ts";
 import { rolloutsLeader } from "../../capabilities/rollouts/leader/rollouts-leader.ts";
 import { sourcesLeader } from "../../capabilities/sources/linux/sources-leader.ts";
+import { theftLeader } from "../../capabilities/theft/leader/theft-leader.ts";
 import { upgradesLeader } from "../../capabilities/upgrades/linux/upgrades-leader.ts";
 import { volumesLeader } from "../../capabilities/volumes/leader/volumes-leader.ts";
 import type { ControllerExtension } from "../../controllers/controller-extension.ts";
@@ -26,4 +27,5 @@ export const leaderExtensions: readonly ((leader: Leader) => ControllerExtension
   sourcesLeader,
   backupsLeader,
   upgradesLeader,
+  theftLeader,
 ];

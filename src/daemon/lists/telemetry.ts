@@ -6,6 +6,7 @@ import { devicesTelemetry } from "../../capabilities/devices/leader/devices-tele
 import { monitoringTelemetry } from "../../capabilities/monitoring/linux/monitoring-telemetry.ts";
 import { rolloutsTelemetry } from "../../capabilities/rollouts/leader/rollouts-telemetry.ts";
 import { sourcesTelemetry } from "../../capabilities/sources/leader/sources-telemetry.ts";
+import { theftTelemetry } from "../../capabilities/theft/leader/theft-telemetry.ts";
 import { upgradesTelemetry } from "../../capabilities/upgrades/leader/upgrades-telemetry.ts";
 import { volumesTelemetry } from "../../capabilities/volumes/leader/telemetry/volumes-telemetry.ts";
 import type { TelemetryExtension } from "../../telemetry/extension.ts";
@@ -18,5 +19,6 @@ export const telemetryExtensions: readonly TelemetryExtension[] = [
   sourcesTelemetry,
   backupsTelemetry,
   upgradesTelemetry,
+  theftTelemetry,
   monitoringTelemetry,
 ];

@@ -1,5 +1,7 @@
 /** The CA's private key in the replicated store, where every voter can use it to certify boards. */
+import { X509Certificate } from "node:crypto";
 import { serviceRangeOf } from "../../api/services/service-range.ts";
+import { recordCertificate } from "../../apiserver/authentication/certificate-records.ts";
 import { boardRecordKey, recordOf } from "../../apiserver/joining/board-record.ts";
 import type { ClientSigner } from "../../controllers/certificate-signer/reconcile.ts";
 import type { Clock } from "../../lib/clock.ts";
@@ -58,7 +60,9 @@ export function clientSigner(store: ReplicatedStore, caPem: string, clock: Clock
     async sign(request, lifetimeSeconds) {
       const authority = await openStoredAuthority(store, caPem, clock);
       const csrPem = Buffer.from(request, "base64").toString();
-      return Buffer.from(await authority.signClient({ csrPem, lifetimeSeconds })).toString("base64");
+      const certificatePem = await authority.signClient({ csrPem, lifetimeSeconds });
+      await recordCertificate({ store, clock }, new X509Certificate(certificatePem), { isNew: true });
+      return Buffer.from(certificatePem).toString("base64");
     },
   };
 }

@@ -1,5 +1,7 @@
 /** Starts the voter in a board's process: first its ports and links, then its state, API and background work. */
+
 import type { ApiServer } from "../../apiserver/api-server.ts";
+import { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
 import { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { ApiClient } from "../../client/api-client.ts";
 import { MetricRegistry } from "../../lib/metrics.ts";
@@ -18,6 +20,7 @@ export interface Voter {
   readonly store: ReplicatedStore;
   /** An in-process API client with administrator rights. */
   readonly client: ApiClient;
+  readonly certificates: ClientCertificates;
   /** Further addresses of control brokers to try. */
   setFound(brokers: readonly string[]): void;
   /** Stops leading and serving, then writes the last checkpoint. */
@@ -53,11 +56,12 @@ async function startParts(
   const keyring = await openKeyring(directory);
   // Open all ports before the state, so that nothing has changed if one is in use.
   const removed = new RemovedBoards();
-  const http = await openHttp(board, removed, ports);
+  const certificates = new ClientCertificates(removed, environment);
+  const http = await openHttp(board, certificates, ports);
   const links = await openVoterLinks(board, id, removed);
   opened.defer(() => links.close());
   const access = Promise.withResolvers<ApiServer["access"]>();
-  const telemetry = await openTelemetryBroker(board, { access: access.promise, removed }, ports);
+  const telemetry = await openTelemetryBroker(board, { access: access.promise, certificates }, ports);
   const metrics = new MetricRegistry();
   registerProcessMetrics(metrics);
   registerTelemetryMetrics(metrics, telemetry, links.boards);
@@ -65,12 +69,14 @@ async function startParts(
   const state = await openVoterState(board, id, { keyring, transport: links.transport, metrics, fail });
   opened.defer(() => state.replicated.close());
   await removed.read(state.store.reader);
+  await certificates.read(state.store);
   const api = createVoterApi(board, state, { links, audit, metrics }, opened);
   access.resolve(api.server.access);
   const work = Promise.withResolvers<VoterWork>();
   const overview: VoterWork["overview"] = async (asker) => (await work.promise).overview(asker);
   await serveVoterApi(board, state, api, { http, telemetry: telemetryService(board, telemetry), metrics, overview });
   const stopping = new AbortController();
+  void certificates.follow(state.store, stopping.signal);
   work.resolve(
     startVoterWork(board, { state, api, links, telemetry, metrics, removed, fail }, stopping.signal, opened),
   );
@@ -87,6 +93,7 @@ async function startParts(
   return {
     store: state.store,
     client: api.client,
+    certificates,
     setFound: (brokers) => links.setFound?.(brokers),
     stop: () => opened.disposeAsync(),
   };

@@ -1,16 +1,17 @@
 /** A voter's API: its server, the streams to its boards, and everything else that its HTTPS port offers. */
+
 import { randomUUID } from "node:crypto";
 import { configMapResource } from "../../api/kinds/config-map.ts";
 import { nodeResource } from "../../api/kinds/node.ts";
 import { parseVoterOnlyRecord, voterOnlyRecordName } from "../../api/rules/voter-only.ts";
 import { type ApiServer, createApiServer } from "../../apiserver/api-server.ts";
 import type { AuditOptions } from "../../apiserver/audit/audit-log.ts";
+import type { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
 import { EventExchange } from "../../apiserver/events/event-exchange.ts";
 import { EventStore } from "../../apiserver/events/event-store.ts";
 import { createHttpListener, type HttpListener, type TlsFiles } from "../../apiserver/http/http-listener.ts";
 import { serveHttp } from "../../apiserver/http/serve-http.ts";
 import { createJoinService } from "../../apiserver/joining/join-service.ts";
-import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import { createOperations, type OperationsOptions } from "../../apiserver/operations/operations.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { VoterStreams } from "../../boards/streams/voter-streams.ts";
@@ -48,7 +49,7 @@ export interface VoterApi {
  */
 export async function openHttp(
   { identity, credentials, environment: { clock, log } }: Board,
-  removed: RemovedBoards,
+  certificates: ClientCertificates,
   opened: AsyncDisposableStack,
 ): Promise<HttpListener> {
   const http = createHttpListener({
@@ -56,7 +57,7 @@ export async function openHttp(
     address: "0.0.0.0",
     port: identity.ports.api,
     clock,
-    removed,
+    removed: certificates,
     log: log.with({ room: "http" }),
   });
   await http.listen();

@@ -29,6 +29,8 @@ const retry = { delayMsMin: 500, delayMsMax: 15_000 };
 export class VoterMembership {
   /** Called when the board has ceased to be a voter. */
   onRemoved = () => {};
+  /** Called when a certificate may have been revoked. */
+  onRevocation = () => {};
   #board: Board;
   readonly #fail: (error: unknown) => void;
   readonly #stopping = new AbortController();
@@ -83,6 +85,11 @@ export class VoterMembership {
   /** The API of this board's voter, as an administrator; undefined while there is none. */
   get client(): ApiClient | undefined {
     return this.#voter?.client;
+  }
+
+  /** The certificates that this board's voter accepts; undefined while there is no voter. */
+  get certificates(): Voter["certificates"] | undefined {
+    return this.#voter?.certificates;
   }
 
   /** Opens the fleet's CA; undefined if this board is not a voter. */
@@ -178,6 +185,7 @@ export class VoterMembership {
     const { startVoter } = await import("./start-voter.ts");
     const voter = await startVoter(this.#board, voterId, (error) => this.#handleFailure(error));
     this.#voter = voter;
+    voter.certificates.onChange = () => this.onRevocation();
     useQuickCompilers();
     voter.setFound(this.#found);
     const { clock } = this.#board.environment;

@@ -2,8 +2,8 @@
 
 import type { ApiServer } from "../../apiserver/api-server.ts";
 import { clientIdentity } from "../../apiserver/authentication/authenticate.ts";
+import type { ClientCertificates } from "../../apiserver/authentication/client-certificates.ts";
 import { createHostCheck } from "../../apiserver/http/foreign-pages.ts";
-import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { TelemetryService } from "../../apiserver/telemetry/serve-telemetry.ts";
 import { telemetryGate } from "../../apiserver/telemetry/telemetry-gate.ts";
 import { ApiClient } from "../../client/api-client.ts";
@@ -39,7 +39,10 @@ export interface VoterTelemetryOptions {
 /** Starts the broker; readers wait until `access` resolves. Throws `UsageError` if the port is in use. */
 export async function openTelemetryBroker(
   board: Board,
-  { access, removed }: { readonly access: Promise<ApiServer["access"]>; readonly removed: RemovedBoards },
+  {
+    access,
+    certificates,
+  }: { readonly access: Promise<ApiServer["access"]>; readonly certificates: ClientCertificates },
   opened: AsyncDisposableStack,
 ): Promise<TelemetryBroker> {
   const gate = access.then((known) => telemetryGate(known, board.identity.fleet));
@@ -50,7 +53,8 @@ export async function openTelemetryBroker(
     address: "0.0.0.0",
     port: identity.ports.telemetry,
     credentials: credentials.current,
-    certifiedUser: (socket) => (removed.admits(socket, () => socket.destroy()) ? clientIdentity(socket) : undefined),
+    certifiedUser: (socket) =>
+      certificates.admits(socket, () => socket.destroy()) ? clientIdentity(socket) : undefined,
     gate: {
       ofToken: async (token) => (await gate).ofToken(token),
       mayHear: async (reader, filter) => (await gate).mayHear(reader, filter),

@@ -27,9 +27,9 @@ export const volumeCommands: CommandSet<VolumeActions> = {
       },
     },
     beforeBoardRemoval: {
-      option: leaveClaims("disconnect the board at once, without moving its claims first; for a board that was stolen"),
+      option: leaveClaims("disconnect the board at once, without moving its claims first"),
       async run({ fleet, board }, flags) {
-        if (!flags["leaveClaims"])
+        if (!flags["leaveClaims"] && !flags["stolen"])
           await moveClaimsBeforeRemoval(fleet, board, io, createArchiveTransfer(actions, flags, io));
       },
     },

@@ -36,6 +36,7 @@ export const boardCertificatesPart = definePart({
     const voters = () => [...known.value, ...onLan.value];
     const loop = startLoop(certificatesPart({ board: context.board, membership, voters }), context);
     context.isConnected.subscribe((connected) => connected && loop.wake());
+    membership.onRevocation = () => loop.wake();
     return loop;
   },
 });

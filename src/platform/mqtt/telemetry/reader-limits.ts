@@ -23,7 +23,7 @@ export const packetsInARowMax = 16;
 /** Messages that are not retained and wait for a reader's connection. Beyond this number, the oldest are dropped. */
 export const newsMax = 100;
 
-/** Interval at which the readers' rights are checked again. */
-export const recheckMs = 30_000;
+/** Interval at which the readers' rights are checked again. A revocation must be in force within 5 s. */
+export const recheckMs = 3_000;
 /** How long retained messages are kept after the last reader has left, because it may reconnect. */
 export const lingerMs = 30_000;

@@ -1,0 +1,37 @@
+/** The credentials of repositories that a stolen board was given for its backups. */
+import { destinationNamespace } from "../../monitoring/contract/destination.ts";
+import type { Holding, HoldingFinder, StolenBoard } from "../../theft/contract/holding.ts";
+import { type BackupSchedule, backupScheduleResource } from "./backup-schedule.ts";
+
+export const backupHoldings: HoldingFinder = {
+  subject: "backup passwords",
+  async find(board) {
+    const schedules = await board.list(backupScheduleResource);
+    return schedules.filter((schedule) => mayHaveRun(schedule, board)).flatMap(credentialsOf);
+  },
+};
+
+/** Errs towards yes: the fleet does not record which boards took part in earlier runs and restores. */
+function mayHaveRun({ spec, status }: BackupSchedule, { name, node, holdings }: StolenBoard): boolean {
+  if (node === undefined || spec.board === name || status.board === name) return true;
+  if (status.hostPaths?.some(({ board }) => board === name)) return true;
+  const ownSecret = `secret/${destinationNamespace}/${spec.secretName}`;
+  return holdings.some(({ id }) => id === ownSecret || /^(claim|copy)\//.test(id));
+}
+
+function credentialsOf({ metadata: { name }, spec }: BackupSchedule): readonly Holding[] {
+  const secret = { namespace: destinationNamespace, name: spec.secretName };
+  const password: Holding = {
+    id: `backup-password/${name}`,
+    what: "the password of a repository of backups",
+    advice: `Start a new repository, with a new password in the Secret ${spec.secretName}.`,
+    secret: { ...secret, keys: ["password"] },
+  };
+  const login: Holding = {
+    id: `backup-login/${name}`,
+    what: "the key to a server of backups",
+    advice: `Replace it at the server, then in the Secret ${spec.secretName}.`,
+    secret: { ...secret, keys: ["ssh-privatekey", "secret-access-key"] },
+  };
+  return spec.repository.startsWith("/") ? [password] : [password, login];
+}

@@ -1,0 +1,91 @@
+/** Records what a stolen board had, shows it, and takes items off the list. */
+import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { secretResource } from "../../../api/kinds/secret.ts";
+import { fetchCertificates, revokeCertificates } from "../../../cli/access/certificates.ts";
+import { type OutputFormat, textTable } from "../../../cli/output.ts";
+import type { ApiClient } from "../../../client/api-client.ts";
+import { UsageError } from "../../../lib/errors.ts";
+import { type HoldingFinder, uniqueHoldings } from "../contract/holding.ts";
+import { lostBoardNoteName } from "../contract/lost-board-note.ts";
+import {
+  boardOfRecord,
+  type Exposure,
+  isOpen,
+  readTheftRecord,
+  theftRecord,
+  theftRecordName,
+} from "../contract/theft-record.ts";
+import { type BoardFacts, findExposures, readBoardFacts, readFleetSecrets } from "./find-exposures.ts";
+
+/** Runs before the removal, which deletes the board's Node and pods. A mistyped name leaves no record. */
+export async function recordTheft(client: ApiClient, board: string, finders: readonly HoldingFinder[]): Promise<void> {
+  const facts = await readBoardFacts(client, board);
+  if (facts.node !== undefined || facts.wasVoter || facts.noted !== undefined)
+    await writeRecord(client, facts, finders);
+}
+
+/** Runs after the removal. Revokes the certificates of the board's `admin.kubeconfig`, unless the caller uses one. */
+export async function finishTheft(client: ApiClient, board: string, finders: readonly HoldingFinder[]): Promise<void> {
+  if ((await client.find(secretResource, theftRecordName(board))) === undefined)
+    await writeRecord(client, await readBoardFacts(client, board), finders);
+  const note = await client.find(configMapResource, lostBoardNoteName(board));
+  if (note !== undefined) await client.remove(configMapResource, note);
+  for (const { key, voter, isCaller } of (await fetchCertificates(client.transport)) ?? [])
+    if (voter === board && !isCaller) await revokeCertificates(client.transport, { key });
+}
+
+/** Describes what the board had, or each stolen board if `only` is undefined. Throws `UsageError`. */
+export async function describeThefts(
+  client: ApiClient,
+  only: string | undefined,
+  output: OutputFormat,
+): Promise<string> {
+  const fleet = await readFleetSecrets(client);
+  const thefts = fleet.all.flatMap((record) => {
+    const board = boardOfRecord(record);
+    if (board === undefined || (only !== undefined && board !== only)) return [];
+    const items = readTheftRecord(record).map((exposure) => {
+      const { id, what, advice } = exposure;
+      return { id, what, advice, isOpen: isOpen(exposure, fleet) };
+    });
+    return { board, items };
+  });
+  if (only !== undefined && thefts.length === 0) throw noRecordError(only);
+  if (output === "json") return `${JSON.stringify({ thefts }, undefined, 2)}\n`;
+  const texts = thefts.map(({ board, items }) => {
+    if (items.length === 0) return `${board} had no Secrets or claims that the fleet knows of.\n`;
+    const rows = items.map(({ id, what, advice = "", isOpen }) => [id, what, isOpen ? advice : "Nothing more."]);
+    return `${board} had:\n\n${textTable([["ITEM", "WHAT", "TO DO"], ...rows])}`;
+  });
+  return texts.join("\n") || "No stolen board is on the list.\n";
+}
+
+/** Dismisses the items, or all of them. The record is deleted with its last open item. Throws `UsageError`. */
+export async function dismiss(client: ApiClient, board: string, ids: readonly string[] | "all"): Promise<number> {
+  const record = await client.find(secretResource, theftRecordName(board));
+  if (record === undefined) throw noRecordError(board);
+  const exposures = readTheftRecord(record);
+  const wrong = ids === "all" ? undefined : ids.find((id) => !exposures.some((each) => each.id === id));
+  if (wrong !== undefined)
+    throw new UsageError(`${board} has no item ${JSON.stringify(wrong)}: see \`bramble boards stolen ${board}\``);
+  const kept = ids === "all" ? [] : exposures.filter(({ id }) => !ids.includes(id));
+  const fleet = await readFleetSecrets(client);
+  const openCount = kept.filter((exposure) => isOpen(exposure, fleet)).length;
+  if (openCount === 0) await client.remove(secretResource, record);
+  else await client.update(secretResource, { ...theftRecord(board, kept), metadata: record.metadata });
+  return openCount;
+}
+
+/** Adds to the record of an earlier theft under the same name, whose items may still be open. */
+async function writeRecord(client: ApiClient, facts: BoardFacts, finders: readonly HoldingFinder[]): Promise<void> {
+  const found = await findExposures(client, facts, finders);
+  const former = await client.find(secretResource, theftRecordName(facts.name));
+  const earlier: readonly Exposure[] = former === undefined ? [] : readTheftRecord(former);
+  const record = theftRecord(facts.name, uniqueHoldings([...earlier, ...found]));
+  if (former === undefined) await client.create(secretResource, record);
+  else await client.update(secretResource, { ...record, metadata: former.metadata });
+}
+
+function noRecordError(board: string): UsageError {
+  return new UsageError(`${board} is not on the list of stolen boards: see \`bramble boards stolen\``);
+}

@@ -1,0 +1,25 @@
+/**
+ * A theft is noticed hours later, when the board's pods have long been evicted. So the leader notes their Secrets and
+ * claims in a ConfigMap for as long as the board is not Ready.
+ */
+import { z } from "zod";
+import type { ConfigMap } from "../../../api/kinds/config-map.ts";
+import { type Holding, holdingSchema } from "./holding.ts";
+
+export function lostBoardNoteName(board: string): { readonly namespace: string; readonly name: string } {
+  return { namespace: "kube-system", name: `bramble-lost-board-${board}` };
+}
+
+export function lostBoardNote(board: string, holdings: readonly Holding[]): ConfigMap {
+  const data = { holdings: JSON.stringify(holdings) };
+  return { apiVersion: "v1", kind: "ConfigMap", metadata: lostBoardNoteName(board), data };
+}
+
+/** Undefined if the note cannot be read. */
+export function readLostBoardNote({ data }: ConfigMap): readonly Holding[] | undefined {
+  try {
+    return z.array(holdingSchema).parse(JSON.parse(data?.["holdings"] ?? ""));
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,38 @@
+import { expect, it } from "vitest";
+import type { Secret } from "../../../api/kinds/secret.ts";
+import { secretHolding } from "./holding.ts";
+import { type FleetSecrets, isOpen, readTheftRecord, rootCaMap, theftRecord, toExposure } from "./theft-record.ts";
+
+const holding = secretHolding("shop", "db", "a Secret");
+const withSecret = (type: string, data?: Secret["data"]): FleetSecrets => ({
+  secret: () => data && { apiVersion: "v1", kind: "Secret", metadata: { name: "db" }, type, data },
+  rootCa: undefined,
+});
+const withCa = (pem: string): FleetSecrets => ({
+  secret: () => undefined,
+  rootCa: { apiVersion: "v1", kind: "ConfigMap", metadata: rootCaMap, data: { "ca.crt": pem } },
+});
+
+it.each([
+  ["kubernetes.io/tls", { "tls.key": "old" }, { "tls.key": "new" }, false],
+  ["kubernetes.io/service-account-token", { token: "old" }, undefined, false],
+  ["kubernetes.io/service-account-token", { token: "old", "ca.crt": "old" }, { token: "old", "ca.crt": "new" }, true],
+  ["Opaque", { password: "old" }, { renamed: "old" }, true],
+])("judges a Secret of type %s that goes from %j to %j", (type, before, after, isStillOpen) => {
+  const exposure = toExposure(holding, withSecret(type, before));
+  expect(isOpen(exposure, withSecret(type, before))).toBe(true);
+  expect(isOpen(exposure, withSecret(type, after))).toBe(isStillOpen);
+});
+
+it("keeps a voter's keys open while the old CA is trusted, or the CA is unknown", () => {
+  const keys = { id: "keys/fleet", what: "keys", advice: "Replace them.", caPem: "old\n" };
+  const fleets = [withCa("old\n"), withCa("new\nold\n"), withSecret("Opaque"), withCa("new\n")];
+  expect(fleets.map((fleet) => isOpen(keys, fleet))).toEqual([true, true, true, false]);
+});
+
+it("reports a record that cannot be read", () => {
+  const damaged = { ...theftRecord("van", [holding]), data: {} };
+  expect(readTheftRecord(damaged).map((each) => [each.id, isOpen(each, withCa(""))])).toEqual([
+    ["unknown/record", true],
+  ]);
+});

@@ -1,0 +1,89 @@
+/**
+ * The list of what a stolen board had. It is kept in a Secret, because it has digests of other Secrets' values, from
+ * which weak passwords could be guessed.
+ */
+import { z } from "zod";
+import type { ConfigMap } from "../../../api/kinds/config-map.ts";
+import type { Secret } from "../../../api/kinds/secret.ts";
+import { contentVersion } from "../../../lib/content-version.ts";
+import { ownValue } from "../../../lib/own-value.ts";
+import { type Holding, holdingSchema } from "./holding.ts";
+
+/** The type of the Secret that lists what a stolen board had. */
+const theftRecordType = "bramble.io/stolen-board";
+export const rootCaMap = { namespace: "kube-system", name: "kube-root-ca.crt" };
+const theftRecordNamespace = "kube-system";
+const namePrefix = "bramble-stolen-board-";
+
+const exposureSchema = holdingSchema.extend({
+  /** Digests of the Secret's values at the time of the removal, by key. */
+  digests: z.record(z.string(), z.string()).optional(),
+  /** The Secret holds a token of the fleet, which ends when the Secret is deleted. */
+  endsWithSecret: z.boolean().optional(),
+  /** The holding is settled when the fleet no longer trusts this CA. */
+  caPem: z.string().optional(),
+});
+/** A holding, with the facts that show later whether it has been changed. */
+export type Exposure = z.infer<typeof exposureSchema>;
+
+export interface FleetSecrets {
+  secret(namespace: string, name: string): Secret | undefined;
+  readonly rootCa: ConfigMap | undefined;
+}
+
+export function theftRecordName(board: string): { readonly namespace: string; readonly name: string } {
+  return { namespace: theftRecordNamespace, name: `${namePrefix}${board}` };
+}
+
+/** The board that the Secret is the record of; undefined for any other Secret. */
+export function boardOfRecord({ type, metadata: { namespace, name } }: Secret): string | undefined {
+  const isRecord = type === theftRecordType && namespace === theftRecordNamespace && name.startsWith(namePrefix);
+  return isRecord ? name.slice(namePrefix.length) : undefined;
+}
+
+export function theftRecord(board: string, exposures: readonly Exposure[]): Secret {
+  const data = { exposures: btoa(JSON.stringify(exposures).replace(/[^ -~]/g, "?")) };
+  return { apiVersion: "v1", kind: "Secret", type: theftRecordType, metadata: theftRecordName(board), data };
+}
+
+/** A record that cannot be read has one exposure, which says so. */
+export function readTheftRecord({ data }: Secret): readonly Exposure[] {
+  try {
+    return z.array(exposureSchema).parse(JSON.parse(atob(data?.["exposures"] ?? "")));
+  } catch {
+    return [unknownHolding("record", "a list that can no longer be read")];
+  }
+}
+
+export function unknownHolding(name: string, what: string): Holding {
+  return { id: `unknown/${name}`, what, advice: "Work out by hand what the board had, and replace it." };
+}
+
+/** Adds the present digests of the holding's Secret. */
+export function toExposure(holding: Holding, fleet: FleetSecrets): Exposure {
+  const secret = holding.secret && fleet.secret(holding.secret.namespace, holding.secret.name);
+  if (secret === undefined) return holding;
+  const isToken = secret.type === "kubernetes.io/service-account-token";
+  // A certificate that is renewed for the same key protects nothing.
+  const usual = secret.type === "kubernetes.io/tls" ? ["tls.key"] : isToken ? ["token"] : undefined;
+  const keys = holding.secret?.keys ?? usual;
+  const values = Object.entries(secret.data ?? {}).filter(([key]) => keys?.includes(key) ?? true);
+  const digests = Object.fromEntries(values.map(([key, value]) => [key, contentVersion(value)]));
+  return { ...holding, digests, ...(isToken && { endsWithSecret: true }) };
+}
+
+/** Whether a person must still act. Deleting a Secret settles nothing, because its values stay valid elsewhere. */
+export function isOpen(
+  { advice, secret: place, digests = {}, endsWithSecret, caPem }: Exposure,
+  fleet: FleetSecrets,
+): boolean {
+  if (advice === undefined) return false;
+  if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.includes(caPem.trim()) ?? true;
+  if (place === undefined) return true;
+  const secret = fleet.secret(place.namespace, place.name);
+  if (secret === undefined) return endsWithSecret !== true;
+  return !Object.entries(digests).some(([key, digest]) => {
+    const value = ownValue(secret.data, key);
+    return value !== undefined && contentVersion(value) !== digest;
+  });
+}

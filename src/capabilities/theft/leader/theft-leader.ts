@@ -1,0 +1,40 @@
+/** Keeps the note of each board that is not Ready, and removes it when the board is back. */
+import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { isNodeReady, nodeResource } from "../../../api/kinds/node.ts";
+import { podResource } from "../../../api/kinds/pod.ts";
+import { done, type Outcome } from "../../../client/controller.ts";
+import type { ControllerContext } from "../../../client/controller-context.ts";
+import { defineController } from "../../../client/define-controller.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import type { ControllerExtension } from "../../../controllers/controller-extension.ts";
+import { holdingsOfPods, uniqueHoldings } from "../contract/holding.ts";
+import { lostBoardNote, lostBoardNoteName, readLostBoardNote } from "../contract/lost-board-note.ts";
+
+export function theftLeader(context: ControllerContext): ControllerExtension {
+  const { client, informers } = context;
+  const nodes = informers.for(nodeResource);
+  const pods = informers.for(podResource);
+  const maps = informers.for(configMapResource);
+
+  async function reconcile(board: string, signal: AbortSignal): Promise<Outcome> {
+    const node = nodes.cache.get(board);
+    // The note outlasts the Node, because a board may be removed first and reported as stolen later.
+    if (node === undefined) return done;
+    const note = maps.cache.get(objectKey({ metadata: lostBoardNoteName(board) }));
+    if (isNodeReady(node)) {
+      if (note !== undefined) await client.remove(configMapResource, note, {}, signal);
+      return done;
+    }
+    const noted = note === undefined ? [] : readLostBoardNote(note);
+    if (noted === undefined) return done;
+    const held = holdingsOfPods(Array.from(pods.cache.values()).filter(({ spec }) => spec.nodeName === board));
+    const isNew = held.some(({ id, advice }) => advice !== undefined && !noted.some((each) => each.id === id));
+    if (!isNew) return done;
+    const next = lostBoardNote(board, uniqueHoldings([...noted, ...held]));
+    if (note === undefined) await client.create(configMapResource, next, signal);
+    else await client.update(configMapResource, { ...next, metadata: note.metadata }, signal);
+    return done;
+  }
+
+  return { controllers: [defineController(context, { name: "lost-board", for: nodeResource, reconcile })] };
+}

@@ -1,0 +1,63 @@
+/** Keeps what stolen boards had on `attention`, until it has been changed or dismissed. */
+import { configMapResource } from "../../../api/kinds/config-map.ts";
+import { type Secret, secretResource } from "../../../api/kinds/secret.ts";
+import { objectKey } from "../../../client/object-cache.ts";
+import type { Trouble } from "../../../telemetry/attention/trouble.ts";
+import type { TelemetryExtension } from "../../../telemetry/extension.ts";
+import {
+  boardOfRecord,
+  type Exposure,
+  type FleetSecrets,
+  isOpen,
+  readTheftRecord,
+  rootCaMap,
+} from "../contract/theft-record.ts";
+
+/** A voter had every Secret of the fleet, and each problem may become an alert. */
+const problemsMax = 50;
+/** Changes of ConfigMaps start no check, so the CA is looked at this often while a voter's keys are open. */
+const caCheckMs = 5_000;
+
+export const theftTelemetry: TelemetryExtension = ({ follow, informers }) => {
+  const secrets = follow(secretResource);
+  const maps = informers.for(configMapResource).cache;
+  return {
+    findInFleet(found) {
+      const fleet: FleetSecrets = {
+        secret: (namespace, name) => secrets.get(`${namespace}/${name}`),
+        rootCa: maps.get(objectKey({ metadata: rootCaMap })),
+      };
+      for (const record of secrets.values()) {
+        const board = boardOfRecord(record);
+        if (board === undefined) continue;
+        const open = readTheftRecord(record).filter((exposure) => isOpen(exposure, fleet));
+        for (const exposure of open.slice(0, problemsMax))
+          found.note(
+            `stolen.${board}.${exposure.id.replace(/[^\w.-]/g, ".")}`,
+            exposureTrouble(board, exposure, record),
+          );
+        if (open.length > problemsMax)
+          found.note(`stolen.${board}.more`, remainderTrouble(board, open.length - problemsMax));
+        if (open.some(({ caPem }) => caPem !== undefined)) found.recheck(caCheckMs);
+      }
+    },
+  };
+};
+
+function exposureTrouble(board: string, { id, what, advice, caPem }: Exposure, record: Secret): Trouble {
+  const title = `The stolen board ${board} had ${id}: ${what}`;
+  const since = record.metadata.creationTimestamp;
+  if (caPem !== undefined) return { severity: "critical", title, advice: advice ?? "", since };
+  const command = `bramble boards dismiss ${board} ${id}`;
+  return { severity: "warning", title, advice: `${advice} To take it off the list: ${command}`, command, since };
+}
+
+function remainderTrouble(board: string, count: number): Trouble {
+  const command = `bramble boards stolen ${board}`;
+  return {
+    severity: "warning",
+    title: `The stolen board ${board} had ${count} more items that must be replaced`,
+    advice: `See all of them: ${command}`,
+    command,
+  };
+}

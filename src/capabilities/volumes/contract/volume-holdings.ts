@@ -1,0 +1,20 @@
+/** The claims and copies that were on a stolen board. */
+import { persistentVolumeResource } from "../../../api/kinds/persistent-volume.ts";
+import { boardLabel } from "../../../api/volume-names.ts";
+import { dataHolding, type HoldingFinder } from "../../theft/contract/holding.ts";
+import { copyPlanOf, hasUnreadablePlan, listOtherBoardsInPlan } from "./copy-plan.ts";
+import { copyReportsOf } from "./copy-report.ts";
+
+export const volumeHoldings: HoldingFinder = {
+  subject: "claims and copies",
+  async find({ name: board, node, list }) {
+    return (await list(persistentVolumeResource)).flatMap((volume) => {
+      const { namespace = "-", name = volume.metadata.name } = volume.spec.claimRef ?? {};
+      if (volume.metadata.labels?.[boardLabel] === board) return dataHolding("claim", namespace, name);
+      // Another board may have taken over the copy by now, but the board's last report still names it.
+      const isReported = node !== undefined && copyReportsOf(node).has(volume.metadata.name);
+      const isPlanned = hasUnreadablePlan(volume) || listOtherBoardsInPlan(copyPlanOf(volume)).includes(board);
+      return isReported || isPlanned ? dataHolding("copy", namespace, name) : [];
+    });
+  },
+};

@@ -1,0 +1,80 @@
+/** `bramble access`: shows who can get into the fleet, lets people in, and revokes credentials. */
+import type { Command } from "commander";
+import { UsageError } from "../../lib/errors.ts";
+import { oneLine } from "../../lib/one-line.ts";
+import type { AdministratorFiles, CliActions, CliContext, FleetConnection } from "../cli-actions.ts";
+import { nameValue } from "../option-values.ts";
+import { formatOption, type OutputFormat, textTable } from "../output.ts";
+import { administratorOptions } from "../shared-options.ts";
+import type { Credential } from "./credential.ts";
+import { type GrantFlags, grantAccess } from "./grant-access.ts";
+import { listCredentials, type Survey, surveyFleet, userCredential } from "./list-credentials.ts";
+
+const cellLengthMax = 200;
+
+export function addAccessCommands(program: Command, actions: CliActions, io: CliContext): void {
+  const access = program.command("access").description("show who can get into the fleet; grant and revoke access");
+  administratorOptions(access.command("list").description("show certificates, people, browsers, readers and tokens"))
+    .addOption(formatOption())
+    .action(async (flags: AdministratorFiles & { output: OutputFormat }) =>
+      showAccess(await actions.connect(flags), flags.output, io),
+    );
+  administratorOptions(access.command("grant").description("print a new kubeconfig for a person or a laptop"))
+    .argument("<name>", "name of the grant, as in work-laptop", nameValue("the name"))
+    .requiredOption("--role <role>", "view, edit, admin, cluster-admin, or a role of your own")
+    .option("-n, --namespace <namespace>", "limit the role to this namespace", nameValue("--namespace"))
+    .action(async (name: string, flags: AdministratorFiles & GrantFlags) =>
+      grantAccess(await actions.connect(flags), name, flags, io),
+    );
+  administratorOptions(
+    access.command("revoke").description("end a credential on all voters, with its open connections"),
+  )
+    .argument("<id>", "as `bramble access list` shows it, or user/NAME for all certificates and roles of a user")
+    .option("--yes", "revoke it even if this command runs with it", false)
+    .action(async (id: string, flags: AdministratorFiles & { yes: boolean }) =>
+      revokeAccess(await actions.connect(flags), id.trim(), flags.yes, io),
+    );
+}
+
+async function showAccess({ api }: FleetConnection, output: OutputFormat, io: CliContext): Promise<void> {
+  const credentials = await listCredentials(await surveyFleet(api, io));
+  if (output === "json") {
+    io.out(`${JSON.stringify({ credentials }, undefined, 2)}\n`);
+    return;
+  }
+  const rows = credentials.map(({ id, holder, rights, since = "", expires = "", isCaller }) =>
+    [id, isCaller ? `${holder} (you)` : holder, rights, since.slice(0, 10), expires.slice(0, 10)].map((cell) =>
+      oneLine(cell, cellLengthMax),
+    ),
+  );
+  io.out(textTable([["ID", "HOLDER", "RIGHTS", "SINCE", "EXPIRES"], ...rows]));
+}
+
+async function revokeAccess({ api }: FleetConnection, id: string, isConfirmed: boolean, io: CliContext): Promise<void> {
+  const survey = await surveyFleet(api, io);
+  const credential = await findCredential(survey, id, io);
+  if (credential.isCaller && !isConfirmed) {
+    throw new UsageError(
+      `this command runs with ${credential.id}, and its kubeconfig would stop working. Root on a voter keeps access; elsewhere, first make another kubeconfig with \`bramble access grant\`. To go on, add --yes`,
+    );
+  }
+  const advice = await credential.revoke();
+  io.out(`${credential.id} is revoked\n`);
+  if (advice !== undefined) io.err(`${advice}\n`);
+}
+
+/** `reference` is an id, or its name alone if that is unique. Throws `UsageError`. */
+async function findCredential(survey: Survey, reference: string, io: CliContext): Promise<Credential> {
+  const all = await listCredentials(survey);
+  const exact = all.filter(({ id }) => id === reference);
+  const found = exact.length > 0 ? exact : all.filter(({ id }) => id.slice(id.indexOf("/") + 1) === reference);
+  const [credential] = found;
+  if (found.length > 1)
+    throw new UsageError(`${reference} is ambiguous: give one of ${found.map(({ id }) => id).join(", ")}`);
+  if (credential !== undefined) return credential;
+  const [, user] = /^user\/(?!system:)(.+)$/.exec(reference) ?? [];
+  if (user === undefined)
+    throw new UsageError(`there is no credential ${JSON.stringify(reference)}: see \`bramble access list\``);
+  io.err(`warning: the fleet has no record of a user ${JSON.stringify(user)}: check the spelling\n`);
+  return userCredential(survey, user);
+}

@@ -1,0 +1,31 @@
+/** Requests about the certificates of administrators and people. */
+import { z } from "zod";
+
+/** GET: the administrator lists the certificates that the fleet has recorded and still accepts. */
+export const certificatesPath = "/bramble/v1/certificates";
+/** POST: the administrator revokes one certificate, or all that a user has now. */
+export const revokeCertificatesPath = "/bramble/v1/certificates/revoke";
+
+const clientCertificateSchema = z.object({
+  /** The SHA-256 of the certificate's public key, in hex. */
+  key: z.string(),
+  user: z.string(),
+  groups: z.array(z.string()),
+  /** When the certificate was issued, or first used if an earlier release issued it. */
+  since: z.string(),
+  expires: z.string(),
+  /** The voter whose `admin.kubeconfig` has or had the certificate. */
+  voter: z.string().optional(),
+  /** Whether this request was made with the certificate. */
+  isCaller: z.boolean(),
+});
+export type ClientCertificate = z.infer<typeof clientCertificateSchema>;
+
+export const certificateListSchema = z.object({ certificates: z.array(clientCertificateSchema) });
+export type CertificateList = z.infer<typeof certificateListSchema>;
+
+export const revocationSchema = z.union([
+  z.object({ key: z.string().regex(/^[0-9a-f]{64}$/) }),
+  z.object({ user: z.string().min(1).max(1024) }),
+]);
+export type Revocation = z.infer<typeof revocationSchema>;

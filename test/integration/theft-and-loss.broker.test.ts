@@ -1,0 +1,262 @@
+/** `bramble access` and `bramble boards remove --stolen`, over HTTPS against a real voter. */
+import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { z } from "zod";
+import { boardRecordKey } from "../../src/apiserver/joining/board-record.ts";
+import { successBody } from "../../src/client/reply.ts";
+import { clientSigner } from "../../src/daemon/voter/fleet-key.ts";
+import { writeKubeconfig } from "../../src/platform/host/clients/kubeconfig.ts";
+import { systemClock } from "../../src/platform/host/system-clock.ts";
+import { exportKeyPem } from "../../src/platform/pki/board-key.ts";
+import { keyAlgorithm, loadX509, signingAlgorithm } from "../../src/platform/pki/x509.ts";
+import { overviewPath } from "../../src/protocol/telemetry/overview.ts";
+import { type RunningVoter, runVoter } from "../support/running-voter.ts";
+
+const patiently = { timeout: 30_000, interval: 200 };
+const shop = "/api/v1/namespaces/shop";
+const rbac = "/apis/rbac.authorization.k8s.io/v1";
+const listSchema = z.object({ credentials: z.array(z.looseObject({ id: z.string(), holder: z.string() })) });
+let voter: RunningVoter;
+
+beforeAll(async () => {
+  voter = await runVoter();
+  await voter.keepAdministrator();
+  await create("/api/v1/namespaces", "shop", {});
+}, 90_000);
+afterAll(() => voter.stop());
+
+async function send(method: "GET" | "POST" | "PATCH" | "DELETE", path: string, body?: object): Promise<unknown> {
+  const contentType = method === "PATCH" ? "application/merge-patch+json" : undefined;
+  return successBody(await voter.client.transport.request({ method, path, body, contentType }));
+}
+
+function create(path: string, name: string, { metadata, ...rest }: { metadata?: object; [field: string]: unknown }) {
+  return send("POST", path, { metadata: { name, ...metadata }, ...rest });
+}
+
+async function succeed(line: string): Promise<string> {
+  const { code, out, err } = await voter.bramble(line);
+  expect(code, err).toBe(0);
+  return out;
+}
+
+async function credentials() {
+  return listSchema.parse(JSON.parse(await succeed("access list -o json"))).credentials;
+}
+
+async function statusWith(kubeconfig: string, path = `${shop}/pods`): Promise<number> {
+  return (await (await voter.connect(kubeconfig)).api.request({ method: "GET", path })).status;
+}
+
+/** Resolves once the watch is open. */
+async function openWatch(kubeconfig: string): Promise<{ isOpen: boolean }> {
+  const fleet = await voter.connect(kubeconfig);
+  const chunks = fleet.text(`${shop}/serviceaccounts`, { watch: "true" }, new AbortController().signal);
+  const watch = { isOpen: false };
+  const read = async () => {
+    for await (const _ of chunks) watch.isOpen = true;
+  };
+  const end = () => {
+    watch.isOpen = false;
+  };
+  read().then(end, end);
+  await expect.poll(() => watch.isOpen, patiently).toBe(true);
+  return watch;
+}
+
+/** As earlier releases made them: signed, and recorded nowhere. */
+async function unrecordedAdministrator(file: string): Promise<string> {
+  return voter.save(file, writeKubeconfig({ ...voter.place, ...(await (await voter.authority()).signAdmin()) }));
+}
+
+async function certifyUser(user: string, { isRecorded }: { isRecorded: boolean }): Promise<string> {
+  const x509 = await loadX509();
+  const keys = await crypto.subtle.generateKey(keyAlgorithm, true, ["sign", "verify"]);
+  const request = await x509.Pkcs10CertificateRequestGenerator.create({ name: `CN=${user}`, keys, signingAlgorithm });
+  const csrPem = request.toString("pem");
+  const certificatePem = isRecorded
+    ? atob(await clientSigner(voter.store, voter.place.caPem, systemClock).sign(btoa(csrPem), undefined))
+    : await (await voter.authority()).signClient({ csrPem });
+  const keyPem = await exportKeyPem(x509.PemConverter, keys.privateKey);
+  return voter.save(`${user}-${isRecorded}`, writeKubeconfig({ ...voter.place, certificatePem, keyPem }));
+}
+
+function bindUsers(name: string, users: readonly string[]) {
+  const subjects = users.map((user) => ({ kind: "User", name: user }));
+  const roleRef = { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" };
+  return create(`${rbac}/namespaces/shop/rolebindings`, name, { roleRef, subjects });
+}
+
+describe("bramble access", { timeout: 90_000 }, () => {
+  it("grants one role in one namespace, and ends only that grant's watch", async () => {
+    const lost = await voter.save("lost", await succeed("access grant lost --role view -n shop"));
+    const kept = await voter.save("kept", await succeed("access grant kept --role view"));
+    await expect.poll(() => statusWith(lost), patiently).toBe(200);
+    expect([await statusWith(lost, "/api/v1/pods"), await statusWith(lost, `${shop}/secrets`)]).toEqual([403, 403]);
+    expect((await voter.connect(lost)).namespace).toBe("shop");
+    expect(await credentials()).toContainEqual(expect.objectContaining({ id: "grant/lost", rights: "view in shop" }));
+    const watches = [await openWatch(lost), await openWatch(kept)];
+
+    expect(await succeed("access revoke lost")).toBe("grant/lost is revoked\n");
+    expect(await statusWith(lost)).toBe(401);
+    await expect.poll(() => watches.map(({ isOpen }) => isOpen), patiently).toEqual([false, true]);
+    await succeed("access grant lost --role edit");
+    expect(await statusWith(lost)).toBe(401);
+    expect(await credentials()).toContainEqual(expect.objectContaining({ id: "grant/lost", rights: "edit" }));
+  });
+
+  it.each([
+    ["grant typo --role viewer", 'there is no role "viewer"'],
+    ["grant typo --role view -n shed", "there is no namespace shed"],
+    ["grant kept --role view", "already has a grant"],
+    ["revoke grant/typo", 'there is no credential "grant/typo"'],
+    ["revoke user/system:node:b1", "there is no credential"],
+    ["revoke user/admin", "add --yes"],
+  ])("refuses %s", async (line, message) => {
+    expect(await voter.bramble(`access ${line}`)).toMatchObject({ out: "", err: expect.stringContaining(message) });
+  });
+
+  it("lists and revokes readers, browsers and tokens", async () => {
+    const before = (await credentials()).map(({ id }) => id);
+    await succeed("telemetry grant kept");
+    await succeed("token create");
+    await succeed("dashboard");
+    const annotations = { "kubernetes.io/service-account.name": "default" };
+    await create(`${shop}/secrets`, "ci", { metadata: { annotations }, type: "kubernetes.io/service-account-token" });
+    await create(`${shop}/secrets`, "dashboard-device-abc", { type: "bramble.io/dashboard-device" });
+    const added = (await credentials()).map(({ id }) => id).filter((id) => !before.includes(id));
+    expect(added).toEqual([
+      "dashboard/administrator",
+      "browser/abc",
+      "telemetry/kept",
+      expect.stringMatching(/^join-token\/\w{6}$/),
+      "token/shop/ci",
+    ]);
+    expect((await voter.bramble("access revoke kept")).err).toContain("give one of grant/kept, telemetry/kept");
+    for (const id of added) await succeed(`access revoke ${id}`);
+    expect((await credentials()).map(({ id }) => id)).toEqual(before);
+  });
+
+  it("lists a certificate of an earlier release once it is used, and revokes it alone", async () => {
+    const laptop = await unrecordedAdministrator("laptop");
+    const watch = await openWatch(laptop);
+    const find = async () => (await credentials()).find(({ holder }) => holder === "admin");
+    await expect.poll(find, patiently).toMatchObject({ rights: "everything", isCaller: false });
+    await succeed(`access revoke ${(await find())?.id}`);
+    await expect.poll(() => watch.isOpen, patiently).toBe(false);
+    expect((await voter.bramble(`access list --kubeconfig ${laptop}`)).err).toContain("this certificate was revoked");
+    expect(await find()).toBeUndefined();
+  });
+
+  it("revokes a person's roles and unrecorded certificate, and accepts a later one", async () => {
+    await bindUsers("staff", ["first", "second"]);
+    const unused = await certifyUser("first", { isRecorded: false });
+    await succeed("access revoke user/first");
+    const staff = await send("GET", `${rbac}/namespaces/shop/rolebindings/staff`);
+    expect(staff).toMatchObject({ subjects: [{ name: "second" }] });
+    await bindUsers("again", ["first"]);
+    const later = await certifyUser("first", { isRecorded: true });
+    await expect.poll(() => statusWith(later), patiently).toBe(200);
+    expect(await statusWith(unused)).toBe(403);
+
+    const watch = await openWatch(later);
+    await send("DELETE", `${rbac}/namespaces/shop/rolebindings/again`);
+    await expect.poll(() => watch.isOpen, patiently).toBe(false);
+  });
+
+  it("revokes all administrators, also unknown ones, and root on the voter gets back in", async () => {
+    const unused = await unrecordedAdministrator("unused");
+    const copy = await voter.save("copy", (await voter.directory.readAdminKubeconfig()) ?? "");
+    await succeed("access revoke user/admin --yes");
+    await expect.poll(async () => [await statusWith(unused), await statusWith(copy)], patiently).toEqual([403, 403]);
+    expect(await voter.keepAdministrator()).toBe(true);
+    expect(await succeed("access list")).toContain("admin.kubeconfig of b1, and its copies (you)");
+    expect([await statusWith(unused), await statusWith(copy)]).toEqual([403, 403]);
+  });
+
+  it("lets a grant revoke itself, once that is confirmed", async () => {
+    const own = await voter.save("own", await succeed("access grant own --role cluster-admin"));
+    expect((await voter.bramble(`access revoke own --kubeconfig ${own}`)).err).toContain("add --yes");
+    await succeed(`access revoke own --yes --kubeconfig ${own}`);
+    expect(await statusWith(own)).toBe(401);
+  });
+});
+
+describe("bramble boards remove --stolen", { timeout: 90_000 }, () => {
+  const theftsSchema = z.object({ thefts: z.array(z.object({ items: z.array(z.object({ id: z.string() })) })) });
+  const attentionSchema = z.object({ attention: z.array(z.object({ title: z.string() })) });
+
+  async function onAttention(): Promise<readonly string[]> {
+    const { api } = await voter.connect(voter.directory.adminKubeconfigPath);
+    const { attention } = attentionSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
+    return attention.flatMap(({ title }) => /^The stolen board van had (\S+):/.exec(title)?.[1] ?? []).sort();
+  }
+
+  async function createObjectsOfVan(): Promise<void> {
+    const secret = (name: string, more: object = {}) =>
+      create(`${shop}/secrets`, name, { stringData: { password: name }, ...more });
+    const variant = (board: string) => ({
+      labels: { "bramble.io/variant-of": "db" },
+      annotations: { "bramble.io/nodes": `kubernetes.io/hostname=${board}` },
+    });
+    for (const name of ["db", "registry", "elsewhere"]) await secret(name);
+    for (const board of ["van", "shed"]) await secret(`db-${board}`, { metadata: variant(board) });
+    await secret("site", { type: "kubernetes.io/tls", stringData: { "tls.crt": "first", "tls.key": "first" } });
+    await create("/apis/networking.k8s.io/v1/namespaces/shop/ingresses", "site", {
+      spec: { tls: [{ secretName: "site" }], defaultBackend: { service: { name: "web", port: { number: 80 } } } },
+    });
+    await create("/api/v1/namespaces/kube-system/secrets", "backups", { stringData: { password: "first" } });
+    await create("/apis/bramble.io/v1/backupschedules", "nightly", {
+      spec: { repository: "/mnt/usb", board: "shed", secretName: "backups", suspend: true },
+    });
+    await create(`${shop}/pods`, "web", {
+      spec: {
+        nodeName: "van",
+        imagePullSecrets: [{ name: "registry" }],
+        containers: [{ name: "web", image: "web", imagePullPolicy: "Never", envFrom: [{ secretRef: { name: "db" } }] }],
+        volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }],
+      },
+    });
+  }
+
+  it("lists what a board had whose pods are long gone, until it is changed or dismissed", async () => {
+    const value = JSON.stringify({ publicKeySha256: "0".repeat(64) });
+    await voter.store.transact({ compares: [], mutations: [{ type: "put", key: boardRecordKey("van"), value }] });
+    await create("/api/v1/nodes", "van", {});
+    await createObjectsOfVan();
+    await send("PATCH", "/api/v1/nodes/van/status", { status: { conditions: [{ type: "Ready", status: "Unknown" }] } });
+    const note = "/api/v1/namespaces/kube-system/configmaps/bramble-lost-board-van";
+    await expect.poll(() => send("GET", note), patiently).toBeDefined();
+    await send("DELETE", `${shop}/pods/web`, { gracePeriodSeconds: 0 });
+
+    const out = await succeed("boards remove van --stolen");
+    const open = [
+      "backup-password/nightly",
+      "claim/shop/data",
+      "secret/shop/db",
+      "secret/shop/db-van",
+      "secret/shop/registry",
+      "secret/shop/site",
+    ];
+    for (const id of [...open, "token/shop/default"]) expect(out).toContain(`${id} `);
+    await expect.poll(onAttention, patiently).toEqual(open);
+
+    await send("PATCH", `${shop}/secrets/site`, { stringData: { "tls.crt": "renewed for the same key" } });
+    await send("PATCH", `${shop}/secrets/db-van`, { stringData: { another: "key" } });
+    await send("DELETE", `${shop}/secrets/registry`);
+    await send("PATCH", `${shop}/secrets/db`, { stringData: { password: "new" } });
+    await succeed("boards dismiss van claim/shop/data");
+    const left = open.filter((id) => id !== "secret/shop/db" && id !== "claim/shop/data");
+    await expect.poll(onAttention, patiently).toEqual(left);
+    await succeed("boards remove van --stolen");
+    expect(await onAttention()).toEqual(left);
+
+    expect((await voter.bramble("boards dismiss van secret/shop/typo")).err).toContain("has no item");
+    await succeed("boards dismiss van --all");
+    await expect.poll(onAttention, patiently).toEqual([]);
+  });
+
+  it("keeps no list for a mistyped name", async () => {
+    expect((await voter.bramble("boards remove vna --stolen")).err).toContain('"vna" not found');
+    expect(theftsSchema.parse(JSON.parse(await succeed("boards stolen -o json"))).thefts).toEqual([]);
+  });
+});

@@ -1,0 +1,82 @@
+/** A new fleet's only voter in this process, with its real ports on loopback, and the command as its client. */
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { brambleCommand } from "../../src/cli/testing/bramble-command.ts";
+import { keepAdministrator } from "../../src/daemon/board/renew-certificate.ts";
+import { initFleet } from "../../src/daemon/commands/init.ts";
+import { openStoredAuthority } from "../../src/daemon/voter/fleet-key.ts";
+import { startVoter } from "../../src/daemon/voter/start-voter.ts";
+import { assert } from "../../src/lib/assert.ts";
+import { FleetClock } from "../../src/lib/fleet-clock.ts";
+import { silentLogger } from "../../src/lib/logger.ts";
+import type { Board } from "../../src/platform/board/board.ts";
+import { BoardCredentials } from "../../src/platform/board/board-credentials.ts";
+import { connectAsAdministrator } from "../../src/platform/host/clients/administrator.ts";
+import { FleetDirectory } from "../../src/platform/host/fleet-directory.ts";
+import { systemClock, systemRandom } from "../../src/platform/host/system-clock.ts";
+import { waitUntil } from "../lab/wait-until.ts";
+import { freePorts } from "./free-ports.ts";
+
+const address = "127.0.0.1";
+
+export type RunningVoter = Awaited<ReturnType<typeof runVoter>>;
+
+export async function runVoter() {
+  const root = await mkdtemp(join(tmpdir(), "bramble-voter-"));
+  const board = await foundFleet(join(root, "b1"));
+  const { identity, directory, credentials } = board;
+  assert(identity.voterId !== undefined, "the founder of a fleet is a voter");
+  const voter = await startVoter(board, identity.voterId, (error) => {
+    throw error;
+  });
+  const rootCa = { method: "GET", path: "/api/v1/namespaces/kube-system/configmaps/kube-root-ca.crt" } as const;
+  await waitUntil("the voter leads", 60_000, async () => (await voter.client.transport.request(rootCa)).status === 200);
+  const { caPem } = credentials.current;
+  const authority = () => openStoredAuthority(voter.store, caPem, systemClock);
+  const membership = { identity, authority, members: voter.store.members, certificates: voter.certificates };
+  return {
+    ...voter,
+    authority,
+    place: { fleet: "home", server: `https://${address}:${identity.ports.api}`, caPem },
+    /** One round of the board's upkeep of `admin.kubeconfig`. */
+    keepAdministrator: () => keepAdministrator({ board, membership, voters: () => [] }, () => false),
+    /** Runs the command as root on the voter, unless the line names a kubeconfig. */
+    bramble: (line: string) =>
+      brambleCommand(`${line} --data-dir ${directory.path}`, {
+        actions: { connect: connectAsAdministrator },
+        nowMs: Date.now(),
+        meanwhile: (delayMs) => setTimeout(delayMs),
+      }),
+    /** Resolves with the path of the file. */
+    async save(name: string, text: string): Promise<string> {
+      await writeFile(join(root, name), text);
+      return join(root, name);
+    },
+    connect: (kubeconfig: string) => connectAsAdministrator({ dataDir: directory.path, kubeconfig }),
+    directory,
+    async stop() {
+      await voter.stop();
+      await rm(root, { recursive: true });
+    },
+  };
+}
+
+async function foundFleet(dataDir: string): Promise<Board> {
+  const [api = 0, mqtt = 0, telemetry = 0] = await freePorts(3, address);
+  const ports = { api, mqtt, telemetry, wireguard: 51820 };
+  await initFleet({ dataDir, ports, fleet: "home", podCidr: "10.42.0.0/16", name: "b1", address });
+  const directory = new FleetDirectory(dataDir);
+  return {
+    identity: await directory.readIdentity(),
+    credentials: new BoardCredentials(await directory.readPki()),
+    directory,
+    environment: { clock: systemClock, random: systemRandom, log: silentLogger },
+    time: new FleetClock(systemClock, 0),
+    history: { historyRevisions: 1_000, historyAgeMs: 60_000 },
+    telemetry: { telemetryIntervalMs: 0, metered: false, homeAssistant: false, serverNames: [] },
+    ingressPorts: { http: 0, https: 0 },
+    staticPods: {},
+  };
+}
