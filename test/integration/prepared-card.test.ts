@@ -32,6 +32,7 @@ beforeEach(() => {
   scratch = mkdtempSync(join(tmpdir(), "bramble-card-"));
   opened = new AsyncDisposableStack();
   vi.stubEnv("HOME", scratch);
+  vi.stubEnv("KUBECONFIG", undefined);
 });
 
 afterEach(async () => {
@@ -117,7 +118,7 @@ describe("a card that founds a fleet", () => {
     expect((await bramble(`card prepare ${card} --found home`)).err).toContain("has a fleet home already");
 
     const second = folderWith(makersSystem);
-    const line = `card prepare ${second} --release ${await releaseOf("1.0.0")} --kubeconfig ${kubeconfig} --name shed`;
+    const line = `card prepare ${second} --release ${await releaseOf("1.0.0")} --data-dir ${scratch} --name shed`;
     expect((await bramble(line)).err).toContain("give a voter's address with --join");
     expect((await bramble(`${line} --join ${server}`)).out).toContain("it joins the fleet home");
     expect(await (await start(second)).readIdentity()).toMatchObject({ fleet: "home", node: "shed" });
@@ -173,7 +174,7 @@ describe("preparing a maker's card", () => {
     for (const [line, message] of [
       [`${card} --found home`, "with --release"],
       [`${card} ${release} --found home --arch amd64`, "has no package for amd64"],
-      [`${card} ${release} --data-dir ${scratch}/data`, "give --found NAME"],
+      [`${card} ${release} --data-dir ${scratch}/data`, "or --found NAME"],
       [`${card} ${release} --token ${token}`, "give it with --join"],
       [`${card}/user-data ${release} --found home`, "the folder at which its boot partition is mounted"],
       [`${scratch} ${release} --found home`, "is not a boot partition"],

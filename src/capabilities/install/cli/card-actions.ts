@@ -1,6 +1,7 @@
 /** The actions behind `bramble card`, which work on every laptop and without root. */
 import type { LaptopRequest } from "../../../protocol/first-sign-in.ts";
-import type { CheckedFile, InstallRelease, ReleaseFlags } from "./install-release.ts";
+import type { CheckedFile } from "./install-release.ts";
+import type { LaptopActions } from "./laptop-actions.ts";
 import type { Card, CardFile } from "./plan-card.ts";
 
 /** The content of the card's install folder. */
@@ -16,9 +17,8 @@ export interface SignedIn {
 }
 
 /** Each action throws `UsageError` for a problem that the user can solve. */
-export interface CardActions {
+export interface CardActions extends Pick<LaptopActions, "openInstallRelease" | "findKnownFleets"> {
   readCard(path: string): Promise<Card>;
-  openCardRelease(flags: ReleaseFlags, signal: AbortSignal): Promise<InstallRelease>;
   /** Throws if the partition is too small for these files. */
   requireCardSpace(path: string, release: readonly CheckedFile[]): Promise<void>;
   /** Resolves when everything is on the card. */

@@ -11,6 +11,7 @@ import { parseJoinToken } from "../../../lib/join-token.ts";
 import type { CardActions } from "./card-actions.ts";
 import { releaseOptions } from "./install-release.ts";
 import { type PrepareFlags, prepareCard } from "./prepare-card.ts";
+import { kubeconfigLine } from "./print-results.ts";
 
 const askAgainMs = 3_000;
 
@@ -65,7 +66,7 @@ async function signIn(server: string, timeoutMs: number, actions: CardActions, i
   const { fleet, kubeconfig } = await retry(io, polling, isTemporary, () => actions.completeSignIn(server));
   io.out(`This laptop is an administrator of the fleet ${fleet}. To use it:
 
-    export KUBECONFIG=${kubeconfig}
+    ${kubeconfigLine(kubeconfig)}
     bramble get nodes
 `);
 }

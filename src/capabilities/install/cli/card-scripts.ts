@@ -1,6 +1,7 @@
 /** The shell scripts with which a maker's system installs Bramble from its boot partition. */
 import { errorFileName } from "../../../cli/boot-file.ts";
 import type { EngineName } from "../../../lib/engines.ts";
+import { podmanBelowBytes } from "./plan.ts";
 
 /** The folder of the boot partition with the release and these scripts. The board deletes it when it is Ready. */
 export const installFolder = "bramble-install";
@@ -46,10 +47,12 @@ systemctl enable --quiet --no-reload ${service}
 /** cloud-init runs a boot hook at every start, and reads `vendor-data` in addition to the user's `user-data`. */
 export const vendorData = `#cloud-boothook\n${hookScript}systemctl start --no-block ${service}\n`;
 
-/** The line for Imager's `firstrun.sh`. The board restarts after that script, and the service starts then. */
-export const firstRunLine = `sh ${folder}/${hookName} ${ownMark}`;
-
-const podmanBelowBytes = 1e9;
+const tooOld = "This system is too old for a prepared card: write Raspberry Pi OS Bookworm or newer.";
+/**
+ * The line for Imager's `firstrun.sh`. The board restarts after that script, and the service starts then. Older systems
+ * mount the partition at `/boot`.
+ */
+export const firstRunLine = `if [ -d ${folder} ]; then sh ${folder}/${hookName}; else echo '${tooOld}' >/boot/${errorFileName}; fi ${ownMark}`;
 
 /** Every step can be repeated. Without `engine`, boards under 1 GB get Podman. */
 export function firstBootScript(engine: EngineName | undefined): string {

@@ -60,7 +60,7 @@ describe("a card with cloud-init", () => {
 describe("a card with Imager's firstrun.sh", () => {
   it("gains one line in it, and parameters that the script does not delete", () => {
     const once = prepared({ "cmdline.txt": `rootwait ${firstRun}`, "firstrun.sh": "#!/bin/bash\nset +e\nexit 0\n" });
-    expect(once["firstrun.sh"]).toMatch(/^#!\/bin\/bash\nsh \S+\/hook\.sh #.*\nset \+e\nexit 0\n$/);
+    expect(once["firstrun.sh"]).toMatch(/^#!\/bin\/bash\nif .*\/hook\.sh.*\nset \+e\nexit 0\n$/);
     expect(once["cmdline.txt"]).toBe(`rootwait cgroup_enable=memory cgroup_memory=1 ${firstRun}\n`);
     expect(prepared(once)).toEqual(once);
   });

@@ -87,7 +87,7 @@ export interface Target {
   readonly engine: EngineName | undefined;
 }
 
-const podmanBelowBytes = 1e9;
+export const podmanBelowBytes = 1e9;
 const architectures = new Map<string, InstallPlan["architecture"]>([
   ["x86_64", "amd64"],
   ["aarch64", "arm64"],

@@ -4,7 +4,7 @@ import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cl
 import { ProgressBar } from "../../../cli/progress-bar.ts";
 import { formatUtcTime, issueToken } from "../../../cli/token-commands.ts";
 import type { EngineName } from "../../../lib/engines.ts";
-import { FleetUnreachableError, UsageError } from "../../../lib/errors.ts";
+import { UsageError } from "../../../lib/errors.ts";
 import { formatJoinToken, type JoinToken } from "../../../lib/join-token.ts";
 import type { CardActions } from "./card-actions.ts";
 import { firstBootScript } from "./card-scripts.ts";
@@ -65,7 +65,7 @@ async function openRelease(
   }
   if (release === undefined)
     throw new UsageError("this card needs a release to install: give its directory or URL with --release");
-  return actions.openCardRelease({ release, ...(sums !== undefined && { sums }) }, io.signal);
+  return actions.openInstallRelease({ release, ...(sums !== undefined && { sums }) }, io.signal);
 }
 
 async function checkRelease(
@@ -98,10 +98,7 @@ async function admit(flags: PrepareFlags, actions: Actions, io: CliContext): Pro
 
 async function admitWithNewToken(flags: PrepareFlags, actions: Actions, io: CliContext): Promise<Admission> {
   const { join, voter, name, ttl: ttlMs } = flags;
-  const fleet = await actions.connect(flags).catch((cause: unknown) => {
-    if (!(cause instanceof FleetUnreachableError)) throw cause;
-    throw new UsageError(`${cause.message}. For the first board of a new fleet, give --found NAME`, { cause });
-  });
+  const fleet = await actions.connect(await chooseKubeconfig(flags, actions));
   const address = join ?? fleet.server;
   if (join === undefined && /^(localhost|127\.[\d.]+|\[::1\]):/.test(address))
     throw new UsageError(`the board cannot reach the fleet at ${address}: give a voter's address with --join`);
@@ -111,4 +108,20 @@ async function admitWithNewToken(flags: PrepareFlags, actions: Actions, io: CliC
     membership: { fleet: { address, token, voter } },
     advice: `Eject the card and start the board before ${formatUtcTime(expiresMs)}: it joins the fleet ${fleet.fleet}.`,
   };
+}
+
+/** The kubeconfig that the user chose, or else that of this laptop's only fleet. */
+async function chooseKubeconfig(files: AdministratorFiles, actions: Actions): Promise<AdministratorFiles> {
+  if (files.kubeconfig !== undefined) return files;
+  const known = await actions.findKnownFleets(files);
+  const [first] = known;
+  if (first === undefined)
+    throw new UsageError(
+      "this laptop has no kubeconfig of a fleet: give --kubeconfig, or --found NAME for a new fleet",
+    );
+  if (first.isChosen) return files;
+  if (known.every(({ caSha256 }) => caSha256 === first.caSha256))
+    return { dataDir: files.dataDir, kubeconfig: first.path };
+  const fleets = known.map(({ fleet, path }) => `${fleet} in ${path}`).join(", ");
+  throw new UsageError(`this laptop has kubeconfigs of several fleets (${fleets}): choose one with --kubeconfig`);
 }

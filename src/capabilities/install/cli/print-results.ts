@@ -42,7 +42,8 @@ export function printResults(destinations: readonly string[], results: BoardResu
   if (fleetFailure !== undefined) throw new ExitCode(1, "");
 }
 
-function kubeconfigLine(path: string): string {
+/** The command that makes a shell use this kubeconfig. */
+export function kubeconfigLine(path: string): string {
   if (process.platform === "win32") return `$env:KUBECONFIG = '${path.replaceAll("'", "''")}'`;
   return `export KUBECONFIG=${/^[\w./@:-]+$/.test(path) ? path : shellWords(path)}`;
 }

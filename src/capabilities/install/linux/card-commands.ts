@@ -5,7 +5,8 @@ import { addCardCommands } from "../cli/card-commands.ts";
 export const cardCommands: CommandSet<CardActions> = {
   actions: {
     readCard: async (path) => (await import("./card-files.ts")).readCard(path),
-    openCardRelease: async (...given) => (await import("./open-install-release.ts")).openInstallRelease(...given),
+    findKnownFleets: async (files) => (await import("./laptop-kubeconfigs.ts")).findKnownFleets(files),
+    openInstallRelease: async (...given) => (await import("./open-install-release.ts")).openInstallRelease(...given),
     requireCardSpace: async (...given) => (await import("./card-files.ts")).requireCardSpace(...given),
     writeCard: async (...given) => (await import("./card-files.ts")).writeCard(...given),
     requestSignIn: async (fleet) => (await import("./laptop-sign-in.ts")).requestSignIn(fleet),

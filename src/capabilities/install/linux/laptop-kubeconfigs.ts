@@ -17,6 +17,10 @@ import type { KnownFleet } from "../cli/plan.ts";
 
 const kubeDirectory = () => join(homedir(), ".kube");
 
+export function savedKubeconfigPath(fleet: string): string {
+  return join(kubeDirectory(), `bramble-${fleet}.yaml`);
+}
+
 /** With `--kubeconfig`, only that file counts; if it is missing, it is where the new fleet's is saved. Throws `UsageError`. */
 export async function findKnownFleets(files: AdministratorFiles): Promise<readonly KnownFleet[]> {
   const { kubeconfig, kubeconfigList, dataDir, context } = files;
@@ -54,7 +58,7 @@ async function readFleet(files: AdministratorFiles, path: string, isChosen: bool
 /** Returns the file's path. Throws `UsageError`. */
 export async function saveKubeconfig(kubeconfig: VoterKubeconfig, given: string | undefined): Promise<string> {
   const { fleet, text } = rewriteKubeconfig(kubeconfig);
-  const path = resolve(given ?? join(kubeDirectory(), `bramble-${fleet}.yaml`));
+  const path = resolve(given ?? savedKubeconfigPath(fleet));
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
     await writeFile(path, text, { flag: "wx", mode: 0o600 });

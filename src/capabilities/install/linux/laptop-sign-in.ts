@@ -2,8 +2,7 @@
 import { lookup } from "node:dns/promises";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, rm } from "node:fs/promises";
-import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { z } from "zod";
 import { FleetUnreachableError, ignoreMissing, messageOf, UsageError } from "../../../lib/errors.ts";
 import { jsonAs } from "../../../lib/json-of.ts";
@@ -22,6 +21,7 @@ import {
   laptopRequestSchema,
 } from "../../../protocol/first-sign-in.ts";
 import type { SignedIn } from "../cli/card-actions.ts";
+import { savedKubeconfigPath } from "./laptop-kubeconfigs.ts";
 
 const pendingSchema = z.object({ keyPem: z.string(), laptop: laptopRequestSchema });
 const otherWay = "run `sudo bramble kubeconfig` on the board instead";
@@ -47,7 +47,7 @@ export async function requestSignIn(fleet: string): Promise<LaptopRequest> {
 export async function completeSignIn(named: string): Promise<SignedIn> {
   const { server, caPem } = await reach(named);
   const { fleet, certificatePem, proof } = await fetchAnswer(server, caPem, named);
-  const kubeconfig = kubeconfigPath(fleet);
+  const kubeconfig = savedKubeconfigPath(fleet);
   const pending = await readPending(fleet);
   if (pending === undefined) {
     const remedy = existsSync(kubeconfig) ? `use ${kubeconfig}, which it has saved before` : otherWay;
@@ -102,10 +102,10 @@ async function fetchAnswer(server: string, caPem: string, named: string): Promis
 }
 
 function requireNoKubeconfig(fleet: string): void {
-  const path = kubeconfigPath(fleet);
+  const path = savedKubeconfigPath(fleet);
   if (!existsSync(path)) return;
   throw new UsageError(
-    `this laptop has a fleet ${fleet} already, in ${path}: join it with --kubeconfig instead of --found, choose another name, or move that file away`,
+    `this laptop has a fleet ${fleet} already, in ${path}: join it without --found, choose another name, or move that file away`,
   );
 }
 
@@ -114,10 +114,6 @@ async function readPending(fleet: string): Promise<z.infer<typeof pendingSchema>
   return text === undefined ? undefined : jsonAs(pendingSchema, text);
 }
 
-function kubeconfigPath(fleet: string): string {
-  return join(homedir(), ".kube", `bramble-${fleet}.yaml`);
-}
-
 function pendingPath(fleet: string): string {
-  return join(homedir(), ".kube", `bramble-${fleet}.pending.json`);
+  return savedKubeconfigPath(fleet).replace(/yaml$/, "pending.json");
 }
