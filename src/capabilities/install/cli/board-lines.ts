@@ -74,7 +74,7 @@ export class BoardLines {
   }
 
   #erase(): void {
-    if (this.#drawnLines > 0) this.#io.err(`\x1b[${this.#drawnLines}A\r\x1b[J`);
+    if (this.#drawnLines > 0) this.#io.verbatim.err(`\x1b[${this.#drawnLines}A\r\x1b[J`);
     this.#drawnLines = 0;
   }
 }
