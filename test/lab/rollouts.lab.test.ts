@@ -90,7 +90,8 @@ it("a crashing version reaches only the first stage, whose board runs the old on
   expect(await podsOfOthers()).toEqual(others);
   const told = /failed on b4: the container main crashed 3 times, last with exit code 3.*no sensor at \/dev\/i2c-9/s;
   const event = await kubectl("get events --field-selector reason=VersionFailed -o jsonpath={.items[*].message}");
-  expect(event).toMatch(/failed on b4: the container main crashed 3 times, last with exit code 3$/);
+  expect(event).toContain("failed on b4: the container main crashed 3 times, last with exit code 3");
+  expect(event).not.toContain("no sensor");
   expect(await bramble("rollout history daemonset/sensor")).toMatch(told);
 }, 300_000);
 

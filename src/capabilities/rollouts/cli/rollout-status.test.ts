@@ -63,3 +63,18 @@ it("fails for a version that was undone, and does not go back to that one", asyn
   await rollout("undo");
   await fleet.runs(["v1", "v1", "v1", "v1"]);
 });
+
+it("shows the log of a failed revision from the RolloutState, and writes it nowhere else", async () => {
+  await fleet.create({ "bramble.io/auto-rollback": "true" });
+  await fleet.setImage("crashes");
+  await fleet.is("Undone");
+  const { test } = fleet.small;
+  const statesPath = "/apis/bramble.io/v1/namespaces/default/rolloutstates";
+  const [{ metadata, status }] = (await test.get(statesPath)).body.items;
+  const failures = status.failures.map((failure: object) => ({ ...failure, log: "no printer" }));
+  await test.send("PATCH", `${statesPath}/${metadata.name}`, { status: { failures } }, "application/merge-patch+json");
+  await fleet.small.pass(500);
+  expect((await rollout("history")).out).toContain("The last log lines of revision 2:\n  no printer");
+  const revisions = JSON.stringify((await test.get("/apis/apps/v1/controllerrevisions")).body);
+  expect([revisions.includes("bramble.io/failure"), revisions.includes("no printer")]).toEqual([true, false]);
+});

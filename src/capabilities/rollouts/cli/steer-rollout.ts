@@ -6,7 +6,6 @@ import { parseTarget, type Target } from "../../../cli/objects/targets.ts";
 import { textTable } from "../../../cli/output.ts";
 import { UsageError } from "../../../lib/errors.ts";
 import { oneLine } from "../../../lib/one-line.ts";
-import { findMainFailure } from "../contract/failure-text.ts";
 import { approvalPatch, pausePatch } from "../contract/patches.ts";
 import { readRolloutStatus } from "./rollout-objects.ts";
 import { indentLog } from "./rollout-report.ts";
@@ -62,9 +61,11 @@ export async function showRolloutHistory(session: ObjectSession, words: readonly
   const rows = revisions.map(({ revision, cause = "<none>" }) => [String(revision), oneLine(cause)]);
   session.io.out(`${shownName(target.kind, target.name)}\n${textTable([["REVISION", "CHANGE-CAUSE"], ...rows])}`);
   const workload = parsePlainObject(await session.ask({ method: "GET", path: session.pathOf(target) }));
-  const status = await readRolloutStatus(session, workload);
-  const { revision, log } = (status && findMainFailure(status)) ?? {};
-  if (log && revision !== undefined) session.io.out(`\nThe last log lines of revision ${revision}:\n${indentLog(log)}`);
+  const { failures = [] } = (await readRolloutStatus(session, workload)) ?? {};
+  for (const { revision } of revisions) {
+    const log = failures.find((failure) => failure.revision === revision && failure.log)?.log;
+    if (log) session.io.out(`\nThe last log lines of revision ${revision}:\n${indentLog(log)}`);
+  }
 }
 
 /** Rolls back to a revision; 0 means the latest earlier revision that has not failed. */
