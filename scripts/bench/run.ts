@@ -11,6 +11,7 @@ import type { BenchRun } from "./bench-run.ts";
 import { boardLoss } from "./board-loss.ts";
 import { boards } from "./boards.ts";
 import { commit } from "./commit.ts";
+import { composeSource } from "./compose-source.ts";
 import { copies } from "./copies.ts";
 import { dashboard } from "./dashboard.ts";
 import { failover } from "./failover.ts";
@@ -52,6 +53,7 @@ const benches: Readonly<Record<string, (run: BenchRun) => Promise<void>>> = {
   api,
   "api-server": apiServer,
   commit,
+  "compose-source": composeSource,
   copies,
   dashboard,
   failover,
