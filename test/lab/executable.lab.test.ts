@@ -6,6 +6,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { architectures } from "../../scripts/releasing/architectures.ts";
 import { makeSingleExecutable } from "../../scripts/releasing/single-executable.ts";
 import { runCommand } from "../../src/platform/host/run-command.ts";
+import { changeFiles } from "../support/git-server.ts";
 import { kubectlProgram } from "./kubectl.ts";
 import { type Lab, upLab } from "./lab.ts";
 import { boardAddress, boardPaths } from "./lab-names.ts";
@@ -59,6 +60,23 @@ describe("the single executable", () => {
     await comesTrue("b1 is Ready", () => bramble("status", "--data-dir", data));
     expect(await kubectl("get", "nodes")).toMatch(/b1 +Ready +voter/);
     expect(await runCommand(["stat", "--format=%a %U", join(data, "native")])).toBe("700 root\n");
+  });
+
+  it("starts itself to parse the files of a source", async () => {
+    const folder = join(data, "manifests");
+    const source = {
+      apiVersion: "bramble.io/v1",
+      kind: "ManifestSource",
+      metadata: { name: "shop" },
+      spec: { folder, serviceAccountName: "default" },
+    };
+    changeFiles(folder, { "compose.yaml": "services: {web: {restart: always}}" });
+    changeFiles(scratch, { "source.json": JSON.stringify(source) });
+    await kubectl("create", "-f", join(scratch, "source.json"));
+    await expect
+      .poll(() => kubectl("get", "manifestsource", "shop", "-o", "json"), { timeout: readyMs, interval: 1_000 })
+      .toContain("compose.yaml:1: the service web has neither image nor build");
+    rmSync(folder, { recursive: true });
   });
 
   it("runs a pod and reaches into its network", async () => {
