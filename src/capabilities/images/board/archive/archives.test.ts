@@ -24,10 +24,14 @@ async function read(bytes: Buffer | AsyncIterable<Uint8Array>) {
   return readImages(await openArchive({ name: "app.tar", chunks }, copy, unpackWith));
 }
 
-/** Changes the first header's size from 0 to 1. Another digit of the mode keeps the checksum right. */
-function withSizeOfOne(archive: Buffer): Buffer {
-  archive.write("1", 134);
-  archive.write("754", archive.indexOf("755"));
+/** Overwrites the size in the first header, and corrects its checksum. */
+function withSize(size: string, archive: Buffer): Buffer {
+  archive.write(size, 124, "latin1");
+  const sum = archive
+    .fill(" ", 148, 156)
+    .subarray(0, 512)
+    .reduce((total, byte) => total + byte, 0);
+  archive.write(`${sum.toString(8).padStart(6, "0")}\0`, 148);
   return archive;
 }
 
@@ -108,7 +112,8 @@ describe("an archive is refused with the cause:", async () => {
     ["/etc/x, which leads outside", await tar([file("/etc/x", "x")])],
     ["a/b, which leads outside", await tar([{ name: "a/b", linkname: "../../etc", mode: 0o777 }])],
     ["has another digest", changed],
-    ["neither manifest.json nor index.json", withSizeOfOne(await tar([{ name: "folder", mode: 0o755 }]))],
+    ["neither manifest.json nor index.json", withSize("00000000001", await tar([{ name: "folder", mode: 0o755 }]))],
+    ["a header has an invalid size", withSize("\xa9", await tar([file("a", "a")]))],
     ["manifest.json has an unknown form", await tar([file("manifest.json", "{}")])],
   ])("%s", async (cause, bytes) => {
     await expect(read(bytes)).rejects.toMatchObject({ name: "UsageError", message: expect.stringContaining(cause) });

@@ -32,6 +32,8 @@ export async function* scanTar(
       // A directory has no content, whatever size its header states. The library would wait for that content for ever.
       if (type === "directory") content.header.size = 0;
       const { size = 0 } = content.header;
+      // The library returns null for a size that it cannot decode, and would wait for ever, too.
+      if (!Number.isSafeInteger(size)) throw new Error("a header has an invalid size");
       const start = Number(Reflect.get(content.header, "byteOffset"));
       const entry = { name: name.replace(/^(\.\/)+/, ""), type: type ?? "", linkname: linkname ?? "", start, size };
       onHeader(entry);
