@@ -27,7 +27,9 @@ export async function grantAccess(
 ): Promise<void> {
   const client = new ApiClient(fleet.api);
   const role = await findRole(client, flags);
-  const caPem = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
+  const trustedByPods = (await client.get(configMapResource, rootCa)).data?.["ca.crt"] ?? "";
+  // The current CA comes first. A former one may follow, whose key a thief may have.
+  const [caPem = ""] = trustedByPods.split(/(?=-----BEGIN )/);
   const { voters } = fleetVotersSchema.parse(successBody(await fleet.api.request({ method: "GET", path: votersPath })));
   const token = await createGrant(fleet.api, accessGrants, { name, role }, io);
 

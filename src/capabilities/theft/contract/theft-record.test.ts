@@ -24,10 +24,10 @@ it.each([
   expect(isOpen(exposure, withSecret(type, after))).toBe(isStillOpen);
 });
 
-it("keeps a voter's keys open while the old CA is trusted, or the CA is unknown", () => {
+it("keeps a voter's keys open until the CA is known to be replaced", () => {
   const keys = { id: "keys/fleet", what: "keys", advice: "Replace them.", caPem: "old\n" };
   const fleets = [withCa("old\n"), withCa("new\nold\n"), withSecret("Opaque"), withCa("new\n")];
-  expect(fleets.map((fleet) => isOpen(keys, fleet))).toEqual([true, true, true, false]);
+  expect(fleets.map((fleet) => isOpen(keys, fleet))).toEqual([true, false, true, false]);
 });
 
 it("reports a record that cannot be read", () => {

@@ -20,7 +20,7 @@ const exposureSchema = holdingSchema.extend({
   digests: z.record(z.string(), z.string()).optional(),
   /** The Secret holds a token of the fleet, which ends when the Secret is deleted. */
   endsWithSecret: z.boolean().optional(),
-  /** The holding is settled when the fleet no longer trusts this CA. */
+  /** The holding is settled when the fleet has replaced this CA. */
   caPem: z.string().optional(),
 });
 /** A holding, with the facts that show later whether it has been changed. */
@@ -78,7 +78,8 @@ export function isOpen(
   fleet: FleetSecrets,
 ): boolean {
   if (advice === undefined) return false;
-  if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.includes(caPem.trim()) ?? true;
+  // After a rekey the founding CA stays in the file, behind the new one.
+  if (caPem !== undefined) return fleet.rootCa?.data?.["ca.crt"]?.startsWith(caPem.trim()) ?? true;
   if (place === undefined) return true;
   const secret = fleet.secret(place.namespace, place.name);
   if (secret === undefined) return endsWithSecret !== true;
