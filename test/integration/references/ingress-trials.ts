@@ -53,6 +53,20 @@ export const ingressTrials: Trials = {
 
     await shop.patch("Ingress", "partial", ingress(host));
     await team.create("Ingress", "wide", ingress("*.example"));
+    // A wildcard of another namespace does not keep a host's owner from adding paths.
+    await team.create("Ingress", "more", ingress("b.sites.test", "web", "/more"));
+
+    const certified = (name: string) => ({ spec: { ...ingress(name).spec, tls: [{ hosts: ["*.apps.test"] }] } });
+    await shop.create("Ingress", "certified", certified("a.apps.test"));
+    await fleet.pass(1000);
+    await team.create("Ingress", "plain", ingress("b.apps.test"));
+    const refusal = "the host *.apps.test belongs to the older Ingress shop/certified";
+    await expectRefused(team.tryCreate("Ingress", "certified", certified("c.apps.test")), refusal);
+    await shop.in("team").create("Ingress", "certified", certified("c.apps.test"));
+    await expectRefused(team.tryPatch("Ingress", "certified", ingress("*.apps.test")), refusal);
+    await fleet.pass(1000);
+    expect(await team.events("certified")).not.toContain("HostNotShared");
+
     await shop.create("Ingress", "any", ingress(undefined));
     await expectRefused(team.tryCreate("Ingress", "any", ingress(undefined, "web", "/login")), "for any host");
   },

@@ -27,11 +27,15 @@ export class HostOwners {
 
   /** The hosts that the Ingress names although they belong to another namespace. */
   foreignHosts(ingress: Ingress): readonly ForeignUse[] {
-    return Array.from(new Set(ingressHosts(ingress))).flatMap((host) => {
+    return Array.from(new Set(ingressHosts(ingress))).flatMap((host): ForeignUse | [] => {
       const owner = this.#foreignOwner(host, ingress);
       if (owner === undefined) return [];
       const message = `the host ${host} belongs to the older Ingress ${ingressKey(owner)}: choose another host, or ${askToShare(ingress)}`;
-      return { ingress, reason: "HostNotShared", target: host, message, hostOwner: owner };
+      const use: ForeignUse = { ingress, reason: "HostNotShared", target: host, message, hostOwner: owner };
+      // Charts often name one wildcard certificate in many namespaces. That alone takes no requests.
+      const isCertificateOnly = host.startsWith("*.") && !hasRuleFor(ingress, host);
+      if (!isCertificateOnly) return use;
+      return { ...use, target: `certificate of ${host}`, trustedIn: owner.metadata.namespace ?? "" };
     });
   }
 
@@ -41,15 +45,24 @@ export class HostOwners {
     const hasAllHosts = hasRuleWithoutHost(ingress) || ingress.spec.defaultBackend !== undefined;
     // The proxy tries wildcards, and then rules without a host, for the paths that a host does not route.
     const covered = Array.from(this.#byHost.keys()).filter(
-      (host) => host !== anyHost && !hosts.has(host) && (hasAllHosts || hosts.has(wildcardOf(host))),
+      (host) => host !== anyHost && !hosts.has(host) && (hasAllHosts || hasRuleFor(ingress, wildcardOf(host))),
     );
     // It prefers a host to a wildcard, and a long path to a short one.
-    const belowWildcards = Array.from(hosts).filter((host) => !hosts.has(wildcardOf(host)));
+    const belowWildcards = Array.from(hosts).filter(
+      (host) => !hasRuleFor(ingress, wildcardOf(host)) && this.#isTakenFromWildcard(host, ingress),
+    );
     return [
       ...belowWildcards.flatMap((host) => this.#overlap(ingress, host, wildcardOf(host))),
       ...(hasRuleWithoutHost(ingress) ? this.#overlap(ingress, "paths", anyHost) : []),
       ...this.#withUnroutedPaths(covered).flatMap((host) => this.#overlap(ingress, "unrouted paths", host)),
     ];
+  }
+
+  /** Whether a wildcard rule has the host's requests so far. If another Ingress names the host, its owner decides. */
+  #isTakenFromWildcard(host: string, user: Ingress): boolean {
+    const wildcard = wildcardOf(host);
+    const isNew = (this.#byHost.get(host) ?? []).every((each) => each === user);
+    return isNew && (this.#byHost.get(wildcard) ?? []).some((each) => hasRuleFor(each, wildcard));
   }
 
   #overlap(ingress: Ingress, part: string, host: string): readonly ForeignUse[] {
@@ -80,8 +93,12 @@ export class HostOwners {
   }
 }
 
-function hasRuleWithoutHost({ spec: { rules = [] } }: Ingress): boolean {
-  return rules.some(({ host }) => host === undefined);
+function hasRuleFor({ spec: { rules = [] } }: Ingress, host: string | undefined): boolean {
+  return rules.some((rule) => rule.host === host);
+}
+
+function hasRuleWithoutHost(ingress: Ingress): boolean {
+  return hasRuleFor(ingress, undefined);
 }
 
 /** The wildcard that matches the host: `*.example.org` for `a.example.org`. */

@@ -125,11 +125,15 @@ function findIngressProblems(ingresses: readonly Ingress[], world: IngressInputs
   ];
 }
 
-/** The API refuses new uses. These are from an earlier release, or their consent was withdrawn. */
+/**
+ * The API refuses new uses. These are from an earlier release, or their consent was withdrawn. Uses that a trusted author
+ * may make without consent are left out.
+ */
 function findForeignUses(ingresses: readonly Ingress[], world: IngressInputs): readonly IngressProblem[] {
   const owners = new HostOwners(ingresses);
   return ingresses
     .flatMap((ingress) => [...owners.foreignHosts(ingress), ...foreignBackends(ingress, (key) => world.service(key))])
+    .filter(({ trustedIn }) => trustedIn === undefined)
     .flatMap(({ ingress, reason, message, hostOwner }) => [
       { ingress, reason, message: `it is still served, but ${message}` },
       ...(hostOwner === undefined ? [] : [reportToOwner(hostOwner, ingress)]),
