@@ -8,12 +8,12 @@ import { successBody } from "../client/reply.ts";
 import { messageOf, UsageError } from "../lib/errors.ts";
 import { oneLine } from "../lib/one-line.ts";
 import type { HealthRow } from "../lib/parts/fault.ts";
-import { type Overview, overviewOfNamespace, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
+import { type Overview, overviewPath, overviewSchema } from "../protocol/telemetry/overview.ts";
 import { verdictText } from "../protocol/telemetry/verdict.ts";
 import type { CliActions, CliContext, OwnNode } from "./cli-actions.ts";
 import type { CliExtension } from "./command-set.ts";
 import type { PlaceFlags } from "./objects/object-options.ts";
-import { withNamespaceShare } from "./objects/with-share.ts";
+import { selectOverview, withNamespaceShare } from "./objects/with-share.ts";
 import { textTable } from "./output.ts";
 import { poll } from "./poll.ts";
 
@@ -48,7 +48,7 @@ export async function showFleetStatus(
 ): Promise<void> {
   const { api, fleet, server } = await withNamespaceShare(actions).connect(flags);
   const overview = overviewSchema.parse(successBody(await api.request({ method: "GET", path: overviewPath })));
-  const shown = flags.namespace === undefined ? overview : overviewOfNamespace(overview, flags.namespace);
+  const shown = selectOverview(overview, flags, io);
   io.out(`The fleet ${fleet} answers (asked ${server}).\n${overviewText(shown, extensions)}`);
 }
 

@@ -26,7 +26,7 @@ const claims = namespaces.map((namespace) => ({ namespace, name: "data", node: "
 // The other options are for requests that only an administrator may make.
 const operations = createOperations({
   plugins: fleet.api.plugins,
-  pluginSources: { api: fleet.api.asTransport(administrator), boards: repository, node: "b1" },
+  pluginSources: { api: fleet.api.asTransport(administrator), boards: repository, node: "b1", caSha256: "0f0f" },
   overview: async () => ({ applications: [], attention: [], claims }),
 } as Partial<OperationsOptions> as OperationsOptions);
 
@@ -92,10 +92,10 @@ async function bind(user: string, role: string): Promise<void> {
   });
 }
 
-function addBackup(digit: string, timeMs: number): void {
+function addBackup(digit: string, timeMs: number, authority = "0f"): void {
   const snapshot = digit.repeat(8);
   const saved = namespaces.map((namespace) => ({ claim: `${namespace}/data`, snapshot, files: 1, bytes: 1 }));
-  const tags = buildStateTags({ fleet: "home", authority: "0f", schedule: "nightly" }, saved);
+  const tags = buildStateTags({ fleet: "home", authority, schedule: "nightly" }, saved);
   repository.snapshots.push({ id: digit.repeat(64), time: new Date(timeMs).toISOString(), tags });
 }
 
@@ -129,13 +129,20 @@ beforeAll(async () => {
   await create("/apis/bramble.io/v1/backupschedules", { metadata: { name: "nightly" }, spec });
   addBackup("a", startMs);
   addBackup("b", createdMs);
+  addBackup("c", createdMs, "ee");
 });
 
 describe("the commands", () => {
-  it.each(["volume status", "backup list -o json"])("%s shows only the namespace's own", async (line) => {
+  it.each(["volume status -n team", "backup list -o json"])("%s shows only the namespace's own", async (line) => {
     const { code, out, err } = await bramble(line);
     expect([code, err]).toEqual([0, ""]);
     expect([out.includes("team"), out.includes("shop")]).toEqual([true, false]);
+  });
+
+  it.each(["volume status", "status --kubeconfig ann.yaml"])("%s warns that it shows one namespace", async (line) => {
+    const { code, out, err } = await bramble(line);
+    expect([code, out.includes("shop")]).toEqual([0, false]);
+    expect(err).toContain("this shows only the namespace team");
   });
 
   it("values show finds a board's variant by its labels", async () => {
@@ -178,6 +185,13 @@ describe("the share", () => {
     expect((await askShare("POST", backupObjectsPath, objects)).status).toBe(405);
     const { body } = await askShare("GET", "/apis/bramble.io/v1/backupschedules/nightly");
     expect([body.metadata.name, JSON.stringify(body).includes("/mnt")]).toEqual(["nightly", false]);
+  });
+
+  it("has no backups of another fleet that uses the same repository", async () => {
+    const { body } = await askShare("POST", backupListPath, { schedule: "nightly" });
+    expect(body.backups.map(({ id }: Loose) => id)).toEqual(["bbbbbbbb"]);
+    const objects = { schedule: "nightly", backup: "cccccccc", namespace: "team" };
+    expect((await askShare("POST", backupObjectsPath, objects)).status).toBe(405);
   });
 
   it("takes requests for an own volume, but no other change, and none from a viewer", async () => {

@@ -2,7 +2,8 @@
 import { ApiError } from "../../api/api-error.ts";
 import type { ApiReply, ApiTransport } from "../../api/exchange.ts";
 import { sharePath } from "../../protocol/namespace-share.ts";
-import type { CliActions } from "../cli-actions.ts";
+import { type Overview, overviewOfNamespace } from "../../protocol/telemetry/overview.ts";
+import type { CliActions, CliContext } from "../cli-actions.ts";
 import type { PlaceFlags } from "./object-options.ts";
 
 /** Returns actions whose connections repeat a refused request for the namespace's share of the fleet. */
@@ -14,6 +15,16 @@ export function withNamespaceShare<Actions extends Pick<CliActions, "connect">>(
       return { ...fleet, api: fallBackToShare(fleet.api, flags.namespace ?? fleet.namespace) };
     },
   };
+}
+
+/** Limits the overview to the namespace of `-n`. Warns if the user asked for the whole fleet, and got only a share. */
+export function selectOverview(overview: Overview, { namespace }: PlaceFlags, io: CliContext): Overview {
+  if (namespace !== undefined) return overviewOfNamespace(overview, namespace);
+  if (overview.namespace !== undefined)
+    io.err(
+      `Warning: this shows only the namespace ${overview.namespace}, because the whole fleet needs the ClusterRole cluster-admin: choose a namespace with -n\n`,
+    );
+  return overview;
 }
 
 function fallBackToShare(api: ApiTransport, namespace: string): ApiTransport {

@@ -153,7 +153,12 @@ export async function serveVoterApi(
       providerTokens: server.access.providerTokens,
       overview,
       plugins: server.plugins,
-      pluginSources: { api: client.transport, boards: boardStreams, node: identity.node },
+      pluginSources: {
+        api: client.transport,
+        boards: boardStreams,
+        node: identity.node,
+        caSha256: certificateSha256(caPem),
+      },
       keyring,
       caPem,
       version: bramble.version,

@@ -51,12 +51,15 @@ export const overviewSchema = z.object({
   /** Voters of 0.6.0 omit this field. */
   paths: z.array(pathSchema).optional(),
   upgrade: upgradeSummarySchema.optional(),
+  /** Set if the overview is limited to this namespace. */
+  namespace: z.string().optional(),
 });
 export type Overview = z.infer<typeof overviewSchema>;
 
 export function overviewOfNamespace({ applications, attention, claims, paths }: Overview, namespace: string): Overview {
   const isOwn = (entry: { readonly namespace?: string | undefined }) => entry.namespace === namespace;
   return {
+    namespace,
     applications: applications.filter(isOwn),
     attention: attention.filter(isOwn),
     claims: claims?.filter(isOwn),

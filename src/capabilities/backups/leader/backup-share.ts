@@ -1,6 +1,7 @@
 /** A namespace's share of the backups: what `bramble backup list` and `restore claim` need for its own claims. */
 import { namespaceResource } from "../../../api/kinds/namespace.ts";
 import { persistentVolumeClaimResource } from "../../../api/kinds/persistent-volume-claim.ts";
+import { parseTime } from "../../../api/meta/time.ts";
 import type { OperationSources } from "../../../apiserver/api-plugin.ts";
 import { outsideShare, type ShareRoute } from "../../../apiserver/operations/namespace-share.ts";
 import { ApiClient } from "../../../client/api-client.ts";
@@ -67,5 +68,10 @@ async function listOwnBackups(sources: OperationSources, namespace: string, body
     claims: backup.claims.filter(({ claim }) => isOwn(claim)),
     groups: backup.groups?.map((group) => group.filter(isOwn)).filter((group) => group.length > 0),
   });
-  return { backups: backups.filter(({ timeMs }) => timeMs >= backupsSinceMs(metadata)).map(reduceBackup), unreadable };
+  const sinceMs = backupsSinceMs(metadata);
+  const createdMs = parseTime(metadata.creationTimestamp ?? "") ?? 0;
+  // Other fleets may use the repository, and have a namespace of this name. Only a restore opens their earlier backups.
+  const isOpen = ({ timeMs, authority }: Backup) =>
+    timeMs >= sinceMs && (timeMs < createdMs || sources.caSha256.startsWith(authority));
+  return { backups: backups.filter(isOpen).map(reduceBackup), unreadable };
 }

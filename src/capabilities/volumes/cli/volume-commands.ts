@@ -3,9 +3,8 @@
 import type { Command } from "commander";
 import type { AdministratorFiles, CliActions, CliContext } from "../../../cli/cli-actions.ts";
 import { type Flags, namespacedCommand, sessionOpener } from "../../../cli/objects/object-options.ts";
-import { withNamespaceShare } from "../../../cli/objects/with-share.ts";
+import { selectOverview, withNamespaceShare } from "../../../cli/objects/with-share.ts";
 import { megabytes } from "../../../lib/byte-text.ts";
-import { overviewOfNamespace } from "../../../protocol/telemetry/overview.ts";
 import { formatDataLossTable, readOverview } from "./claim-losses.ts";
 import { restoreVolume, saveVolume, type TransferArchive } from "./copy-volume.ts";
 import { type Move, moveVolume } from "./move-claims.ts";
@@ -30,7 +29,7 @@ export function addVolumeCommands(program: Command, actions: CliActions & Volume
       .description("show the copies and backups of claims and hostPaths, and what is lost with their boards"),
   ).action(async (flags: Flags) => {
     const overview = await readOverview(await openShare(flags));
-    const shown = flags.namespace === undefined ? overview : overviewOfNamespace(overview, flags.namespace);
+    const shown = selectOverview(overview, flags, io);
     io.out(formatDataLossTable(shown) ?? "No claim has a volume on a board.\n");
   });
   namespacedCommand(volume.command("verify").description("compare a claim's copies with its volume, and repair them"))
