@@ -68,6 +68,8 @@ export interface AgentOptions {
   readonly dropKeptLogs?: () => Promise<void>;
   /** The address at which pods reach the API; undefined for the one in `defaultServiceRange`. */
   readonly apiAddress: string | undefined;
+  /** After a rekey, the id of the key that signs service account tokens. */
+  readonly tokenKeyId?: string | undefined;
   readonly nameResolution: Latest<NameResolution>;
   /** Nodes that this board cannot reach. Services do not use their endpoints while there are others. */
   readonly unreachable: Latest<ReadonlySet<string>>;
@@ -161,7 +163,12 @@ async function buildAgent(context: BoardContext, options: AgentOptions, signal: 
       starts: new Semaphore(parallelStartLimit(facts.memoryBytes)),
       makeSpace: async (bytes) => void (await makeSpace(disk, signal, { bytes })),
       onImagePulled: () => images.changed(),
-      tokens: new PodTokens({ questions: new TokenRequester(link, clock, random), clock, log }),
+      tokens: new PodTokens({
+        questions: new TokenRequester(link, clock, random),
+        keyId: options.tokenKeyId,
+        clock,
+        log,
+      }),
       report: (item) => mirrors.report(item),
     },
   );

@@ -191,6 +191,11 @@ export class ApiError extends Error {
     return new ApiError("Conflict", message, withCauses(pluralDetails(resource, name), causes));
   }
 
+  /** An operation on the whole fleet that its present state does not allow. */
+  static fleetConflict(message: string): ApiError {
+    return new ApiError("Conflict", message);
+  }
+
   /** A server-side apply that would change what other managers of the object's fields have set. */
   static applyConflict(message: string, causes: readonly Cause[]): ApiError {
     return new ApiError("Conflict", message, withCauses({}, causes));

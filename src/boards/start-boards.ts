@@ -106,7 +106,12 @@ export async function startBoards(options: BoardsOptions, signal: AbortSignal): 
         slices.answerPart(board, partQuestionSchema.parse(body));
       } else if (kind === "token") {
         const request = tokenRequestSchema.parse(body);
-        turns.take(() => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal));
+        const answer = () => answerTokenRequest({ client, links, cachedPod, log }, board, request, signal);
+        // A voter that has just started has no pods in its cache yet, and would refuse.
+        informers.whenSynced(signal).then(
+          () => turns.take(answer),
+          () => {},
+        );
       } else if (kind === "report") {
         desk.receive(board, reportSchema.parse(body));
       } else {

@@ -18,8 +18,10 @@ export interface LeaderContext extends ControllerContext {
   readonly serviceRange: ServiceRange;
   /** Reserved ports: a board never forwards these from its own address to a Service. */
   readonly keptPorts: readonly number[];
-  /** The CA certificate with which pods verify the API server. */
+  /** The certificate of the fleet's CA. */
   readonly caPem: string;
+  /** The CA certificates with which pods verify the API server, if they differ from `caPem`. */
+  readonly podsCaPem?: string;
   /** The voters, which are the endpoints of the `kubernetes` Service. */
   readonly apiServers: ApiServersSource;
   /** The current time for schedules; undefined while the clock may be wrong. */

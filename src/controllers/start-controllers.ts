@@ -42,6 +42,7 @@ export function makeControllers(
   extensions: readonly ControllerExtension[],
 ): readonly Controller[] {
   const { kinds, presence, podCidr, serviceRange, keptPorts, caPem, apiServers, timeMs, timeZones } = context;
+  const { podsCaPem = caPem } = context;
   const hooks = mergeHooks(extensions);
   return [
     daemonSetController(context, hooks),
@@ -64,8 +65,8 @@ export function makeControllers(
     customResourceDefinitionController(context),
     apiServiceController(context, caPem, kinds),
     clusterRoleAggregationController(context),
-    serviceAccountController(context, caPem),
-    tokenSecretController(context, caPem),
+    serviceAccountController(context, podsCaPem),
+    tokenSecretController(context, podsCaPem),
     resourceQuotaController(context, kinds),
     kubernetesServiceController(context, apiServers, serviceRange.apiAddress),
     endpointSliceController(context),

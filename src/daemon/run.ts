@@ -10,7 +10,6 @@ import { FleetClock } from "../lib/fleet-clock.ts";
 import type { Logger } from "../lib/logger.ts";
 import { networkService } from "../network/network-services.ts";
 import type { Board } from "../platform/board/board.ts";
-import { BoardCredentials } from "../platform/board/board-credentials.ts";
 import type { BoardIdentity } from "../platform/host/board-identity.ts";
 import { databaseHolder } from "../platform/host/database-holder.ts";
 import { gatherRequirementFacts } from "../platform/host/doctor/requirement-facts.ts";
@@ -27,6 +26,7 @@ import { clockFloor } from "./board/parts/clock.ts";
 import { startBoard } from "./board/start-board.ts";
 import { ownAddresses, waitForNewAddress } from "./board/watch-address.ts";
 import { missingRequirements, overlappingNetworks } from "./preflight.ts";
+import { openCredentials } from "./rekey/board-rekeys.ts";
 import { VoterMembership } from "./voter/voter-membership.ts";
 
 /** A stop that takes longer than this hangs, and the process exits so that the supervisor can restart it. */
@@ -35,8 +35,8 @@ const stopMsMax = 20_000;
 const changeCountsMs = 3_600_000;
 
 /**
- * Resolves after SIGTERM or SIGINT, when everything has stopped; pods run on. When the board's address changes, everything
- * but the process stops and starts again. Throws `UsageError`.
+ * Resolves after SIGTERM or SIGINT, when everything has stopped; pods run on. When the board's address or CA changes,
+ * everything but the process stops and starts again. Throws `UsageError`.
  */
 export async function runBoard(options: RunOptions): Promise<void> {
   const hasIdentity = (path: string) => existsSync(join(options.dataDir, path, "identity.json"));
@@ -54,14 +54,20 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
   const first = await directory.readIdentity();
   const log = pinoLogger(options.logLevel).with({ node: first.node });
   if (!first.voterOnly) await requireRunnable(first, directory, log);
-  const credentials = new BoardCredentials(await directory.readPki());
-  const time = new FleetClock(systemClock, await clockFloor(credentials.current.certificatePem, directory));
+  const { certificatePem } = (await openCredentials(directory)).current;
+  const time = new FleetClock(systemClock, await clockFloor(certificatePem, directory));
   const fail = exitOnBugs(log);
   const stopRequested = abortOnStopSignals();
   stop?.addEventListener("abort", () => stopRequested.abort(stop.reason), { once: true });
   const heap = tuneHeap(systemClock);
   const manager = serviceManager({ env: process.env, run: runCommand, clock: systemClock, log });
-  const own = { credentials, directory, time, environment: { clock: time, random: systemRandom, log } };
+  const own = { directory, time, environment: { clock: time, random: systemRandom, log } };
+  const readBoard = async () =>
+    buildBoard(options, {
+      ...own,
+      identity: await directory.readIdentity(),
+      credentials: await openCredentials(directory),
+    });
   let isFirst = true;
   const onStarted = async () => {
     heap.loosen();
@@ -71,10 +77,9 @@ async function runMember(options: RunOptions, stop?: AbortSignal): Promise<void>
   const run = { manager, fail, onStarted, signal: stopRequested.signal, movesMs: [] };
   if (first.voterOnly) {
     const { runVoterOnly } = await import("./voter-only/run-voter-only.ts");
-    await runVoterOnly(buildBoard(options, { ...own, identity: first }), run);
+    while (!run.signal.aborted) await runVoterOnly(await readBoard(), run);
   }
-  while (!run.signal.aborted && !existsSync(directory.cloneMarkPath))
-    await runUntilChange(buildBoard(options, { ...own, identity: await directory.readIdentity() }), run);
+  while (!run.signal.aborted && !existsSync(directory.cloneMarkPath)) await runUntilChange(await readBoard(), run);
   if (!run.signal.aborted) {
     const { idleAsClone } = await import("./board/stand-aside.ts");
     await onStarted();
@@ -133,7 +138,7 @@ interface Run {
   readonly movesMs: number[];
 }
 
-/** Runs the board and its voter, if any, until the signal, an address change, or the board's refusal as a clone. */
+/** Runs the board and its voter, if any, until the signal, a new address or CA, or the board's refusal as a clone. */
 async function runUntilChange(board: Board, run: Run): Promise<void> {
   const { manager, fail, signal, movesMs } = run;
   const { identity, directory, environment } = board;
@@ -156,7 +161,7 @@ async function runUntilChange(board: Board, run: Run): Promise<void> {
     ownAddresses,
     systemClock,
     question,
-    AbortSignal.any([signal, refused.signal]),
+    AbortSignal.any([signal, refused.signal, board.credentials.superseded]),
   );
   if (original.value !== undefined) await writeDurably(directory.cloneMarkPath, `${original.value}\n`);
   if (signal.aborted) {

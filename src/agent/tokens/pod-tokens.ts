@@ -6,7 +6,7 @@ import type { Pod } from "../../api/kinds/pod.ts";
 import type { Clock } from "../../lib/clock.ts";
 import { messageOf } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
-import { freshForMs, newTokenFreshMs } from "./token-life.ts";
+import { freshForMs, newTokenFreshMs, signingKeyId } from "./token-life.ts";
 import type { TokenRequester } from "./token-requester.ts";
 
 /** The delay before a failed token request is retried. */
@@ -29,6 +29,8 @@ interface Held {
 
 export interface PodTokensOptions {
   readonly questions: Pick<TokenRequester, "ask">;
+  /** After a rekey, the id of the new signing key. Tokens of other keys are replaced at once. */
+  readonly keyId?: string | undefined;
   readonly clock: Clock;
   readonly log: Logger;
 }
@@ -99,8 +101,9 @@ export class PodTokens {
   }
 
   #adoptPublishedToken(published: string | undefined): Held {
-    const { clock } = this.#options;
-    const freshMs = published === undefined ? 0 : freshForMs(published, clock.nowMs());
+    const { clock, keyId } = this.#options;
+    const isUsable = published !== undefined && (keyId === undefined || signingKeyId(published) === keyId);
+    const freshMs = isUsable ? freshForMs(published, clock.nowMs()) : 0;
     return { token: published, renewAtMs: clock.monotonicMs() + freshMs };
   }
 

@@ -6,6 +6,7 @@ const renewAtShare = 0.8;
 /** A token is replaced at least once a day, however long it is valid. */
 const renewAfterMsMax = 24 * 3_600_000;
 
+const headerSchema = z.object({ kid: z.string() });
 const claimsSchema = z.object({ iat: z.number(), exp: z.number() });
 
 /**
@@ -24,6 +25,12 @@ export function freshForMs(token: string, nowMs: number): number {
 export function newTokenFreshMs(token: string): number {
   const claims = claimsOf(token);
   return claims === undefined ? 0 : renewAfterMs(claims);
+}
+
+/** The id of the key that has signed the token. */
+export function signingKeyId(token: string): string | undefined {
+  const [header = ""] = token.split(".");
+  return jsonAs(headerSchema, Buffer.from(header, "base64url").toString())?.kid;
 }
 
 function renewAfterMs({ iat, exp }: z.infer<typeof claimsSchema>): number {

@@ -6,7 +6,7 @@ import type { ReplicatedStore } from "../../replication/ports.ts";
 import { revision } from "../../store/types.ts";
 
 /** Outside `/registry/`, so no API request reaches it. */
-const serviceAccountKeyKey = "/bramble/service-account-key";
+export const serviceAccountKeyKey = "/bramble/service-account-key";
 
 const retrySeconds = 1;
 
@@ -19,14 +19,19 @@ export interface ServiceAccountKey {
   readonly jwk: JWK;
 }
 
+/** Returns a new private key as PEM. */
+export function newServiceAccountKey(): string {
+  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
+  return privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+}
+
 /** Creates the signing key if the fleet has none. The leader calls this. Store errors propagate. */
 export async function ensureServiceAccountKey(
   store: Pick<ReplicatedStore, "reader" | "readBarrier" | "transact">,
 ): Promise<void> {
   await store.readBarrier();
   if ((await store.reader.get(serviceAccountKeyKey)) !== undefined) return;
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  const value = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
+  const value = newServiceAccountKey();
   // A conflict means that another leader created a key, which works equally well.
   await store.transact({
     compares: [{ key: serviceAccountKeyKey, modRevision: revision(0) }],
@@ -49,12 +54,13 @@ export class ServiceAccountKeys {
     if (stored === undefined) {
       throw ApiError.serviceUnavailable("the key that signs tokens does not exist yet; try again", retrySeconds);
     }
-    if (this.#known?.pem !== stored.value) this.#known = { pem: stored.value, key: await openKey(stored.value) };
+    if (this.#known?.pem !== stored.value)
+      this.#known = { pem: stored.value, key: await openServiceAccountKey(stored.value) };
     return this.#known.key;
   }
 }
 
-async function openKey(pem: string): Promise<ServiceAccountKey> {
+export async function openServiceAccountKey(pem: string): Promise<ServiceAccountKey> {
   const privateKey = createPrivateKey(pem);
   const publicKey = createPublicKey(privateKey);
   const jwk = await exportJWK(publicKey);

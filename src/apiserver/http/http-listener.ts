@@ -7,9 +7,10 @@ import { createPrivateKey, X509Certificate } from "node:crypto";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { createServer, type ServerOptions } from "node:https";
 import type { AddressInfo, Socket } from "node:net";
+import { createServer as createTlsServer, type Server as TlsServer } from "node:tls";
 import { ApiError } from "../../api/api-error.ts";
 import type { Clock } from "../../lib/clock.ts";
-import { UsageError } from "../../lib/errors.ts";
+import { messageOf, UsageError } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/logger.ts";
 import { distrust } from "../authentication/authenticate.ts";
 import { isOfBoard, type RemovedBoards, removedReason, revokedReason } from "../joining/removed-boards.ts";
@@ -23,6 +24,13 @@ export interface TlsFiles {
   readonly keyPem: string;
   /** The fleet's CA. It signs client certificates, and a joining board checks it before sending its token. */
   readonly caPem: string;
+}
+
+/** Other certificates for some of the listener's own addresses. */
+export interface TlsByAddress {
+  applies(localAddress: string): boolean;
+  /** Called once for each address, and again after a failure. */
+  filesFor(localAddress: string): Promise<TlsFiles>;
 }
 
 export interface HttpListenerOptions {
@@ -54,6 +62,8 @@ export interface HttpListener {
   close(): Promise<void>;
   /** Uses a renewed certificate for new connections only. If it is unusable, throws and keeps the old one. */
   setTls(tls: TlsFiles): void;
+  /** Takes effect for new connections. Call it only once. */
+  setTlsByAddress(choice: TlsByAddress): void;
   readonly port: number;
 }
 
@@ -134,10 +144,43 @@ export function createHttpListener({ tls, address, port, clock, removed, log }: 
       requireUsable(renewed);
       server.setSecureContext(secureContext(renewed));
     },
+    setTlsByAddress: (choice) => divertHandshakes(server, choice, log),
     get port() {
       return boundPort;
     },
   };
+}
+
+/** Lets another TLS server make the handshakes at the chosen addresses, and pass its connections back to `server`. */
+function divertHandshakes(server: TlsServer, choice: TlsByAddress, log: Logger): void {
+  const usual = server.listeners("connection");
+  const diverted = new Map<string, Promise<TlsServer>>();
+  const open = async (address: string) => {
+    const tls = await choice.filesFor(address);
+    const options = { ...serverOptions, ...secureContext(tls), cert: tls.certPem };
+    return createTlsServer(options, (socket) => server.emit("secureConnection", socket)).on(
+      "tlsClientError",
+      (_, socket) => socket.destroy(),
+    );
+  };
+  server.removeAllListeners("connection").on("connection", (socket: Socket) => {
+    const { localAddress = "" } = socket;
+    if (!choice.applies(localAddress)) {
+      for (const listener of usual) listener.call(server, socket);
+      return;
+    }
+    const opening = diverted.get(localAddress) ?? open(localAddress);
+    diverted.set(localAddress, opening);
+    socket.on("error", () => socket.destroy());
+    opening.then(
+      (other) => socket.destroyed || other.emit("connection", socket),
+      (error: unknown) => {
+        log.warn("the API has no certificate for one of its addresses", { localAddress, reason: messageOf(error) });
+        diverted.delete(localAddress);
+        socket.destroy();
+      },
+    );
+  });
 }
 
 const serverOptions: ServerOptions = {

@@ -24,7 +24,7 @@ export interface ApiServices
 }
 
 export function serveHttp(
-  listener: HttpListener,
+  listener: Pick<HttpListener, "serve">,
   { build, boardStreams: boards, telemetry, ...services }: ApiServices,
 ): void {
   const streams = new StreamServer({ ...services, boards });

@@ -1,12 +1,17 @@
 /** Verifies a board's certificate outside TLS, for renewal: the only request that accepts an expired one. */
+
 import { X509Certificate } from "node:crypto";
-import type { VoterId } from "../../replication/ports.ts";
+import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "./board-record.ts";
+import { successionKey } from "./stored-succession.ts";
 
 export interface CertifiedBoard {
   readonly node: string;
   /** The voter ID in the certificate, if it has one. */
   readonly voterId?: VoterId;
   readonly certificate: X509Certificate;
+  /** The fleet's present CA has not signed the certificate: only its key counts. */
+  readonly isKnownByKey?: boolean;
 }
 
 const clientAuthentication = "1.3.6.1.5.5.7.3.2";
@@ -32,4 +37,24 @@ export function certifiedBoard(der: Uint8Array, caPem: string): CertifiedBoard |
   const [, voterNode, suffix] = voterPattern.exec(uris[0] ?? "") ?? [];
   const isVoter = uris.length === 1 && voterNode === node && names.includes("O=bramble:voters");
   return { node, certificate, ...(isVoter && { voterId: `${node}.${suffix}` as VoterId }) };
+}
+
+/**
+ * In a rekeyed fleet, the board whose recorded key is in the certificate. A thief may have a former CA's key, so the
+ * signature and the role in the certificate prove nothing, and its name only selects the record.
+ */
+export async function boardKnownByKey(
+  der: Uint8Array,
+  { reader, members }: Pick<ReplicatedStore, "reader" | "members">,
+): Promise<CertifiedBoard | undefined> {
+  if ((await reader.get(successionKey)) === undefined) return undefined;
+  const certificate = new X509Certificate(der);
+  const node = boardPattern.exec(certificate.subject.split("\n")[0] ?? "")?.[1];
+  if (node === undefined) return undefined;
+  const record = await reader.get(boardRecordKey(node));
+  if (record === undefined || parseBoardRecord(record.value).publicKeySha256 !== publicKeySha256(certificate)) {
+    return undefined;
+  }
+  const voterId = members.find((member) => member.node === node)?.id;
+  return { node, certificate, isKnownByKey: true, ...(voterId !== undefined && { voterId }) };
 }

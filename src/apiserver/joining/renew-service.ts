@@ -16,15 +16,15 @@ type RenewOptions = Pick<JoinServiceOptions, "store" | "openAuthority" | "fleet"
 const forbiddenTo = { group: "", plural: "boards" };
 
 /**
- * An expired certificate may be used for renewal only, and only while the fleet has the board's Node with the same key.
- * A voter stays a voter unless it was removed. Throws `ApiError`.
+ * An expired certificate, or one of a former CA, may be used for renewal only, and only while the fleet has the board's
+ * Node with the same key. A voter stays a voter unless it was removed. Throws `ApiError`.
  */
 export async function renew(options: RenewOptions, board: CertifiedBoard, body: unknown): Promise<RenewAnswer> {
   const { store, fleet, clock, log } = options;
   const { node, voterId, certificate } = board;
   const request = parseRequest(body);
   await store.readBarrier();
-  await requireKnown(options, board, Date.parse(certificate.validTo) < clock.nowMs());
+  await requireKnown(options, board, board.isKnownByKey ?? Date.parse(certificate.validTo) < clock.nowMs());
   const isStillVoter = store.members.some(({ id }) => id === voterId);
   const authority = await options.openAuthority();
   const certificatePem = await signOrRefuse(() =>

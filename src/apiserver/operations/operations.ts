@@ -27,7 +27,7 @@ import { listCertificates, revokeCertificates } from "../authentication/certific
 import type { ProviderTokens } from "../authentication/oidc/provider-tokens.ts";
 import { encryptionStatus } from "../encryption/encryption-status.ts";
 import { type RotateKeyOptions, rotateKey } from "../encryption/rotate-key.ts";
-import { certifiedBoard } from "../joining/certified-board.ts";
+import { boardKnownByKey, certifiedBoard } from "../joining/certified-board.ts";
 import { type BoardCaller, type RejoinOptions, rejoin, reportMembership } from "../joining/rejoin-service.ts";
 import { leave, type RemoveBoardOptions, removeBoard } from "../joining/remove-board.ts";
 import { renew } from "../joining/renew-service.ts";
@@ -115,7 +115,7 @@ export function createOperations(options: OperationsOptions): Operations {
   return {
     share: async (request) => answerShare(shareRoutes, options.pluginSources, request),
     async renew(certificate, body) {
-      const board = certifiedBoard(certificate, options.caPem);
+      const board = certifiedBoard(certificate, options.caPem) ?? (await boardKnownByKey(certificate, options.store));
       if (board === undefined) throw ApiError.unauthorized("only a board of the fleet may renew its certificate");
       return renew(options, board, await body());
     },

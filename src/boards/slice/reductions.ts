@@ -33,6 +33,8 @@ export interface FleetVoter {
   readonly address: string;
   /** A learner does not serve boards yet. */
   readonly role?: "voter" | "learner";
+  /** The voter has the CA of a rekey, and serves pods at its address in the mesh. */
+  readonly isRekeyed?: boolean;
 }
 
 /** Converts an object for a slice, keeping all fields except `managedFields`. */
@@ -115,7 +117,9 @@ export function namespaceForBoard(namespace: Namespace): SliceObject {
 
 /** The voters' addresses as an object of the slice: `Fleet /fleet`. */
 export function fleetObject(voters: readonly FleetVoter[]): SliceObject {
-  const sorted = voters.map(({ node, address }) => ({ node, address })).sort((a, b) => (a.node < b.node ? -1 : 1));
+  const sorted = voters
+    .map(({ node, address, isRekeyed }) => ({ node, address, ...(isRekeyed && { isRekeyed }) }))
+    .sort((a, b) => (a.node < b.node ? -1 : 1));
   return {
     apiVersion: "bramble.io/v1",
     kind: "Fleet",

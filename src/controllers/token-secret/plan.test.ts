@@ -24,14 +24,14 @@ function secret(data: Record<string, string> = {}, annotations: Record<string, s
   };
 }
 
-it("is filled with the certificate, the namespace and a token, and left alone from then on", () => {
+it("is filled with the certificate, the namespace and a token, and left alone until the fleet has another CA", () => {
   const plan = planTokenSecret(secret(), account, caPem);
   if (plan.step !== "fill") throw new Error(plan.step);
   expect(plan.needsToken).toBe(true);
   expect(plan.secret.data?.["namespace"]).toBe("ZmFybQ==");
   const filled = { ...plan.secret, data: { ...plan.secret.data, token: "dG9rZW4=" } };
   expect(planTokenSecret(filled, account, caPem)).toEqual({ step: "none" });
-  expect(planTokenSecret(filled, account, "another\n")).toMatchObject({ step: "fill", needsToken: false });
+  expect(planTokenSecret(filled, account, "another\n")).toMatchObject({ step: "fill", needsToken: true });
 });
 
 it.each<[string, Secret, ServiceAccount | undefined, string]>([

@@ -30,7 +30,9 @@ export function planTokenSecret(secret: Secret, account: ServiceAccount | undefi
   if (uid === undefined || (knownUid !== undefined && knownUid !== uid)) return { step: "remove" };
   const known = { "ca.crt": base64OfText(caPem), namespace: base64OfText(metadata.namespace ?? "") };
   const isComplete = Object.entries(known).every(([key, value]) => data?.[key] === value);
-  const needsToken = (data?.["token"] ?? "") === "";
+  // A rekey replaces the CA together with the key that signs tokens.
+  const isOfFormerCa = knownUid !== undefined && (data?.["ca.crt"] ?? known["ca.crt"]) !== known["ca.crt"];
+  const needsToken = (data?.["token"] ?? "") === "" || isOfFormerCa;
   if (isComplete && !needsToken && knownUid === uid) return { step: "none" };
   const annotations = { ...metadata.annotations, [uidAnnotation]: uid };
   return {

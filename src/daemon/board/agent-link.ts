@@ -3,6 +3,7 @@ import type { HomeLink } from "../../platform/board/board-part.ts";
 import { randomHex } from "../../platform/host/secure-random.ts";
 import { MqttAgentLink } from "../../platform/mqtt/mqtt-agent-link.ts";
 import { SharedAgentLink } from "../../platform/mqtt/shared/shared-agent-link.ts";
+import { noticeRekey } from "../rekey/notice-rekey.ts";
 import { sharedBrokerOf } from "./shared-broker.ts";
 
 /** The MQTT keep-alive on a metered link. A lost board is noticed after one and a half intervals. */
@@ -23,6 +24,7 @@ export function openAgentLink(board: Board): HomeLink {
     logger: log.with({ room: "link" }),
   };
   const shared = sharedBrokerOf(board);
-  if (shared === undefined) return new MqttAgentLink({ ...options, credentials: () => credentials.current });
+  if (shared === undefined)
+    return new MqttAgentLink({ ...options, credentials: () => credentials.current, onUnknownCa: noticeRekey(board) });
   return new SharedAgentLink({ ...options, start: randomHex(16), ...shared });
 }

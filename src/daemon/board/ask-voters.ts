@@ -9,7 +9,7 @@ import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
  * like `10.99.0.2:8883`. Throws at once on a 403, and otherwise the last voter's error.
  */
 export async function askVoters(
-  { identity, credentials }: Pick<Board, "identity" | "credentials">,
+  { identity, credentials }: Pick<Board, "identity"> & { readonly credentials: Pick<Board["credentials"], "current"> },
   brokers: readonly string[],
   { path, body }: { readonly path: string; readonly body: unknown },
   signal: AbortSignal,

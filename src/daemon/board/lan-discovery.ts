@@ -11,9 +11,9 @@ import { createLanOpener } from "../../platform/lan/lan-socket.ts";
 import { seekVoters } from "../../platform/lan/seek-voters.ts";
 import { type FleetKey, mdnsServiceName } from "../../platform/lan/voter-records.ts";
 
-/** Answers boards that search the LAN for a voter, until the signal aborts. Never rejects. */
-export async function answerOnLan(board: Board, signal: AbortSignal): Promise<void> {
-  const options = lanOptions(board);
+/** Answers boards that search the LAN for a voter of `caPem`, by default the present CA, until the signal aborts. Never rejects. */
+export async function answerOnLan(board: Board, signal: AbortSignal, caPem?: string): Promise<void> {
+  const options = lanOptions(board, caPem);
   const { address, ports } = board.identity;
   if (options !== undefined) await answerBoards({ ...options, voter: `${address}:${ports.mqtt}` }, signal);
 }
@@ -43,13 +43,13 @@ export async function findApiServersOnLan(address: string, fleet: FleetKey, port
   return brokers.map((broker) => `${hostOf(broker)}:${port}`);
 }
 
-function lanOptions({ identity, credentials, environment }: Board) {
+function lanOptions({ identity, credentials, environment }: Board, caPem = credentials.current.caPem) {
   const { fleet, address, sharedBroker } = identity;
   if (sharedBroker !== undefined) return undefined;
   const { clock, random, log } = environment;
   return {
     open: createLanOpener(address),
-    service: mdnsServiceName({ fleet, caPem: credentials.current.caPem }),
+    service: mdnsServiceName({ fleet, caPem }),
     clock,
     random,
     log: log.with({ room: "lan" }),

@@ -1,4 +1,5 @@
 /** Obtains the next certificate of a board, and of a voter's administrator. */
+
 import { hostOf } from "../../lib/endpoint.ts";
 import { messageOf } from "../../lib/errors.ts";
 import { sameJson } from "../../lib/same-json.ts";
@@ -7,6 +8,7 @@ import { writeKubeconfig } from "../../platform/host/clients/kubeconfig.ts";
 import { readKubeconfig, votersOfKubeconfig } from "../../platform/host/clients/read-kubeconfig.ts";
 import { homeOrder } from "../../platform/mqtt/home-order.ts";
 import { createCsrForKey } from "../../platform/pki/board-key.ts";
+import { isSignedBy } from "../../platform/pki/succession.ts";
 import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
 import type { VoterMembership } from "../voter/voter-membership.ts";
 import { askVoters } from "./ask-voters.ts";
@@ -52,8 +54,8 @@ async function findLocalAuthority({ board, membership }: Pick<CertificateOptions
 }
 
 /**
- * Writes the administrator's kubeconfig on a voter if it is missing, revoked, about to expire, or lists outdated voters.
- * Returns whether it is now up to date and recorded.
+ * Writes the administrator's kubeconfig on a voter if it is missing, revoked, about to expire or of a former CA, or
+ * lists outdated voters. Returns whether it is now up to date and recorded.
  */
 export async function keepAdministrator(
   { board, membership }: CertificateOptions,
@@ -73,18 +75,20 @@ export async function keepAdministrator(
       server: `https://${hostOf(member.address)}:${ports.api}`,
     }))
     .sort((one, other) => (one.node < other.node ? -1 : 1));
+  const { caPem } = board.credentials.current;
   const { certificatePem, keyPem } = present ?? {};
   const isGood =
     certificatePem !== undefined &&
     keyPem !== undefined &&
     !isDue(certificatePem) &&
+    isSignedBy(certificatePem, caPem) &&
     !certificates?.isRevoked(certificatePem);
   const record = async (pem: string) => (await certificates?.recordOwn(pem, node)) ?? true;
   if (isGood && text !== undefined && sameJson(votersOfKubeconfig(text, path), voters)) return record(certificatePem);
   const place = {
     fleet: present?.fleet ?? fleet,
     server: present?.server ?? `https://${address}:${ports.api}`,
-    caPem: board.credentials.current.caPem,
+    caPem,
     voters,
   };
   const credentials = isGood

@@ -11,6 +11,7 @@ import { rolloutCommands } from "../../capabilities/rollouts/cli/commands.ts";
 import { theftCommands } from "../../capabilities/theft/cli/theft-commands.ts";
 import { upgradeCommands } from "../../capabilities/upgrades/linux/commands.ts";
 import { claimOperations, volumeCommands } from "../../capabilities/volumes/linux/commands.ts";
+import { rekeyCommands } from "../../cli/rekey-command.ts";
 import { holdingFinders } from "./holdings.ts";
 
 export const commandSets = [
@@ -25,4 +26,7 @@ export const commandSets = [
   rolloutCommands,
   volumeCommands,
   theftCommands(holdingFinders),
+  rekeyCommands(async (files) =>
+    (await import("../../platform/host/clients/rekey-kubeconfig.ts")).openKubeconfigTarget(files),
+  ),
 ] as const;

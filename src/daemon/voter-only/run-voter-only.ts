@@ -19,7 +19,7 @@ export interface VoterOnlyRun {
   readonly signal: AbortSignal;
 }
 
-/** Resolves after the signal, when everything has stopped. Throws `UsageError`. */
+/** Resolves after the signal or a rekey, when everything has stopped. Throws `UsageError`. */
 export async function runVoterOnly(board: Board, { fail, onStarted, signal }: VoterOnlyRun): Promise<void> {
   const { identity, environment } = board;
   const { log } = environment;
@@ -29,8 +29,9 @@ export async function runVoterOnly(board: Board, { fail, onStarted, signal }: Vo
   membership.onRemoved = () => fail(noLongerVoterError(identity));
   const parts = startParts(board, membership);
   await onStarted();
-  if (!signal.aborted) await once(signal, "abort");
-  log.info("stopping", { signal: signal.reason });
+  const ending = AbortSignal.any([signal, board.credentials.superseded]);
+  if (!ending.aborted) await once(ending, "abort");
+  if (signal.aborted) log.info("stopping", { signal: signal.reason });
   await parts.stop();
   await membership.stop();
 }

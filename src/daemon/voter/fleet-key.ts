@@ -13,6 +13,8 @@ import { revision } from "../../store/types.ts";
 
 /** The store key of the CA's private key. It is outside `/registry/`, so no API request can read it. */
 export const fleetKeyKey = "/bramble/ca";
+/** After a rekey, the private key of the fleet's first CA, which pods still trust. Its prefix makes it confidential, too. */
+export const foundingKeyKey = `${fleetKeyKey}-founding`;
 
 /** Opens the CA with its key from the store. The key is not cached in memory. */
 export async function openStoredAuthority(

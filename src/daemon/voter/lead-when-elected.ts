@@ -5,6 +5,7 @@ import { serviceRangeOf } from "../../api/services/service-range.ts";
 import { ensureServiceAccountKey } from "../../apiserver/authentication/service-account-key.ts";
 import { ensureBootstrapObjects, ensureServiceRange } from "../../apiserver/bootstrap-objects.ts";
 import { ensurePrimary } from "../../apiserver/encryption/primary-key.ts";
+import { readSuccession } from "../../apiserver/joining/stored-succession.ts";
 import type { FleetPresence } from "../../boards/presence/fleet-presence.ts";
 import { ApiClient } from "../../client/api-client.ts";
 import { SharedInformers } from "../../client/shared-informers.ts";
@@ -22,6 +23,7 @@ import { boardTimeZones } from "../../platform/host/board-time-zones.ts";
 import { schedulerController } from "../../scheduler/scheduler.ts";
 import { leaderExtensions } from "../lists/controllers.ts";
 import { builtInKinds } from "../lists/kinds.ts";
+import { apiServersInMesh } from "../rekey/pods-api.ts";
 import { handOver } from "../voter-only/hand-over.ts";
 import { clientSigner, handOverFleetKey, recordOwnKey } from "./fleet-key.ts";
 import type { VoterApi } from "./voter-api.ts";
@@ -82,20 +84,24 @@ async function leadTerm(options: LeaderOptions, term: number, signal: AbortSigna
     await ensureServiceRange(client.transport, serviceRange.cidr);
   });
   if (signal.aborted) return;
+  const succession = await readSuccession(store.reader);
   presence.lead(signal);
+  const informers = new SharedInformers(client, environment);
+  const onLan = apiServersOf(options, signal);
   const { caPem } = board.credentials.current;
   const leader: Leader = {
     ...environment,
     metrics,
     client,
-    informers: new SharedInformers(client, environment),
+    informers,
     kinds: builtInKinds,
     presence,
     podCidr: board.identity.podCidr,
     serviceRange,
     keptPorts: reservedBoardPorts(board.identity.ports),
     caPem,
-    apiServers: apiServersOf(options, signal),
+    ...(succession !== undefined && { podsCaPem: `${caPem.trim()}\n${succession.foundingCaPem.trim()}\n` }),
+    apiServers: succession === undefined ? onLan : apiServersInMesh(onLan, store, informers),
     timeMs: () => board.time.scheduleMs,
     timeZones: boardTimeZones(),
     term,

@@ -1,21 +1,37 @@
-/** A voter that cannot start leaves nothing open, and one that has stopped can start again in the same process. */
+/** A voter that cannot start leaves nothing open, and one that has stopped can start again in the same process, as after a rekey. */
+
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it, onTestFinished } from "vitest";
+import { tokenSecret } from "../../api/board-token.ts";
+import { nodeResource, nodeSchema } from "../../api/kinds/node.ts";
+import { secretResource } from "../../api/kinds/secret.ts";
+import { serviceAccountResource } from "../../api/kinds/service-account.ts";
+import { successBody } from "../../client/reply.ts";
 import { FleetClock } from "../../lib/fleet-clock.ts";
+import { newTokenCredential } from "../../lib/join-token.ts";
 import { silentLogger } from "../../lib/logger.ts";
+import { eventually } from "../../lib/testing/eventually.ts";
 import type { Board } from "../../platform/board/board.ts";
 import { BoardCredentials } from "../../platform/board/board-credentials.ts";
-import { HttpsTransport } from "../../platform/host/clients/https-transport.ts";
+import { kubeconfigUser } from "../../platform/host/clients/administrator.ts";
+import { HttpsTransport, type HttpsTransportOptions } from "../../platform/host/clients/https-transport.ts";
 import { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { bramble } from "../../platform/host/release.ts";
 import { systemClock, systemRandom } from "../../platform/host/system-clock.ts";
+import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { rekeyAnswerSchema, rekeyPath } from "../../protocol/rekey-exchange.ts";
 import { initFleet } from "../commands/init.ts";
+import { joinFleet } from "../commands/join.ts";
+import { openCredentials } from "../rekey/board-rekeys.ts";
+import { followVoter } from "../rekey/follow-rekey.ts";
 import { startVoter } from "./start-voter.ts";
 
 const address = "127.0.0.1";
+const waitMs = 30_000;
 
 async function listeningServer(): Promise<Server> {
   const server = createServer().listen(0, "0.0.0.0");
@@ -69,4 +85,77 @@ it("starts once its last port is free, and again after it has stopped", async ()
     await voter.stop();
   }
   transport.close();
+});
+
+/** A running fleet of one voter, which a test rekeys and restarts as `bramble run` does. */
+async function fleetOfOne() {
+  const servers = await Promise.all([listeningServer(), listeningServer(), listeningServer()]);
+  const ports = { api: portOf(servers[0]), mqtt: portOf(servers[1]), telemetry: portOf(servers[2]) };
+  await Promise.all(servers.map(closed));
+  let board = await newVoter(ports);
+  const { directory, identity } = board;
+  const start = async () => {
+    if (identity.voterId === undefined) throw new Error("the founder of a fleet is a voter");
+    const started = await startVoter(board, identity.voterId, (error) => expect.unreachable(String(error)));
+    const findAccount = () =>
+      started.client.find(serviceAccountResource, { namespace: "kube-system", name: "default" });
+    await eventually("the voter leads", () => findAccount().catch(() => undefined), waitMs);
+    return started;
+  };
+  let voter = await start();
+  onTestFinished(() => voter.stop());
+  const server = `${address}:${ports.api}`;
+  let administrator: Omit<HttpsTransportOptions, "server"> = await kubeconfigUser({ dataDir: directory.path });
+  return {
+    async addNode(name: string, kubeletVersion: string) {
+      const node = { apiVersion: "v1", kind: "Node", metadata: { name }, status: { nodeInfo: { kubeletVersion } } };
+      await voter.client.create(nodeResource, nodeSchema.parse(node));
+    },
+    /** Joins a plain board whose clock stands in 1970. */
+    async join(name: string): Promise<Board> {
+      const credential = newTokenCredential(systemRandom);
+      const terms = { expiresMs: Date.now() + 3_600_000, voter: false, description: "" };
+      const secret = tokenSecret(credential, terms);
+      await voter.client.create(secretResource, secret);
+      const token = { ...credential, caSha256: certificateSha256(administrator.caPem) };
+      const own = new FleetDirectory(join(directory.path, name));
+      await joinFleet({ server, token, voter: false, dataDir: own.path, ports: identity.ports, name, address });
+      const clock = new FleetClock({ ...systemClock, nowMs: () => 0 }, 0);
+      const files = { identity: await own.readIdentity(), credentials: await openCredentials(own) };
+      return { ...board, ...files, directory: own, environment: { ...board.environment, clock }, time: clock };
+    },
+    async rekey(): Promise<string> {
+      const transport = new HttpsTransport({ ...administrator, server });
+      const reply = await transport.request({ method: "POST", path: rekeyPath, body: {} });
+      transport.close();
+      administrator = rekeyAnswerSchema.parse(successBody(reply));
+      await eventually("the voter has followed", () => board.credentials.superseded.aborted, waitMs);
+      await voter.stop();
+      board = { ...board, credentials: await openCredentials(directory) };
+      voter = await start();
+      return administrator.caPem;
+    },
+  };
+}
+
+it("after two rekeys, a board with a clock from 1970 follows, unless it has no Node", {
+  timeout: 120_000,
+}, async () => {
+  const fleet = await fleetOfOne();
+  const [away, deleted] = [await fleet.join("away"), await fleet.join("deleted")];
+  await fleet.addNode("away", bramble.kubeletVersion);
+  await fleet.rekey();
+  const caPem = await fleet.rekey();
+  await followVoter(away, address);
+  expect((await openCredentials(away.directory)).current.caPem).toBe(caPem);
+  await followVoter(deleted, address);
+  expect((await openCredentials(deleted.directory)).current).toEqual(deleted.credentials.current);
+});
+
+it("a fleet is not rekeyed while a board could not follow", { timeout: 120_000 }, async () => {
+  const fleet = await fleetOfOne();
+  await fleet.addNode("unknown", bramble.kubeletVersion);
+  await expect(fleet.rekey()).rejects.toThrow("it has no record of the key of unknown");
+  await fleet.addNode("older", bramble.kubeletVersion.replace(bramble.version, "0.6.0"));
+  await expect(fleet.rekey()).rejects.toThrow("older runs an older release");
 });

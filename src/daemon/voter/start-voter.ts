@@ -8,6 +8,7 @@ import { MetricRegistry } from "../../lib/metrics.ts";
 import type { Board } from "../../platform/board/board.ts";
 import { registerProcessMetrics } from "../../platform/host/measurements/process-metrics.ts";
 import type { ReplicatedStore, VoterId } from "../../replication/ports.ts";
+import { VoterRekeys } from "../rekey/voter-rekeys.ts";
 import { openAuditFile } from "./audit-file.ts";
 import { createVoterApi, openHttp, serveVoterApi } from "./voter-api.ts";
 import { openKeyring } from "./voter-keyring.ts";
@@ -71,14 +72,21 @@ async function startParts(
   await removed.read(state.store.reader);
   await certificates.read(state.store);
   const api = createVoterApi(board, state, { links, audit, metrics }, opened);
-  access.resolve(api.server.access);
+  const rekeys = new VoterRekeys(board, state.store, http);
+  await rekeys.isInStep();
+  void rekeys.whenInStep.then(() => access.resolve(api.server.access));
   const work = Promise.withResolvers<VoterWork>();
   const overview: VoterWork["overview"] = async (asker) => (await work.promise).overview(asker);
-  await serveVoterApi(board, state, api, { http, telemetry: telemetryService(board, telemetry), metrics, overview });
+  await serveVoterApi(board, state, api, {
+    http: { serve: (handlers) => http.serve(rekeys.guard(handlers)) },
+    telemetry: telemetryService(board, telemetry),
+    metrics,
+    overview,
+  });
   const stopping = new AbortController();
   void certificates.follow(state.store, stopping.signal);
   work.resolve(
-    startVoterWork(board, { state, api, links, telemetry, metrics, removed, fail }, stopping.signal, opened),
+    startVoterWork(board, { state, api, links, telemetry, metrics, removed, rekeys, fail }, stopping.signal, opened),
   );
   environment.log.info("voter is up", {
     voter: id,

@@ -27,6 +27,7 @@ import { secureRandom } from "../../platform/host/secure-random.ts";
 import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
 import { apiPlugins } from "../lists/api-plugins.ts";
 import { builtInKinds } from "../lists/kinds.ts";
+import { rekeyPlugin } from "../rekey/rekey-plugin.ts";
 import { BoardAgent } from "../voter-only/board-agent.ts";
 import { openStoredAuthority } from "./fleet-key.ts";
 import { type SilentSince, trackVoterSilence } from "./heard-voters.ts";
@@ -106,7 +107,7 @@ export function createVoterApi(
 }
 
 interface HttpParts extends Pick<OperationsOptions, "overview"> {
-  readonly http: HttpListener;
+  readonly http: Pick<HttpListener, "serve">;
   readonly telemetry: TelemetryService;
   readonly metrics: MetricRegistry;
 }
@@ -114,11 +115,12 @@ interface HttpParts extends Pick<OperationsOptions, "overview"> {
 /** Starts answering requests on `http`. */
 export async function serveVoterApi(
   board: Board,
-  { keyring, replicated, store }: VoterState,
+  state: VoterState,
   { server, client, boardStreams }: VoterApi,
   { http, telemetry, metrics, overview }: HttpParts,
 ): Promise<void> {
   const { identity, credentials, environment, time } = board;
+  const { keyring, replicated, store } = state;
   const { clock, log } = environment;
   const { fleet, ports, podCidr, serviceCidr, sharedBroker } = identity;
   const { caPem } = credentials.current;
@@ -152,13 +154,13 @@ export async function serveVoterApi(
       store: replicated,
       providerTokens: server.access.providerTokens,
       overview,
-      plugins: server.plugins,
       pluginSources: {
         api: client.transport,
         boards: boardStreams,
         node: identity.node,
         caSha256: certificateSha256(caPem),
       },
+      plugins: [...server.plugins, rekeyPlugin({ board, state, client })],
       keyring,
       caPem,
       version: bramble.version,

@@ -1,4 +1,5 @@
 /** Connects a voter with the other voters and with its boards, through its own broker or through a shared one. */
+
 import type { RemovedBoards } from "../../apiserver/joining/removed-boards.ts";
 import type { Board } from "../../platform/board/board.ts";
 import { countRetransmissions } from "../../platform/host/network/resent-packets.ts";
@@ -14,6 +15,7 @@ import type { BoardTelemetryCarrier } from "../../protocol/telemetry/carriers.ts
 import type { VoterId, VoterTransport } from "../../replication/ports.ts";
 import { answerOnLan } from "../board/lan-discovery.ts";
 import { sharedBrokerOf } from "../board/shared-broker.ts";
+import { noticeRekey } from "../rekey/notice-rekey.ts";
 
 export interface VoterLinks {
   readonly transport: VoterTransport;
@@ -73,6 +75,7 @@ export async function openVoterLinks(board: Board, id: VoterId, removed: Removed
     random,
     logger,
     credentials: () => credentials.current,
+    onUnknownCa: noticeRekey(board),
   });
   const forget = credentials.onChange((renewed) => broker.reload(renewed));
   const endWatch = watchSilentBoards(broker, clock);

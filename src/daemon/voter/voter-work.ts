@@ -13,6 +13,7 @@ import type { MetricRegistry } from "../../lib/metrics.ts";
 import type { Board } from "../../platform/board/board.ts";
 import type { TelemetryBroker } from "../../platform/mqtt/telemetry/telemetry-broker.ts";
 import { sliceExtensions } from "../lists/slices.ts";
+import type { VoterRekeys } from "../rekey/voter-rekeys.ts";
 import { leadWhenElected } from "./lead-when-elected.ts";
 import type { VoterApi } from "./voter-api.ts";
 import { missingKeyError } from "./voter-keyring.ts";
@@ -28,6 +29,7 @@ export interface VoterWorkOptions {
   readonly telemetry: TelemetryBroker;
   readonly metrics: MetricRegistry;
   readonly removed: RemovedBoards;
+  readonly rekeys: VoterRekeys;
   readonly fail: (error: unknown) => void;
 }
 
@@ -38,7 +40,7 @@ const syncMsMax = 5_000;
 /** Runs until `signal` aborts. Disposing of `opened` waits for the work to end. */
 export function startVoterWork(
   board: Board,
-  { state, api, links, telemetry, metrics, removed, fail }: VoterWorkOptions,
+  { state, api, links, telemetry, metrics, removed, rekeys, fail }: VoterWorkOptions,
   signal: AbortSignal,
   opened: AsyncDisposableStack,
 ): VoterWork {
@@ -72,7 +74,8 @@ export function startVoterWork(
       presence: channel,
       extensions: sliceExtensions,
       trustedNowMs: () => time.trustedNowMs,
-      voters: () => store.members,
+      voters: () =>
+        rekeys.isRekeyed ? store.members.map((member) => ({ ...member, isRekeyed: true })) : store.members,
       onVotersChange: (listener) => store.onMembers(listener),
     },
     signal,
@@ -80,7 +83,10 @@ export function startVoterWork(
   opened.defer(() => serving.catch((error: unknown) => log.debug("boards ended", { reason: messageOf(error) })));
   serving.catch((error: unknown) => fail(error));
   links.serveBoards();
-  const onMissing = (keyId: string) => fail(missingKeyError(directory, keyId));
+  void rekeys.follow(signal);
+  // The key of a rekey arrives only when the voter restarts.
+  const onMissing = (keyId: string) =>
+    void rekeys.isInStep().then((isInStep) => isInStep && fail(missingKeyError(directory, keyId)), fail);
   void followKeys(
     { store: replicated, self: id, keyring, onMissing, clock, log: log.with({ room: "encryption" }) },
     signal,

@@ -1,4 +1,5 @@
 import { messageOf, UsageError } from "../../lib/errors.ts";
+import type { Succession } from "../../protocol/rekey-exchange.ts";
 import type { BoardPki } from "../host/fleet-directory.ts";
 import { requireUsable } from "../mqtt/tls-credentials.ts";
 
@@ -7,11 +8,14 @@ import { requireUsable } from "../mqtt/tls-credentials.ts";
  * connection, servers use `onChange`.
  */
 export class BoardCredentials {
+  /** The rekeys that this board has followed; undefined if it has the CA with which it joined. */
+  readonly succession: Succession | undefined;
   #current: BoardPki;
+  readonly #superseded = new AbortController();
   readonly #listeners = new Set<(pki: BoardPki) => void>();
 
   /** Throws `UsageError` if the certificate, key or CA is unusable. */
-  constructor(pki: BoardPki) {
+  constructor(pki: BoardPki, succession?: Succession) {
     try {
       requireUsable(pki);
     } catch (cause) {
@@ -21,6 +25,16 @@ export class BoardCredentials {
       );
     }
     this.#current = pki;
+    this.succession = succession;
+  }
+
+  /** Aborts when the fleet has a new CA. The board then restarts its services with new credentials. */
+  get superseded(): AbortSignal {
+    return this.#superseded.signal;
+  }
+
+  supersede(): void {
+    this.#superseded.abort(new Error("the fleet has a new CA"));
   }
 
   get current(): BoardPki {

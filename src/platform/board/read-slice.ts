@@ -22,7 +22,9 @@ const meshNodeSchema = z.object({
 
 const fleetSchema = z.object({
   kind: z.literal("Fleet"),
-  spec: z.object({ voters: z.array(z.object({ node: z.string().default(""), address: z.string() })) }),
+  spec: z.object({
+    voters: z.array(z.object({ node: z.string().default(""), address: z.string(), isRekeyed: z.boolean().optional() })),
+  }),
 });
 
 export function nodesOfSlice(objects: readonly SliceObject[]): readonly MeshNode[] {
@@ -39,6 +41,10 @@ export interface SliceVoter {
 /** Reads the voters from the slice's Fleet object. Returns an empty list if there is none. */
 export function votersOfSlice(objects: readonly SliceObject[]): readonly SliceVoter[] {
   return objects.flatMap((object) => fleetSchema.safeParse(object).data?.spec.voters ?? []);
+}
+
+export function isSliceOfRekeyedFleet(objects: readonly SliceObject[]): boolean {
+  return objects.some((object) => fleetSchema.safeParse(object).data?.spec.voters.some(({ isRekeyed }) => isRekeyed));
 }
 
 /** This board's own control broker; undefined if it is not a voter. */

@@ -1,6 +1,6 @@
 /** A board's data directory: `identity.json`, which exists only on a member of a fleet, and the board's keys. */
 
-import { chmod, readFile, rm } from "node:fs/promises";
+import { chmod, readFile, rename, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
 import { makeDirectories } from "../../agent/volumes/make-path.ts";
@@ -16,6 +16,7 @@ import { syncDirectory, writeDurably } from "./write-durably.ts";
 export const clockFloorFile = "clock.json";
 export const keptKeysFile = "release-keys.json";
 const firstSignInFile = "first-sign-in.json";
+const rekeyFiles = { pending: "rekey-pending.json", done: "rekey.json" };
 
 export interface BoardPki {
   readonly caPem: string;
@@ -111,6 +112,23 @@ export class FleetDirectory {
   /** Replaces the board's certificate. The CA's must follow it in `certificatePem`. */
   async replaceCertificate(certificatePem: string): Promise<void> {
     await writeDurably(this.#pkiPath("board.crt"), certificatePem);
+  }
+
+  /** The rekey that the board must still complete, or the last one that it has completed. */
+  readRekey(stage: keyof typeof rekeyFiles): Promise<string | undefined> {
+    return readIfThere(this.#pkiPath(rekeyFiles[stage]));
+  }
+
+  writePendingRekey(text: string): Promise<void> {
+    return writeDurably(this.#pkiPath(rekeyFiles.pending), text);
+  }
+
+  /** Replaces the CA and the certificate. The rekey stays pending until both are written. */
+  async completeRekey(caPem: string, certificatePem: string): Promise<void> {
+    await writeDurably(this.#pkiPath("ca.crt"), caPem);
+    await this.replaceCertificate(certificatePem);
+    await rename(this.#pkiPath(rekeyFiles.pending), this.#pkiPath(rekeyFiles.done));
+    await syncDirectory(join(this.path, "pki"));
   }
 
   async replaceAdminKubeconfig(text: string): Promise<void> {

@@ -27,12 +27,13 @@ export class MqttAgentLink implements AgentLink, HomeStreamCarrier, HomeTelemetr
 
   /** Connects when `setVoters` is called. */
   constructor(options: MqttAgentLinkOptions) {
-    const { fleet, node, clock, random, credentials } = options;
+    const { fleet, node, clock, random, credentials, onUnknownCa } = options;
     this.#options = options;
     this.#link = new ReconnectingLink({
       clock,
       random,
       credentials,
+      onUnknownCa,
       logger: options.logger.with({ link: "home" }),
       clientId: boardClientId(node),
       backoff: boardBackoff,

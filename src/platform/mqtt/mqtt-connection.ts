@@ -52,10 +52,10 @@ export interface MqttConnectionOptions {
   /** `isRetained`: the broker kept the message from before this connection subscribed. */
   onMessage(topic: string, payload: Uint8Array, isRetained: boolean): void;
   /**
-   * Called once when the connection ends or cannot be made, but not after `close`. `isRefused`: the machine answers, and
-   * nothing listens at the port.
+   * Called once when the connection ends or cannot be made, but not after `close`. `code` is that of the socket's error,
+   * if there was one.
    */
-  onDown(reason: string, isRefused: boolean): void;
+  onDown(reason: string, code: unknown): void;
 }
 
 export class MqttConnection {
@@ -65,7 +65,7 @@ export class MqttConnection {
   #socket: TLSSocket | undefined;
   #up = false;
   #over = false;
-  #isRefused = false;
+  #errorCode: unknown;
   #reason = "the connection was closed";
 
   constructor(options: MqttConnectionOptions) {
@@ -168,7 +168,7 @@ export class MqttConnection {
     // mqtt.js passes on only errors that carry a code.
     socket.on("error", (error) => {
       this.#reason = messageOf(error);
-      this.#isRefused = "code" in error && error.code === "ECONNREFUSED";
+      this.#errorCode = "code" in error ? error.code : undefined;
     });
     this.#socket = socket;
     return socket;
@@ -198,7 +198,7 @@ export class MqttConnection {
     if (this.#over) return;
     this.#markClosed(this.#reason);
     this.#client.end(true);
-    this.#options.onDown(this.#reason, this.#isRefused);
+    this.#options.onDown(this.#reason, this.#errorCode);
   }
 
   #markClosed(reason: string): void {

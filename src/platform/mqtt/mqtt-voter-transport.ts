@@ -95,11 +95,12 @@ export class MqttVoterTransport implements VoterTransport {
   }
 
   #createLink(id: VoterId): ReconnectingLink {
-    const { clock, random, credentials } = this.#options;
+    const { clock, random, credentials, onUnknownCa } = this.#options;
     return new ReconnectingLink({
       clock,
       random,
       credentials,
+      onUnknownCa,
       logger: this.#options.logger.with({ link: "voter", to: id }),
       clientId: voterClientId(this.#options.self),
       backoff: voterBackoff,

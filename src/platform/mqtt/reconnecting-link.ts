@@ -16,6 +16,8 @@ export interface LinkContext {
   readonly logger: Logger;
   /** Called for every attempt, so that the next one uses a renewed certificate. Returns the same object until then. */
   readonly credentials: () => TlsCredentials;
+  /** Called if the server at `host` shows a certificate of a CA that this board does not trust. */
+  readonly onUnknownCa?: ((host: string) => void) | undefined;
 }
 
 export interface ReconnectingLinkOptions extends LinkContext {
@@ -116,9 +118,10 @@ export class ReconnectingLink {
         this.#upSinceMs = this.#options.clock.monotonicMs();
         this.#options.onConnection(true);
       },
-      onDown: (reason, isRefused) => {
+      onDown: (reason, code) => {
         this.#onDown(target, reason);
-        if (isRefused) this.#options.onRefused?.(target);
+        if (code === "ECONNREFUSED") this.#options.onRefused?.(target);
+        if (code === "SELF_SIGNED_CERT_IN_CHAIN") this.#options.onUnknownCa?.(target.endpoint.host);
       },
     });
   }

@@ -1,5 +1,5 @@
 /** The fleet's certificate authority, created by `bramble init`. Only it certifies boards. */
-import { createPrivateKey, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
+import { createPrivateKey, type KeyObject, randomBytes, type webcrypto, X509Certificate } from "node:crypto";
 import { defaultServiceRange } from "../../api/services/service-range.ts";
 import { TerminalError } from "../../lib/errors.ts";
 import { remembered } from "../../lib/remembered.ts";
@@ -46,6 +46,8 @@ export interface FleetAuthority {
    * Throws `TerminalError` when it is not a request, not signed by its own key, or its key not on P-256.
    */
   signBoard(request: SignBoardRequest): Promise<string>;
+  /** Certifies a key that the caller has identified as the board's. */
+  signBoardKey(publicKey: KeyObject, names: BoardNames): Promise<string>;
   /**
    * Signs a client-only certificate for the requested user and groups. Throws `TerminalError` if the request is
    * malformed, is not signed by its own key, or asks for a name reserved for the fleet.
@@ -59,7 +61,7 @@ export interface FleetAuthority {
   signFrontProxy(): Promise<KeyPair>;
 }
 
-/** Makes a new self-signed authority, valid for 20 years: a fleet is replaced before its root is. */
+/** Makes a new self-signed authority, valid for 20 years. */
 export async function createFleetAuthority(fleet: string, nowMs = Date.now()): Promise<AuthorityPems> {
   const x509 = await loadX509();
   const keys = await crypto.subtle.generateKey(keyAlgorithm, true, ["sign", "verify"]);
@@ -128,6 +130,10 @@ export function openFleetAuthority(
       const x509 = await loadX509();
       const publicKey = await verifiedPublicKey(x509, csrPem);
       return sign(x509, publicKey, boardSubject(names), boardAlternativeNames(names, apiAddress));
+    },
+    async signBoardKey(publicKey, names) {
+      const key = publicKey.toCryptoKey(keyAlgorithm, true, ["verify"]);
+      return sign(await loadX509(), key, boardSubject(names), boardAlternativeNames(names, apiAddress));
     },
     async signClient({ csrPem, lifetimeSeconds = Number.POSITIVE_INFINITY }) {
       const x509 = await loadX509();

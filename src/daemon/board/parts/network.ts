@@ -10,12 +10,20 @@ import { ApiServerSelector } from "../../../network/api-server-selector.ts";
 import type { BoardNetwork } from "../../../network/board-network.ts";
 import type { ReportRefusal } from "../../../network/kernel-support/ports.ts";
 import { dnsRouteFeed, networkService, rulesChangedFeed, unreachableFeed } from "../../../network/network-services.ts";
+import { gatewayOf } from "../../../network/render/links.ts";
 import { type ContextFor, combineParts, definePart, type RunningPart } from "../../../platform/board/board-part.ts";
-import { boardsOfSlice, nodesOfSlice, ownBrokerAddress, votersOfSlice } from "../../../platform/board/read-slice.ts";
+import {
+  boardsOfSlice,
+  isSliceOfRekeyedFleet,
+  nodesOfSlice,
+  ownBrokerAddress,
+  votersOfSlice,
+} from "../../../platform/board/read-slice.ts";
 import { answersTcp } from "../../../platform/host/network/is-reachable.ts";
 import { networkProbes } from "../../../platform/host/network/network-probes.ts";
 import { startNetwork } from "../../../platform/host/network/start-network.ts";
 import { homeOrder } from "../../../platform/mqtt/home-order.ts";
+import type { SliceObject } from "../../../protocol/board-link.ts";
 import { votersFeed } from "../board-services.ts";
 import { startNeighbours } from "./neighbours.ts";
 
@@ -83,20 +91,41 @@ async function startBoardNetwork(context: Context): Promise<RunningPart & { read
 }
 
 function startApiRoute(context: Context, network: BoardNetwork): RunningPart {
-  const { identity } = context.board;
+  const { identity, credentials } = context.board;
   const service = { address: serviceRangeOf(identity.serviceCidr).apiAddress, port: kubernetesServicePort };
   const selector = new ApiServerSelector({
     ...context,
     answers: answersTcp,
     onVoter: (voter) => network.routeApiTo({ service, voter }),
   });
-  context.services.voters.subscribe((brokers) => {
-    const order = homeOrder(identity.node, brokers, ownBrokerAddress(identity));
-    selector.setVoters(order.map((broker) => ({ address: hostOf(broker), port: identity.ports.api })));
+  // After a rekey, pods reach the API only within the mesh: see docs/design/rekey.md.
+  let inMesh: ReadonlyMap<string, string> | undefined;
+  const setVoters = () => {
+    const order = homeOrder(identity.node, context.services.voters.value, ownBrokerAddress(identity));
+    const addresses = order.flatMap((broker) => (inMesh === undefined ? hostOf(broker) : (inMesh.get(broker) ?? [])));
+    selector.setVoters(addresses.map((address) => ({ address, port: identity.ports.api })));
+  };
+  context.desired.followSlice(({ objects }) => {
+    // The stored slice may be from before the rekey; a board that joined after it has followed none.
+    if (credentials.succession === undefined && !isSliceOfRekeyedFleet(objects)) return;
+    inMesh = votersInMesh(objects);
+    setVoters();
   });
+  context.services.voters.subscribe(setVoters);
   // A change of the board's connection may mean that the voter which pods use has failed or returned.
   context.isConnected.subscribe(() => selector.check());
   return selector;
+}
+
+/** The voters' addresses in the mesh, by their control brokers. Voter-only machines have none. */
+function votersInMesh(objects: readonly SliceObject[]): ReadonlyMap<string, string> {
+  const ranges = new Map(nodesOfSlice(objects).map(({ metadata, spec }) => [metadata.name, spec?.podCIDR]));
+  return new Map(
+    votersOfSlice(objects).flatMap(({ node, address }) => {
+      const podCidr = ranges.get(node);
+      return podCidr === undefined ? [] : [[address, gatewayOf(podCidr).address] as const];
+    }),
+  );
 }
 
 /** Events for a pod outside the slice, such as a static pod, are recorded on the Node. */

@@ -46,6 +46,7 @@ import { directoryUse } from "../../../platform/host/volumes/directory-use.ts";
 import { tarArchiver } from "../../../platform/host/volumes/tar-archiver.ts";
 import { manifestFolder } from "../../../platform/manifests/manifest-folder.ts";
 import { manifestUrl } from "../../../platform/manifests/manifest-url.ts";
+import { latestRekey } from "../../../platform/pki/succession.ts";
 import type { HomeStreamCarrier } from "../../../protocol/board-streams/stream-carriers.ts";
 import type { HomeTelemetryCarrier } from "../../../protocol/telemetry/carriers.ts";
 
@@ -101,6 +102,7 @@ async function startPods(context: Context) {
       directoryUse,
       mounts: boardMounts,
       archiver: tarArchiver,
+      tokenKeyId: board.credentials.succession && latestRekey(board.credentials.succession).tokenKeyId,
       nameResolution: services.nameResolution,
       unreachable: services.unreachable,
       claims: services.claims,

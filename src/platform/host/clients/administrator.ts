@@ -81,7 +81,7 @@ async function reachFleet(files: AdministratorFiles, { mustAnswer = false } = {}
 }
 
 /** Reads the existing files listed in `KUBECONFIG`, as kubectl does, or else the given or default kubeconfig. */
-async function loadKubeconfigFiles(files: AdministratorFiles): Promise<readonly KubeconfigFile[]> {
+export async function loadKubeconfigFiles(files: AdministratorFiles): Promise<readonly KubeconfigFile[]> {
   const { kubeconfig, kubeconfigList } = files;
   if (kubeconfig !== undefined || kubeconfigList === undefined) return [await administratorKubeconfig(files)];
   const found = await Promise.all(kubeconfigList.split(delimiter).filter(Boolean).map(readIfThere));

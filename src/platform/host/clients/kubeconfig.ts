@@ -54,6 +54,6 @@ current-context: admin@${fleet}
 `;
 }
 
-function toBase64(text: string): string {
+export function toBase64(text: string): string {
   return Buffer.from(text).toString("base64");
 }

@@ -1,0 +1,113 @@
+/** `bramble rekey`: gives a running fleet a new CA, and new keys for tokens and Secrets. */
+import { ApiError } from "../api/api-error.ts";
+import type { ApiTransport } from "../api/exchange.ts";
+import { successBody } from "../client/reply.ts";
+import { messageOf, UsageError } from "../lib/errors.ts";
+import { rotateKeyPath } from "../protocol/operations-exchange.ts";
+import {
+  type RekeyAnswer,
+  type RekeyCheck,
+  rekeyAnswerSchema,
+  rekeyCheckPath,
+  rekeyCheckSchema,
+  rekeyPath,
+} from "../protocol/rekey-exchange.ts";
+import type { AdministratorFiles, CliActions, CliContext } from "./cli-actions.ts";
+import type { CommandSet } from "./command-set.ts";
+import { retry } from "./poll.ts";
+import { administratorOptions } from "./shared-options.ts";
+
+/** The file that receives the new credentials. */
+export interface KubeconfigTarget {
+  readonly path: string;
+  /** Selects that file once it is saved. */
+  readonly files: AdministratorFiles;
+  save(answer: RekeyAnswer): Promise<void>;
+}
+
+interface RekeyActions {
+  openKubeconfigTarget(files: AdministratorFiles): Promise<KubeconfigTarget>;
+}
+
+interface RekeyFlags extends AdministratorFiles {
+  readonly yes?: boolean;
+}
+
+const votersBack = { everyMs: 1_000, timeoutMs: 120_000 };
+const wayBack = "`bramble kubeconfig`, as root on a voter, prints a kubeconfig that works";
+
+export function rekeyCommands(openKubeconfigTarget: RekeyActions["openKubeconfigTarget"]): CommandSet<RekeyActions> {
+  return {
+    actions: { openKubeconfigTarget },
+    extend: (actions, io) => ({
+      commands: {
+        afterSnapshot(program) {
+          administratorOptions(
+            program.command("rekey").description("replace the fleet's CA and keys, after a voter was stolen"),
+          )
+            .option("-y, --yes", "do not ask for confirmation")
+            .action((flags: RekeyFlags) => rekey(actions, flags, io));
+        },
+      },
+    }),
+  };
+}
+
+async function rekey(actions: CliActions & RekeyActions, flags: RekeyFlags, io: CliContext): Promise<void> {
+  const { api, fleet } = await actions.connect(flags);
+  const check = await checkFleet(api);
+  const target = await actions.openKubeconfigTarget(flags);
+  io.err(consequences(check, target.path));
+  if (flags.yes !== true && !(await io.ask?.(`Rekey the fleet ${fleet}?`))) {
+    throw new UsageError("nothing was changed: confirm on a terminal, or add --yes");
+  }
+  // An interruption waits for this step, because the answer holds the only copy of the new credential.
+  await io.interruptible(() => commit(api, target));
+  io.err(`the fleet has new keys, and ${target.path} has your new certificate\nwaiting for the voters\n`);
+  // Every voter must confirm a rotation, so this also shows that all have followed.
+  const encryptAgain = async () => post((await actions.connect(target.files)).api, rotateKeyPath);
+  await retry(io, votersBack, () => true, encryptAgain).catch((cause: unknown) => {
+    throw new UsageError(
+      `the fleet has new keys, but not all voters are back (${messageOf(cause)}): they follow by themselves; then run \`bramble encryption rotate\``,
+      { cause },
+    );
+  });
+  io.out(`${fleet} is rekeyed: its voters refuse the old keys, and each board follows when it reaches a voter\n`);
+}
+
+async function checkFleet(api: ApiTransport): Promise<RekeyCheck> {
+  const reply = await api.request({ method: "POST", path: rekeyCheckPath, body: {} });
+  if (reply.status !== 404) return rekeyCheckSchema.parse(successBody(reply));
+  throw new UsageError(
+    "this voter cannot rekey, or not for this user: upgrade the fleet, and ask as its administrator",
+  );
+}
+
+async function commit(api: ApiTransport, target: KubeconfigTarget): Promise<void> {
+  try {
+    await target.save(rekeyAnswerSchema.parse(await post(api, rekeyPath)));
+  } catch (cause) {
+    if (cause instanceof ApiError && cause.code < 500) throw cause;
+    throw new UsageError(
+      `the fleet may have new keys, but ${target.path} does not (${messageOf(cause)}): ${wayBack}; run \`bramble rekey\` again with it`,
+      { cause },
+    );
+  }
+}
+
+function consequences({ boards }: RekeyCheck, path: string): string {
+  const names = boards.map(({ node, isAway }) => (isAway ? `${node} (away)` : node)).sort();
+  return `These boards get new certificates: ${names.join(", ")}.
+If one of them is stolen or unknown to you, stop now, and remove it with \`bramble boards remove\`.
+
+Pods keep running, and the API pauses for some seconds. These stop working:
+  - every kubeconfig and certificate of a person or program; ${path} gets a new one
+  - join tokens, signed-in browsers, telemetry readers, and copies of service account tokens
+
+A thief also knows what your Secrets contain, including the password of your backups. Change them afterwards.
+`;
+}
+
+async function post(api: ApiTransport, path: string): Promise<unknown> {
+  return successBody(await api.request({ method: "POST", path, body: {} }));
+}

@@ -1,0 +1,48 @@
+/**
+ * A rekey on a board's disk. The running board saves all that it needs in one file. The other files change only before its
+ * services start, so no connection of the old CA ever meets a new key, and a power cut only repeats the change.
+ */
+import { createPrivateKey } from "node:crypto";
+import { z } from "zod";
+import { BoardCredentials } from "../../platform/board/board-credentials.ts";
+import type { FleetDirectory } from "../../platform/host/fleet-directory.ts";
+import { latestRekey } from "../../platform/pki/succession.ts";
+import { successionSchema } from "../../protocol/rekey-exchange.ts";
+
+const boardRekeySchema = z.object({
+  succession: successionSchema,
+  certificatePem: z.string(),
+  /** Only for a voter. */
+  sealedKey: z.string().optional(),
+});
+type BoardRekey = z.infer<typeof boardRekeySchema>;
+
+export function savePendingRekey(directory: FleetDirectory, rekey: BoardRekey): Promise<void> {
+  return directory.writePendingRekey(JSON.stringify(rekey));
+}
+
+/** Completes a pending rekey, and reads the board's credentials. Throws `UsageError` if they are unusable. */
+export async function openCredentials(directory: FleetDirectory): Promise<BoardCredentials> {
+  const pending = await directory.readRekey("pending");
+  if (pending !== undefined) await completeRekey(directory, boardRekeySchema.parse(JSON.parse(pending)));
+  const done = await directory.readRekey("done");
+  const succession = done === undefined ? undefined : boardRekeySchema.parse(JSON.parse(done)).succession;
+  return new BoardCredentials(await directory.readPki(), succession);
+}
+
+async function completeRekey(directory: FleetDirectory, { succession, certificatePem, sealedKey }: BoardRekey) {
+  const { voterId } = await directory.readIdentity();
+  if (sealedKey !== undefined && voterId !== undefined) await addEncryptionKey(directory, sealedKey);
+  const { caPem } = latestRekey(succession);
+  await directory.completeRekey(caPem, `${certificatePem.trim()}\n${caPem}`);
+}
+
+async function addEncryptionKey(directory: FleetDirectory, sealedKey: string): Promise<void> {
+  // Imported late, because only voters need these modules.
+  const { compactDecrypt } = await import("jose");
+  const { parseEncryptionKey } = await import("../../apiserver/encryption/keyring.ts");
+  const { openKeyring } = await import("../voter/voter-keyring.ts");
+  const { plaintext } = await compactDecrypt(sealedKey, createPrivateKey((await directory.readPki()).keyPem));
+  const keyring = await openKeyring(directory);
+  await keyring.add(parseEncryptionKey(Buffer.from(plaintext).toString()));
+}

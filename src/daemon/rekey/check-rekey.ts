@@ -1,0 +1,98 @@
+/** Checks that every machine of the fleet can follow a rekey, before anything is changed. */
+import { X509Certificate } from "node:crypto";
+import { ApiError } from "../../api/api-error.ts";
+import { type Node, nodeResource } from "../../api/kinds/node.ts";
+import { compareVersions, versionOfKubelet } from "../../api/release-version.ts";
+import { nextKey } from "../../apiserver/encryption/primary-key.ts";
+import { boardRecordKey, parseBoardRecord, publicKeySha256 } from "../../apiserver/joining/board-record.ts";
+import type { ApiClient } from "../../client/api-client.ts";
+import { hostOf } from "../../lib/endpoint.ts";
+import { messageOf } from "../../lib/errors.ts";
+import type { Board } from "../../platform/board/board.ts";
+import { isSignedBy } from "../../platform/pki/succession.ts";
+import type { RekeyCheck } from "../../protocol/rekey-exchange.ts";
+import type { Member } from "../../replication/ports.ts";
+import type { VoterState } from "../voter/voter-state.ts";
+import { fetchSuccession } from "./fetch-succession.ts";
+
+/** The first release whose boards follow a rekey. */
+const rekeySince = "0.7.0";
+
+export interface RekeyContext {
+  readonly board: Board;
+  readonly state: VoterState;
+  readonly client: ApiClient;
+}
+
+export interface CheckedFleet extends RekeyCheck {
+  /** Each voter with its present certificate, whose key is the one on record. */
+  readonly voters: readonly { readonly member: Member; readonly certificate: X509Certificate }[];
+}
+
+/** Throws `ApiError` (409) with the reason and its remedy. */
+export async function checkRekey(context: RekeyContext): Promise<CheckedFleet> {
+  const { board, state, client } = context;
+  const { store } = state;
+  if (board.identity.sharedBroker !== undefined) {
+    throw cannotRekey("its boards meet at a shared broker, which would not accept a new CA: found a new fleet instead");
+  }
+  await store.readBarrier();
+  if ((await store.reader.get(nextKey)) !== undefined) {
+    throw cannotRekey("a change of the encryption key is unfinished: run `bramble encryption rotate` first");
+  }
+  const { items: nodes } = await client.list(nodeResource);
+  for (const node of nodes) await requireFollower(state, node);
+  const voters = await Promise.all(
+    store.members.map(async (member) => ({ member, certificate: await voterCertificate(context, member) })),
+  );
+  const boards = new Map(nodes.map((node) => [node.metadata.name, !isReady(node)]));
+  for (const { node } of store.members) boards.set(node, false);
+  return { voters, boards: Array.from(boards, ([node, isAway]) => ({ node, isAway })) };
+}
+
+function cannotRekey(why: string): ApiError {
+  return ApiError.fleetConflict(`the fleet cannot be rekeyed, because ${why}`);
+}
+
+async function requireFollower(state: VoterState, { metadata: { name }, status }: Node): Promise<void> {
+  const version = versionOfKubelet(status.nodeInfo.kubeletVersion);
+  if (version !== undefined && compareVersions(version, rekeySince) < 0) throw olderRelease(name);
+  if ((await recordedKey(state, name)) !== undefined) return;
+  throw cannotRekey(
+    `it has no record of the key of ${name}: reset that board and join it again, or run \`bramble delete node ${name}\``,
+  );
+}
+
+/** The old CA's signature proves nothing after a theft, so the voter must show the key that is on record. */
+async function voterCertificate({ board, state }: RekeyContext, { id, node, address }: Member) {
+  const { caPem, certificatePem } = board.credentials.current;
+  if (id === state.id) return new X509Certificate(certificatePem);
+  const remedy = `start it, or, if it is lost or stolen, run \`bramble boards remove ${node}\``;
+  const server = `${hostOf(address)}:${board.identity.ports.api}`;
+  const { certificate, succession } = await fetchSuccession(server).catch((error: unknown) => {
+    throw cannotRekey(`the voter ${node} does not answer (${messageOf(error)}): ${remedy}`);
+  });
+  if (publicKeySha256(certificate) !== (await recordedKey(state, node))) {
+    throw cannotRekey(`the machine at ${server} does not have the key of the voter ${node}: ${remedy}`);
+  }
+  if (succession === undefined) throw olderRelease(node);
+  if (!isSignedBy(certificate.toString(), caPem)) throw concurrentRekey();
+  return certificate;
+}
+
+export function concurrentRekey(): ApiError {
+  return cannotRekey("another change of its keys is under way: wait until that has finished");
+}
+
+function olderRelease(node: string): ApiError {
+  return cannotRekey(`${node} runs an older release, which could not follow: upgrade it, or remove it from the fleet`);
+}
+
+async function recordedKey({ store }: VoterState, node: string): Promise<string | undefined> {
+  const record = await store.reader.get(boardRecordKey(node));
+  return record && parseBoardRecord(record.value).publicKeySha256;
+}
+
+function isReady({ status }: Node): boolean {
+  return status.conditions?.some(({ type, status }) => type === "Ready" && status === "True") ?? false;
+}

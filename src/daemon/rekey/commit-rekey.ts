@@ -1,0 +1,102 @@
+/** Makes the fleet's new keys and stores them in one transaction. Each board then follows by itself. */
+import { X509Certificate } from "node:crypto";
+import { CompactEncrypt } from "jose";
+import { ApiError } from "../../api/api-error.ts";
+import { tokenSecretName } from "../../api/board-token.ts";
+import { secretResource } from "../../api/kinds/secret.ts";
+import { serviceRangeOf } from "../../api/services/service-range.ts";
+import { recordCertificate } from "../../apiserver/authentication/certificate-records.ts";
+import {
+  newServiceAccountKey,
+  openServiceAccountKey,
+  serviceAccountKeyKey,
+} from "../../apiserver/authentication/service-account-key.ts";
+import { type EncryptionKey, newEncryptionKey } from "../../apiserver/encryption/keyring.ts";
+import { nextKey, primaryKey, primaryText } from "../../apiserver/encryption/primary-key.ts";
+import { encryptValue } from "../../apiserver/encryption/value-cipher.ts";
+import { tokenNamespace } from "../../apiserver/joining/check-token.ts";
+import { readSuccession, successionKey } from "../../apiserver/joining/stored-succession.ts";
+import { objectKey } from "../../apiserver/storage/object-key.ts";
+import { hostOf } from "../../lib/endpoint.ts";
+import { certificateSha256 } from "../../platform/pki/fingerprint.ts";
+import { createFleetAuthority, type FleetAuthority, openFleetAuthority } from "../../platform/pki/fleet-authority.ts";
+import { extendSuccession, latestRekey } from "../../platform/pki/succession.ts";
+import type { RekeyAnswer } from "../../protocol/rekey-exchange.ts";
+import { type Mutation, revision, type StoreKey, type StoreReader } from "../../store/types.ts";
+import { fleetKeyKey, foundingKeyKey } from "../voter/fleet-key.ts";
+import { type CheckedFleet, checkRekey, concurrentRekey, type RekeyContext } from "./check-rekey.ts";
+
+/** Throws `ApiError`: 409 if a machine could not follow, or if another rekey came first. Then nothing has changed. */
+export async function commitRekey(context: RekeyContext): Promise<RekeyAnswer> {
+  const { identity, credentials, environment } = context.board;
+  const { store, replicated } = context.state;
+  const checked = await checkRekey(context);
+  // Read without decrypting first: this voter cannot open a key that another rekey has just stored.
+  const caRevision = (await replicated.reader.get(fleetKeyKey))?.modRevision ?? revision(0);
+  const before = await readSuccession(store.reader);
+  const { caPem } = credentials.current;
+  if (before !== undefined && certificateSha256(latestRekey(before).caPem) !== certificateSha256(caPem)) {
+    throw concurrentRekey();
+  }
+  const caKeyPem = (await store.reader.get(fleetKeyKey))?.value;
+  if (caKeyPem === undefined) throw ApiError.serviceUnavailable("the fleet is still starting: try again");
+
+  const nowMs = environment.clock.nowMs();
+  const next = await createFleetAuthority(identity.fleet, nowMs);
+  const authority = openFleetAuthority(next, () => nowMs, undefined, serviceRangeOf(identity.serviceCidr).apiAddress);
+  const administrator = await authority.signAdmin();
+  await recordCertificate({ store, clock: environment.clock }, new X509Certificate(administrator.certificatePem), {
+    isNew: true,
+  });
+  const tokenKeyPem = newServiceAccountKey();
+  const secretsKey = newEncryptionKey();
+  const succession = extendSuccession(
+    before,
+    { caPem, caKeyPem },
+    {
+      caPem: next.caPem,
+      tokenKeyId: (await openServiceAccountKey(tokenKeyPem)).keyId,
+      voters: await handOverToVoters(checked, identity.fleet, authority, secretsKey),
+    },
+  );
+  const putEncrypted = (key: StoreKey, value: string): Mutation => ({
+    type: "put",
+    key,
+    value: encryptValue(key, value, secretsKey),
+  });
+  const result = await replicated.transact({
+    compares: [
+      { key: fleetKeyKey, modRevision: caRevision },
+      { key: nextKey, modRevision: revision(0) },
+    ],
+    mutations: [
+      { type: "put", key: successionKey, value: JSON.stringify(succession) },
+      { type: "put", key: primaryKey, value: primaryText(secretsKey.id) },
+      putEncrypted(fleetKeyKey, next.caKeyPem),
+      putEncrypted(serviceAccountKeyKey, tokenKeyPem),
+      ...(before === undefined ? [putEncrypted(foundingKeyKey, caKeyPem)] : []),
+      ...(await deleteJoinTokens(replicated.reader)),
+    ],
+  });
+  if (result.kind !== "committed") throw concurrentRekey();
+  environment.log.warn("the fleet has new keys", { ca: certificateSha256(next.caPem) });
+  return { caPem: next.caPem, ...administrator };
+}
+
+/** Voters get their certificates in advance, so that they need no majority to follow. */
+function handOverToVoters({ voters }: CheckedFleet, fleet: string, authority: FleetAuthority, key: EncryptionKey) {
+  return Promise.all(
+    voters.map(async ({ member: { id, node, address }, certificate: { publicKey } }) => ({
+      certificatePem: await authority.signBoardKey(publicKey, { fleet, node, address: hostOf(address), voter: id }),
+      sealedKey: await new CompactEncrypt(Buffer.from(JSON.stringify(key)))
+        .setProtectedHeader({ alg: "ECDH-ES", enc: "A256GCM" })
+        .encrypt(publicKey),
+    })),
+  );
+}
+
+async function deleteJoinTokens(reader: StoreReader): Promise<readonly Mutation[]> {
+  const prefix = objectKey(secretResource, { namespace: tokenNamespace, name: tokenSecretName("") });
+  const { items } = await reader.range({ prefix, keysOnly: true });
+  return items.map(({ key }) => ({ type: "delete", key }));
+}

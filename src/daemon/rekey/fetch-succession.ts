@@ -1,0 +1,34 @@
+import type { X509Certificate } from "node:crypto";
+import { once } from "node:events";
+import type { IncomingMessage } from "node:http";
+import { get } from "node:https";
+import { TLSSocket } from "node:tls";
+import { OperationalError } from "../../lib/errors.ts";
+import { jsonAs } from "../../lib/json-of.ts";
+import { type Succession, successionPath, successionSchema } from "../../protocol/rekey-exchange.ts";
+
+const answerMsMax = 10_000;
+/** Enough for a hundred rekeys. */
+const answerBytesMax = 1024 * 1024;
+
+export interface SuccessionAnswer {
+  /** The server has proved that it holds this certificate's key. Its signature has not been checked. */
+  readonly certificate: X509Certificate;
+  /** Null if the fleet was never rekeyed; undefined if the server does not offer a succession. Not verified. */
+  readonly succession: Succession | null | undefined;
+}
+
+/** Asks the API at `server`, such as `10.99.0.1:6443`, without trusting it and without credentials. */
+export async function fetchSuccession(server: string): Promise<SuccessionAnswer> {
+  const options = { agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(answerMsMax) };
+  const [response]: IncomingMessage[] = await once(get(`https://${server}${successionPath}`, options), "response");
+  const certificate = response?.socket instanceof TLSSocket ? response.socket.getPeerX509Certificate() : undefined;
+  if (response === undefined || certificate === undefined) throw new OperationalError("it has no certificate");
+  let text = "";
+  for await (const chunk of response.setEncoding("utf8")) {
+    text += chunk;
+    if (text.length > answerBytesMax) throw new OperationalError(`its answer is longer than ${answerBytesMax} bytes`);
+  }
+  if (response.statusCode === 503) throw new OperationalError("it is still starting");
+  return { certificate, succession: jsonAs(successionSchema.nullable(), text) };
+}

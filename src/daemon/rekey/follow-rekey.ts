@@ -1,0 +1,75 @@
+/** Prepares a running board for the fleet's new CA, and asks it to restart its services. */
+import { createPrivateKey, X509Certificate } from "node:crypto";
+import { messageOf, OperationalError } from "../../lib/errors.ts";
+import type { Board } from "../../platform/board/board.ts";
+import { createCsrForKey, isCertificateOf } from "../../platform/pki/board-key.ts";
+import { verifiedRekey } from "../../platform/pki/succession.ts";
+import { renewAnswerSchema, renewPath } from "../../protocol/operations-exchange.ts";
+import type { Succession } from "../../protocol/rekey-exchange.ts";
+import { askVoters } from "../board/ask-voters.ts";
+import { savePendingRekey } from "./board-rekeys.ts";
+import { fetchSuccession } from "./fetch-succession.ts";
+
+/** The pause after a failed attempt doubles between these limits, because the server may belong to another fleet. */
+const pauseMsMin = 1_000;
+const pauseMsMax = 60_000;
+
+/** By voter's host. The next attempt is at infinity while one is running. */
+const attempts = new Map<string, { readonly nextMs: number; readonly pauseMs: number }>();
+/** Preparations run one after the other, because they write the same file. */
+let preparing: Promise<unknown> = Promise.resolve();
+
+/** Asks a voter that has shown an unknown CA whether the fleet was rekeyed, and follows if so. Never rejects. */
+export async function followVoter(board: Board, host: string): Promise<void> {
+  const { clock, log } = board.environment;
+  const { nextMs, pauseMs } = attempts.get(host) ?? { nextMs: 0, pauseMs: pauseMsMin };
+  if (clock.monotonicMs() < nextMs) return;
+  attempts.set(host, { nextMs: Number.POSITIVE_INFINITY, pauseMs });
+  try {
+    const { succession } = await fetchSuccession(`${host}:${board.identity.ports.api}`);
+    if (!succession) throw new OperationalError("it belongs to another fleet");
+    await followRekey(board, succession, [`${host}:${board.identity.ports.mqtt}`]);
+    attempts.clear();
+  } catch (error) {
+    log.warn("a voter has another CA, and this board cannot follow it", { voter: host, reason: messageOf(error) });
+    attempts.set(host, { nextMs: clock.monotonicMs() + pauseMs, pauseMs: Math.min(2 * pauseMs, pauseMsMax) });
+  }
+}
+
+/** Follows a succession from any source. A board without a certificate in it asks the voters at `brokers` for one. */
+export function followRekey(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
+  const prepared = preparing.then(() => prepare(board, succession, brokers));
+  preparing = prepared.catch(() => {});
+  return prepared;
+}
+
+async function prepare(board: Board, succession: Succession, brokers: readonly string[]): Promise<void> {
+  const { credentials, directory, environment } = board;
+  if (credentials.superseded.aborted) return;
+  const rekey = verifiedRekey(succession, credentials.current.caPem);
+  if (rekey === undefined) throw new OperationalError("its CA does not succeed the one that this board trusts");
+  const { caPem, voters } = rekey;
+  const { keyPem } = credentials.current;
+  const key = createPrivateKey(keyPem);
+  const own = voters.find(({ certificatePem }) => new X509Certificate(certificatePem).checkPrivateKey(key));
+  const certificatePem = own?.certificatePem ?? (await requestCertificate(board, caPem, brokers));
+  if (!isCertificateOf(certificatePem, { caPem, keyPem })) {
+    throw new OperationalError("the new certificate is not this board's");
+  }
+  await savePendingRekey(directory, { succession, certificatePem, sealedKey: own?.sealedKey });
+  environment.log.warn("the fleet has a new CA: the board restarts its services; its pods keep running");
+  credentials.supersede();
+}
+
+/** Trusts only the new CA, and shows the old certificate, of which the voter checks only the key. */
+async function requestCertificate({ identity, credentials }: Board, caPem: string, brokers: readonly string[]) {
+  const current = { ...credentials.current, caPem };
+  const body = { address: identity.address, csrPem: await createCsrForKey(identity.node, current.keyPem) };
+  const answer = await askVoters(
+    { identity, credentials: { current } },
+    brokers,
+    { path: renewPath, body },
+    credentials.superseded,
+  );
+  return renewAnswerSchema.parse(answer).certificatePem;
+}

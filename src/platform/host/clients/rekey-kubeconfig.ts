@@ -1,0 +1,48 @@
+/** Saves the credentials of a rekey for the user who asked for it. */
+import { realpath, rm } from "node:fs/promises";
+import type { AdministratorFiles } from "../../../cli/cli-actions.ts";
+import type { KubeconfigTarget } from "../../../cli/rekey-command.ts";
+import { messageOf, UsageError } from "../../../lib/errors.ts";
+import type { RekeyAnswer } from "../../../protocol/rekey-exchange.ts";
+import { writeDurably } from "../write-durably.ts";
+import { loadKubeconfigFiles } from "./administrator.ts";
+import { toBase64, writeKubeconfig } from "./kubeconfig.ts";
+import { readKubeconfigs } from "./read-kubeconfig.ts";
+
+const parts = ["caPem", "certificatePem", "keyPem"] as const;
+
+/**
+ * Chooses the file. A kubeconfig that contains the CA, certificate and key gets the new ones in their places, and keeps
+ * everything else. Any other one stays as it is, and a new file is written beside it. Throws `UsageError` if the
+ * directory cannot be written to.
+ */
+export async function openKubeconfigTarget(files: AdministratorFiles): Promise<KubeconfigTarget> {
+  const loaded = await loadKubeconfigFiles(files);
+  const user = readKubeconfigs(loaded, files.context);
+  const present = (part: (typeof parts)[number]) => toBase64(user[part] ?? "");
+  const own = loaded.find(({ text }) => parts.every((part) => present(part) !== "" && text.includes(present(part))));
+  const path = own === undefined ? `${loaded[0]?.path}.${user.fleet}` : await realpath(own.path);
+  await requireWritable(path);
+  const render = (answer: RekeyAnswer) =>
+    own === undefined
+      ? writeKubeconfig({ fleet: user.fleet, server: user.server, ...answer })
+      : parts.reduce((text, part) => text.replaceAll(present(part), toBase64(answer[part])), own.text);
+  return {
+    path,
+    files: { dataDir: files.dataDir, kubeconfig: path, ...(own && files.context && { context: files.context }) },
+    save: (answer) => writeDurably(path, render(answer)),
+  };
+}
+
+async function requireWritable(path: string): Promise<void> {
+  const trial = `${path}.trial`;
+  try {
+    await writeDurably(trial, "\n");
+    await rm(trial);
+  } catch (cause) {
+    throw new UsageError(
+      `the new kubeconfig could not be saved as ${path} (${messageOf(cause)}): copy the present one to a directory that you can write to, and give it with --kubeconfig`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,51 @@
+/** The chain of a fleet's CAs, in which each one has signed the rekey that replaced it. */
+import { sign, verify, X509Certificate } from "node:crypto";
+import { type Rekey, rekeySchema, type Succession } from "../../protocol/rekey-exchange.ts";
+import type { AuthorityPems } from "./fleet-authority.ts";
+
+/** Adds a rekey, signed by the CA that it replaces. `succession` is undefined at a fleet's first rekey. */
+export function extendSuccession(succession: Succession | undefined, former: AuthorityPems, rekey: Rekey): Succession {
+  const text = JSON.stringify(rekey);
+  const signature = sign("sha256", signedBytes(text), former.caKeyPem).toString("base64");
+  return {
+    foundingCaPem: succession?.foundingCaPem ?? former.caPem,
+    rekeys: [...(succession?.rekeys ?? []), { text, signature }],
+  };
+}
+
+/**
+ * Returns the latest rekey if an unbroken chain of signatures leads to it from `caPem`. Otherwise that CA is the latest
+ * one already, or the succession is outdated, forged or another fleet's.
+ */
+export function verifiedRekey({ rekeys }: Succession, caPem: string): Rekey | undefined {
+  let reached: Rekey | undefined;
+  for (const { text, signature } of rekeys) {
+    const { publicKey } = new X509Certificate(reached?.caPem ?? caPem);
+    if (verify("sha256", signedBytes(text), publicKey, Buffer.from(signature, "base64"))) reached = parseRekey(text);
+    else if (reached !== undefined) return undefined;
+  }
+  return reached;
+}
+
+/** The latest rekey of a trusted succession. */
+export function latestRekey({ rekeys }: Succession): Rekey {
+  return parseRekey(rekeys.at(-1)?.text ?? "");
+}
+
+/** The CAs of a trusted succession that have been replaced, oldest first. */
+export function formerAuthorities({ foundingCaPem, rekeys }: Succession): readonly string[] {
+  return [foundingCaPem, ...rekeys.slice(0, -1).map(({ text }) => parseRekey(text).caPem)];
+}
+
+export function isSignedBy(certificatePem: string, caPem: string): boolean {
+  return new X509Certificate(certificatePem).verify(new X509Certificate(caPem).publicKey);
+}
+
+function parseRekey(text: string): Rekey {
+  return rekeySchema.parse(JSON.parse(text));
+}
+
+/** The prefix keeps this signature apart from the CA's signatures on certificates. */
+function signedBytes(text: string): Buffer {
+  return Buffer.from(`bramble rekey\n${text}`);
+}
