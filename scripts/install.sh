@@ -143,7 +143,8 @@ fi
 [ -n "$join" ] || [ -z "$token" ] || stop "--token is for joining: say where with --join ADDRESS"
 [ -n "$join" ] || [ "$voter" != 1 ] || stop "--voter is for joining; the first board of a fleet always votes"
 
-scratch=$(mktemp -d)
+# /tmp may be in memory, of which a small board has too little for the package and the program.
+scratch=$(mktemp -d -p "${TMPDIR:-/var/tmp}")
 trap 'rm -rf "$scratch"' EXIT
 
 # --- The files of the release: found, or downloaded, and compared before anything of them is run or placed.
@@ -316,11 +317,16 @@ if [ -n "$registry_ca" ]; then
   note "the engine trusts $registry by the CA in $ca_file"
 fi
 
-# The release is also an apt repository. A source of this name that the user wrote is left as it is.
+# The release is also an apt repository. A source that the user wrote is left as it is, and so is its key.
 add_apt_source() {
   local source=/etc/apt/sources.list.d/bramble.sources keyring=/etc/apt/keyrings/bramble-keyring.asc
   local mark="# Written by Bramble's install.sh, and removed when the package is purged."
   if [ -e "$source" ] && ! grep -qxF "$mark" "$source"; then return; fi
+  if grep -rqsF --exclude="${source##*/}" "$keyring" /etc/apt/sources.list /etc/apt/sources.list.d; then return; fi
+  if [[ $url =~ ^[^/]*//[^/]*@ ]]; then
+    note "apt's sources are not changed, because every user could read the URL's password there: see 'man apt_auth.conf'"
+    return
+  fi
   fetch_checked bramble-keyring.asc
   install -D -m 644 "$scratch/bramble-keyring.asc" "$keyring"
   printf '%s\n' "$mark" "Types: deb" "URIs: ${url%/}/" "Suites: ./" "Signed-By: $keyring" |

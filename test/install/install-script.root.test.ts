@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -94,6 +94,30 @@ describe("install.sh", () => {
       status: 0,
       stderr: "another program is installing packages: waiting until it is done\n",
     });
+  });
+
+  it.each([
+    ["adds its URL to apt's sources", "https://example.org/a@b", "", true],
+    ["keeps a URL's password out of apt's sources", "https://farm:secret@example.org", "", false],
+    ["leaves the user's own source of the release alone", "https://example.org", "keyrings/bramble-keyring.asc", false],
+  ])("%s", (_, url, ownKey, isAdded) => {
+    const apt = directory();
+    mkdirSync(join(apt, "sources.list.d"));
+    writeFileSync(join(apt, "sources.list.d/own.list"), `deb [signed-by=${apt}/${ownKey}] https://example.org ./`);
+    const [addSource = ""] = /^add_apt_source\(\) \{.*?^\}$/ms.exec(readFileSync(script, "utf8")) ?? [];
+    const helpers = 'note() { :; }; fetch_checked() { touch "$scratch/$1"; }';
+    const lines = ["set -euo pipefail", helpers, addSource.replaceAll("/etc/apt", apt), "add_apt_source"];
+    const env = { ...process.env, url, scratch: apt };
+    expect(spawnSync("bash", ["-c", lines.join("\n")], { env }).status).toBe(0);
+    const written = ["sources.list.d/bramble.sources", "keyrings/bramble-keyring.asc"];
+    expect(written.map((name) => existsSync(join(apt, name)))).toEqual([isAdded, isAdded]);
+  });
+
+  it("unpacks the release in /var/tmp, because /tmp may be in memory", async () => {
+    const files = directory();
+    writeFileSync(join(files, "SHA256SUMS"), "");
+    const { said } = await installWith({ PATH: process.env["PATH"], SHELLOPTS: "xtrace" }, "--files", files);
+    expect(said).toContain(`cp ${files}/SHA256SUMS /var/tmp/`);
   });
 
   it("shows how it is used", async () => {
